@@ -10,6 +10,18 @@ from server.auth.credential_database import CredentialDatabase
 from server.cluster.status import ClusterStatus, NodeAction
 
 
+class Administration(Protocol):
+    """What operators see of a cluster, and how they change it. All methods block, up to some seconds if etcd fails."""
+
+    def read_status(self) -> ClusterStatus:
+        """Read the state of the nodes and of etcd."""
+        ...
+
+    def change_node(self, name: str, action: NodeAction) -> Refusal | None:
+        """Drain, resume or remove a node. Return why that is refused."""
+        ...
+
+
 class Cluster(Protocol):
     """The cluster to which this server belongs."""
 
@@ -23,15 +35,12 @@ class Cluster(Protocol):
         """The API keys and sessions of all nodes."""
         ...
 
+    @property
+    def administration(self) -> Administration:
+        """What operators use."""
+        ...
+
     def acquire_copy(self, tenant: str, max_staleness: float) -> Tenant | None:
         """Return this node's copy of a tenant that another one owns, if it has everything that was acknowledged
         `max_staleness` seconds ago. Its user releases it. Never waits: the copy is opened after the first request."""
-        ...
-
-    def read_status(self) -> ClusterStatus:
-        """Read the state of the nodes and of etcd. Blocks the calling thread, up to some seconds if etcd fails."""
-        ...
-
-    def change_node(self, name: str, action: NodeAction) -> Refusal | None:
-        """Drain, resume or remove a node. Return why that is refused."""
         ...

@@ -4,7 +4,7 @@ import dataclasses
 import os
 import shutil
 import threading
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from pathlib import Path
 from typing import TypeVar
@@ -16,8 +16,9 @@ from engine.backup.storage import open_storage
 from engine.clock import ClusterClock
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
-from memql.errors import Problem, Reason, Refusal, conflict, suggest_name
+from memql.errors import Problem, Refusal
 from server import __version__
+from server.cluster.administration import EtcdAdministration
 from server.cluster.archiver import Archiver
 from server.cluster.copies.follower import Follower
 from server.cluster.copies.open_copies import OpenCopies
@@ -25,13 +26,13 @@ from server.cluster.copies.purger import Purger
 from server.cluster.copies.tenant_handover import TenantHandover
 from server.cluster.copies.usage_reports import UsageReports
 from server.cluster.credentials import SharedCredentials
-from server.cluster.etcd import Delete, EtcdError, Get, Put, TransactionResult, prefix_end
+from server.cluster.etcd import EtcdError, Put
 from server.cluster.keys import ClusterKeys
-from server.cluster.member_file import find_member
+from server.cluster.member_file import Member, find_member
 from server.cluster.membership import STOP_SECONDS, Membership
 from server.cluster.secure_connections import connect_to_etcd
-from server.cluster.status import ClusterStatus, NodeAction, NodeReport, NodeState, NodeStatus
-from server.cluster.tenants import ETCD_UNAVAILABLE, ClusterTenants
+from server.cluster.status import NodeReport, NodeStatus
+from server.cluster.tenants import ClusterTenants
 from server.config.settings import Settings
 
 _POLL_SECONDS = 0.05
@@ -68,6 +69,7 @@ class ClusterNode:
         )  # fmt: skip
         storage = open_storage(options.archive)
         self.tenants = ClusterTenants(self._etcd, self._keys, self._membership, clock, storage, options)
+        self.administration = EtcdAdministration(self.tenants, self._etcd.read_members)
         self.credentials = SharedCredentials(settings.data, clock, self._etcd, self._keys)
         self._registry: TenantRegistry | None = None
         self._copies: OpenCopies | None = None
@@ -83,20 +85,13 @@ class ClusterNode:
         deadline = self._clock.monotonic() + _CONNECT_SECONDS
         while True:
             try:
-                state = self._read_state()
-                break
+                return _find_conflict(self._member, self.administration.list_nodes())
             except EtcdError:
                 if self._clock.monotonic() > deadline:
                     hint = "start it, and check the addresses and certificates"
                     message = f"a majority of etcd at {self._settings.cluster.etcd} does not respond"
                     return Problem("ETCD_UNAVAILABLE", message, "cluster.etcd", hint)
                 self._clock.sleep(_POLL_SECONDS)
-        name = self._member.node
-        report = _read_reports(self._keys, state).get(name)
-        if report and report.id != self._member.id and name in _names(state, 0, self._keys.nodes):
-            message = f"the node `{name}` is running already, at {report.url}"
-            return Problem("CLUSTER_NODE_EXISTS", message, "cluster.node", "give each node another name")
-        return None
 
     def retry(self, action: Callable[[], T | Refusal]) -> T | Refusal:
         """Repeat what this node needs to start until it succeeds, or has failed for some seconds."""
@@ -199,8 +194,6 @@ class ClusterNode:
             self._membership.leave()
         self._etcd.close()
 
-    # Status
-
     def _report(self, *, is_stopped: bool = False) -> None:
         """Write what operators need to know about this node."""
         registry = self._registry
@@ -225,89 +218,14 @@ class ClusterNode:
             (), (Put(self._keys.reports + self._member.node.encode(), orjson.dumps(dataclasses.asdict(report))),)
         )
 
-    def _read_state(self) -> TransactionResult:
-        """Read the nodes, the owners of all shards, the reports, and the drained nodes."""
-        keys = self._keys
-        prefixes = keys.nodes, keys.owners, keys.reports, keys.drains
-        return self._etcd.transact((), tuple(Get(prefix, prefix_end(prefix)) for prefix in prefixes))
 
-    def read_status(self) -> ClusterStatus:
-        started_at = self._clock.monotonic()
-        try:
-            state = self._read_state()
-        except EtcdError:
-            state = None
-        milliseconds = round((self._clock.monotonic() - started_at) * 1_000, 1) if state else None
-        return ClusterStatus(
-            name=self._settings.cluster.name,
-            node=self._member.node,
-            shard_count=self._keys.shard_count,
-            unowned_shards=self._keys.shard_count - len(state.responses[1]) if state else 0,
-            lease_seconds=self._settings.cluster.lease_seconds,
-            etcd_milliseconds=milliseconds,
-            etcd_quota=self._settings.cluster.etcd_quota_bytes,
-            etcd_members=self._etcd.read_members(),
-            nodes=_list_nodes(self._keys, state) if state else (),
-        )
-
-    # Maintenance
-
-    def change_node(self, name: str, action: NodeAction) -> Refusal | None:
-        drain_key, report_key = self._keys.drains + name.encode(), self._keys.reports + name.encode()
-        try:
-            state = self._read_state()
-            if name not in (reports := _read_reports(self._keys, state)):
-                return _unknown_node(name, reports)
-            match action:
-                case NodeAction.DRAIN:
-                    self._etcd.transact((), (Put(drain_key, b""),))
-                case NodeAction.RESUME:
-                    self._etcd.transact((), (Delete(drain_key),))
-                case NodeAction.REMOVE if name in _names(state, 0, self._keys.nodes):
-                    return conflict("NODE_RUNNING", f"the node `{name}` is running", "name", "stop it first")
-                case NodeAction.REMOVE:
-                    self._etcd.transact((), (Delete(drain_key), Delete(report_key)))
-                    self.tenants.forget_node(name)
-        except EtcdError:
-            return ETCD_UNAVAILABLE
-        return None
-
-
-def _unknown_node(name: str, nodes: Iterable[str]) -> Refusal:
-    hint = suggest_name(name, nodes) or f"the nodes are {', '.join(sorted(nodes))}"
-    return Refusal(Reason.NOT_FOUND, (Problem("NOT_FOUND", f"there is no node `{name[:80]}`", "name", hint),))
-
-
-def _names(state: TransactionResult, index: int, prefix: bytes) -> set[str]:
-    return {pair.key.removeprefix(prefix).decode() for pair in state.responses[index]}
-
-
-def _read_reports(keys: ClusterKeys, state: TransactionResult) -> Mapping[str, NodeReport]:
-    # Nodes of a newer version may report more.
-    fields = {field.name for field in dataclasses.fields(NodeReport)}
-    return {
-        pair.key.removeprefix(keys.reports).decode(): NodeReport(
-            **{name: value for name, value in orjson.loads(pair.value).items() if name in fields}
-        )
-        for pair in state.responses[2]
-    }
-
-
-def _list_nodes(keys: ClusterKeys, state: TransactionResult) -> list[NodeStatus]:
-    """Return the state of each node that ever reported, by name."""
-    owners = [pair.value.decode() for pair in state.responses[1]]
-    running, drained = _names(state, 0, keys.nodes), _names(state, 3, keys.drains)
-    statuses = []
-    for name, report in sorted(_read_reports(keys, state).items()):
-        owned_shards = owners.count(name)
-        if name not in running:
-            node_state = NodeState.STOPPED if report.is_stopped else NodeState.LOST
-        elif name in drained:
-            node_state = NodeState.DRAINING if owned_shards else NodeState.DRAINED
-        else:
-            node_state = NodeState.SERVING
-        statuses.append(NodeStatus(name, node_state, owned_shards, report))
-    return statuses
+def _find_conflict(member: Member, nodes: Iterable[NodeStatus]) -> Problem | None:
+    """Return why `member` can't run beside these nodes."""
+    for node in nodes:
+        if node.name == member.node and node.report.id != member.id and node.is_running:
+            message = f"the node `{node.name}` is running already, at {node.report.url}"
+            return Problem("CLUSTER_NODE_EXISTS", message, "cluster.node", "give each node another name")
+    return None
 
 
 def read_memory_size() -> int:

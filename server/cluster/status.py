@@ -70,6 +70,10 @@ class NodeStatus:
     owned_shards: int
     report: NodeReport
 
+    @property
+    def is_running(self) -> bool:
+        return self.state not in (NodeState.STOPPED, NodeState.LOST)
+
 
 @dataclass(frozen=True, slots=True)
 class EtcdMember:
@@ -136,7 +140,7 @@ def _find_problems(status: ClusterStatus) -> Iterator[ClusterProblem]:
     for node in status.nodes:
         yield from _find_node_problems(node)
     yield from _find_purge_problems(status.nodes)
-    running = [node.report for node in status.nodes if node.state not in (NodeState.STOPPED, NodeState.LOST)]
+    running = [node.report for node in status.nodes if node.is_running]
     if len(versions := sorted({report.version for report in running})) > 1:
         yield ClusterProblem(f"the nodes run different versions: {', '.join(versions)}", "complete the upgrade")
     if len({report.embedder for report in running}) > 1:
@@ -164,7 +168,7 @@ def _find_purge_problems(nodes: Sequence[NodeStatus]) -> Iterator[ClusterProblem
             for place in places:
                 tenants[place].add(tenant)
     for node in nodes:
-        if node.state in (NodeState.STOPPED, NodeState.LOST) and (names := tenants.get(node.name)):
+        if not node.is_running and (names := tenants.get(node.name)):
             message = f"{node.name} has files with content that was erased from {', '.join(sorted(names))}"
             hint = f"start it again; or destroy its disk, and then `memql cluster remove {node.name}`"
             yield ClusterProblem(message, hint)

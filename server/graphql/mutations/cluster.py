@@ -41,7 +41,7 @@ async def _change_node(info: ResolverInfo, input_: ChangeClusterNodeInput) -> An
         return refusal
     if (cluster := context.tenants.cluster) is None:
         return conflict("NO_CLUSTER", "this server is alone", "", "set `cluster.etcd` to start a cluster")
-    if refusal := await asyncio.to_thread(cluster.change_node, input_.name, action):
+    if refusal := await asyncio.to_thread(cluster.administration.change_node, input_.name, action):
         return refusal
     log.info("a node was changed", node=input_.name, action=action.value, by=context.principal.id)
     return ChangeClusterNodePayload(name=input_.name)

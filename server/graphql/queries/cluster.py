@@ -82,7 +82,7 @@ async def read_cluster(info: ResolverInfo) -> ClusterOverview | None:
     if refusal := info.context.identity.check_server_administrator():
         raise RefusalError(refusal)
     cluster = info.context.tenants.cluster
-    return _build_overview(await asyncio.to_thread(cluster.read_status)) if cluster else None
+    return _build_overview(await asyncio.to_thread(cluster.administration.read_status)) if cluster else None
 
 
 def _build_overview(status: ClusterStatus) -> ClusterOverview:

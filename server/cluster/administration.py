@@ -1,0 +1,99 @@
+"""What operators see of a cluster, and how they change it. It needs etcd only, so any node can do it."""
+
+import dataclasses
+from collections.abc import Callable, Iterable, Sequence
+
+import orjson
+
+from memql.errors import Problem, Reason, Refusal, conflict, suggest_name
+from server.cluster.etcd import Delete, EtcdError, Get, Put, prefix_end
+from server.cluster.status import ClusterStatus, EtcdMember, NodeAction, NodeReport, NodeState, NodeStatus
+from server.cluster.tenants import ETCD_UNAVAILABLE, ClusterTenants
+
+
+class EtcdAdministration:
+    """The `Administration` of the cluster with these tenants. `read_members` returns the state of etcd."""
+
+    def __init__(self, tenants: ClusterTenants, read_members: Callable[[], Sequence[EtcdMember]]) -> None:
+        self._tenants = tenants
+        self._etcd = tenants.etcd
+        self._keys = tenants.keys
+        self._read_members = read_members
+
+    def _read_prefixes(self, *prefixes: bytes) -> list[dict[str, bytes]]:
+        """Return for each prefix the values of its keys, by the rest of the key."""
+        responses = self._etcd.transact((), tuple(Get(prefix, prefix_end(prefix)) for prefix in prefixes)).responses
+        return [
+            {pair.key.removeprefix(prefix).decode(): pair.value for pair in pairs}
+            for prefix, pairs in zip(prefixes, responses, strict=True)
+        ]
+
+    # Nodes
+
+    def read_status(self) -> ClusterStatus:
+        clock, settings = self._tenants.clock, self._tenants.settings
+        started_at = clock.monotonic()
+        try:
+            nodes = self.list_nodes()
+            milliseconds = round((clock.monotonic() - started_at) * 1_000, 1)
+            unowned_shards = self._keys.shard_count - sum(node.owned_shards for node in nodes)
+        except EtcdError:
+            nodes, milliseconds, unowned_shards = [], None, 0
+        return ClusterStatus(
+            name=settings.name,
+            node=self._tenants.membership.node,
+            shard_count=self._keys.shard_count,
+            unowned_shards=unowned_shards,
+            lease_seconds=settings.lease_seconds,
+            etcd_milliseconds=milliseconds,
+            etcd_quota=settings.etcd_quota_bytes,
+            etcd_members=self._read_members(),
+            nodes=nodes,
+        )
+
+    def list_nodes(self) -> list[NodeStatus]:
+        """Return the state of each node that ever reported, by name. Raises `EtcdError`."""
+        keys = self._keys
+        running, owners, reports, drained = self._read_prefixes(keys.nodes, keys.owners, keys.reports, keys.drains)
+        statuses = []
+        for name, value in sorted(reports.items()):
+            report, owned_shards = _decode_report(value), list(owners.values()).count(name.encode())
+            if name not in running:
+                state = NodeState.STOPPED if report.is_stopped else NodeState.LOST
+            elif name in drained:
+                state = NodeState.DRAINING if owned_shards else NodeState.DRAINED
+            else:
+                state = NodeState.SERVING
+            statuses.append(NodeStatus(name, state, owned_shards, report))
+        return statuses
+
+    def change_node(self, name: str, action: NodeAction) -> Refusal | None:
+        drain_key, report_key = self._keys.drains + name.encode(), self._keys.reports + name.encode()
+        try:
+            nodes = {node.name: node for node in self.list_nodes()}
+            if name not in nodes:
+                return _unknown_node(name, nodes, "name")
+            match action:
+                case NodeAction.DRAIN:
+                    self._etcd.transact((), (Put(drain_key, b""),))
+                case NodeAction.RESUME:
+                    self._etcd.transact((), (Delete(drain_key),))
+                case NodeAction.REMOVE if nodes[name].is_running:
+                    return conflict("NODE_RUNNING", f"the node `{name}` is running", "name", "stop it first")
+                case NodeAction.REMOVE:
+                    self._etcd.transact((), (Delete(drain_key), Delete(report_key)))
+                    self._tenants.forget_node(name)
+        except EtcdError:
+            return ETCD_UNAVAILABLE
+        return None
+
+
+def _decode_report(value: bytes) -> NodeReport:
+    """Return the report of a node. Those of a newer version may have more fields."""
+    names = {field.name for field in dataclasses.fields(NodeReport)}
+    return NodeReport(**{name: value for name, value in orjson.loads(value).items() if name in names})
+
+
+def _unknown_node(name: str, nodes: Iterable[str], place: str) -> Refusal:
+    hint = suggest_name(name, nodes) or f"the nodes are {', '.join(sorted(nodes))}"
+    return Refusal(Reason.NOT_FOUND, (Problem("NOT_FOUND", f"there is no node `{name[:80]}`", place, hint),))
