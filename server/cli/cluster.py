@@ -1,4 +1,4 @@
-"""The commands `memql cluster`: start one on this machine, show its state, and drain its nodes."""
+"""The commands `memql cluster`: start one on this machine, show its state, drain its nodes and move its tenants."""
 
 import time
 from typing import TYPE_CHECKING, Annotated, Any
@@ -23,11 +23,15 @@ STATUS_QUERY = """{
     problems { message hint isCritical }
   }
 }"""
+TENANTS_QUERY = "{ cluster { tenants { name shard node pinnedNode } } }"
 EXIT_CODES = {"SOUND": 0, "DEGRADED": 1, "UNAVAILABLE": 2}
 REFRESH_SECONDS = 2.0
-DRAIN_POLL_SECONDS = 0.25
+POLL_SECONDS = 0.25
+MOVE_SECONDS = 60.0
+"""Longest wait for a tenant that moves: its next node opens it first."""
 
 NodeName = Annotated[str, typer.Argument(metavar="NODE", help="Name of the node, as in `memql cluster status`.")]
+TenantName = Annotated[str, typer.Argument(metavar="TENANT", help="Name of the tenant.")]
 
 
 def start_cluster(
@@ -63,7 +67,7 @@ def show_status(
     from rich.console import Console
 
     while True:
-        cluster = _fetch_status(connection)
+        cluster = _fetch_cluster(connection, STATUS_QUERY)
         if watch and output_format == "table":
             Console().clear()
         if output_format == "table":
@@ -89,14 +93,14 @@ def drain_node(connection: ConnectionOptions, name: NodeName) -> None:
 
     [bold]memql cluster drain node-2[/bold]
     """
-    _change_node(connection, name, "DRAIN")
+    _mutate(connection, "changeClusterNode", name=name, action="DRAIN")
     while True:
-        states = {node["name"]: node["state"] for node in _fetch_status(connection)["nodes"]}
+        states = {node["name"]: node["state"] for node in _fetch_cluster(connection, STATUS_QUERY)["nodes"]}
         if states.get(name) != "DRAINING":
             break
         if "SERVING" not in states.values():
             exit_with_problems([f"{name} keeps its shards, since no other node can take them: start or resume one"])
-        time.sleep(DRAIN_POLL_SECONDS)
+        time.sleep(POLL_SECONDS)
     typer.echo(f"{name} has no shards, and can be stopped")
 
 
@@ -105,7 +109,7 @@ def resume_node(connection: ConnectionOptions, name: NodeName) -> None:
 
     [bold]memql cluster resume node-2[/bold]
     """
-    _change_node(connection, name, "RESUME")
+    _mutate(connection, "changeClusterNode", name=name, action="RESUME")
     typer.echo(f"{name} gets shards again")
 
 
@@ -116,24 +120,72 @@ def remove_node(connection: ConnectionOptions, name: NodeName) -> None:
 
     [bold]memql cluster remove node-2[/bold]
     """
-    _change_node(connection, name, "REMOVE")
+    _mutate(connection, "changeClusterNode", name=name, action="REMOVE")
     typer.echo(f"{name} is removed")
 
 
-def _change_node(connection: ConnectionOptions, name: str, action: str) -> None:
+def list_tenants(connection: ConnectionOptions, output_format: FormatOption = "table") -> None:
+    """List the tenants with their shards and nodes, and the nodes to which they are pinned.
+
+    [bold]memql cluster tenants[/bold]
+    """
+    rows = [
+        {"tenant": it["name"], "shard": it["shard"], "node": it["node"], "pinned to": it["pinnedNode"]}
+        for it in _fetch_tenants(connection)
+    ]
+    print_rows(rows, output_format)
+
+
+def move_tenant(connection: ConnectionOptions, name: TenantName, node: NodeName) -> None:
+    """Move a tenant to a node and pin it there, for example away from another busy tenant.
+
+    The other tenants of its shard move with it. Waits until the node has them; writes wait for some tenths of a second
+    at most. While the node is stopped or drained, another one has them.
+
+    [bold]memql cluster move acme node-2[/bold]
+    """
+    _mutate(connection, "moveTenant", name=name, node=node)
+    for _ in range(int(MOVE_SECONDS / POLL_SECONDS)):
+        tenants = _fetch_tenants(connection)
+        if shards := [it["shard"] for it in tenants if (it["name"], it["node"]) == (name, node)]:
+            break
+        time.sleep(POLL_SECONDS)
+    else:
+        exit_with_problems([f"{name} is pinned to {node}, but has not moved yet: see memql cluster status"])
+    other_names = [it["name"] for it in tenants if it["shard"] in shards and it["name"] != name]
+    typer.echo(f"{name} is on {node}" + (f", with {', '.join(other_names)} of the same shard" if other_names else ""))
+
+
+def unpin_tenant(connection: ConnectionOptions, name: TenantName) -> None:
+    """Let the cluster choose the node of a tenant again, after [bold]memql cluster move[/bold].
+
+    [bold]memql cluster unpin acme[/bold]
+    """
+    _mutate(connection, "moveTenant", name=name, node=None)
+    typer.echo(f"{name} is not pinned to a node")
+
+
+def _mutate(connection: ConnectionOptions, mutation: str, **input_: str | None) -> None:
     async def request(client: "Client") -> "dict[str, Any] | Refusal":
         client.address_node()
-        return await client.mutate("changeClusterNode", "", {"name": name, "action": action})
+        return await client.mutate(mutation, "", input_)
 
     connection.run("cluster", request)
 
 
-def _fetch_status(connection: ConnectionOptions) -> dict[str, Any]:
+def _fetch_tenants(connection: ConnectionOptions) -> list[dict[str, Any]]:
+    tenants: list[dict[str, Any]] | None = _fetch_cluster(connection, TENANTS_QUERY)["tenants"]
+    if tenants is None:
+        exit_with_problems(["etcd does not respond: see memql cluster status"])
+    return tenants
+
+
+def _fetch_cluster(connection: ConnectionOptions, query: str) -> dict[str, Any]:
     """Return the field `cluster`. Exit with the code for an unavailable cluster if there is no response."""
 
     async def request(client: "Client") -> "dict[str, Any] | Refusal":
         client.address_node()
-        return await client.execute(STATUS_QUERY)
+        return await client.execute(query)
 
     try:
         cluster: dict[str, Any] | None = connection.run("cluster", request)["cluster"]

@@ -5,9 +5,19 @@ from collections.abc import Callable, Iterable, Sequence
 
 import orjson
 
-from memql.errors import Problem, Reason, Refusal, conflict, suggest_name
+from engine.tenant.tenant_source import check_tenant_name
+from memql.errors import Problem, Reason, Refusal, conflict, not_found, suggest_name
 from server.cluster.etcd import Delete, EtcdError, Get, Put, prefix_end
-from server.cluster.status import ClusterStatus, EtcdMember, NodeAction, NodeReport, NodeState, NodeStatus
+from server.cluster.keys import encode_number
+from server.cluster.status import (
+    ClusterStatus,
+    EtcdMember,
+    NodeAction,
+    NodeReport,
+    NodeState,
+    NodeStatus,
+    TenantPlacement,
+)
 from server.cluster.tenants import ETCD_UNAVAILABLE, ClusterTenants
 
 
@@ -81,10 +91,52 @@ class EtcdAdministration:
                 case NodeAction.REMOVE if nodes[name].is_running:
                     return conflict("NODE_RUNNING", f"the node `{name}` is running", "name", "stop it first")
                 case NodeAction.REMOVE:
-                    self._etcd.transact((), (Delete(drain_key), Delete(report_key)))
+                    (pins,) = self._read_prefixes(self._keys.pins)
+                    pin_keys = [self._keys.pins + it.encode() for it, node in pins.items() if node == name.encode()]
+                    self._etcd.transact((), tuple(map(Delete, (drain_key, report_key, *pin_keys))))
                     self._tenants.forget_node(name)
         except EtcdError:
             return ETCD_UNAVAILABLE
+        return None
+
+    # Tenants
+
+    def list_tenants(self) -> list[TenantPlacement] | Refusal:
+        try:
+            uids, owners, pins = self._read_prefixes(self._keys.tenants, self._keys.owners, self._keys.pins)
+        except EtcdError:
+            return ETCD_UNAVAILABLE
+        placements = []
+        for name, uid in uids.items():
+            shard = self._keys.shard_of(uid)
+            owner, pin = (nodes.get(encode_number(shard).decode(), b"").decode() or None for nodes in (owners, pins))
+            placements.append(TenantPlacement(name, shard, owner, pin))
+        return placements
+
+    def move_tenant(self, name: str, node: str | None) -> Refusal | None:
+        if refusal := check_tenant_name(name):
+            return refusal
+        try:
+            uids = self._etcd.transact((), (Get(self._keys.tenants + name.encode()),)).responses[0]
+            if not uids:
+                return not_found("tenant", name, "name")
+            if node is not None and (refusal := self._check_serving(node)):
+                return refusal
+            key = self._keys.pins + encode_number(self._keys.shard_of(uids[0].value))
+            self._etcd.transact((), (Delete(key) if node is None else Put(key, node.encode()),))
+        except EtcdError:
+            return ETCD_UNAVAILABLE
+        return None
+
+    def _check_serving(self, name: str) -> Refusal | None:
+        """Return a refusal unless the node can get shards."""
+        nodes = {node.name: node for node in self.list_nodes()}
+        if name not in nodes:
+            return _unknown_node(name, nodes, "node")
+        if not nodes[name].is_running:
+            return conflict("NODE_NOT_SERVING", f"the node `{name}` is not running", "node", "start it first")
+        if nodes[name].state is not NodeState.SERVING:
+            return conflict("NODE_NOT_SERVING", f"the node `{name}` is drained", "node", f"memql cluster resume {name}")
         return None
 
 

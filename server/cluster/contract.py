@@ -1,13 +1,14 @@
 """What the server uses of its cluster. `ClusterNode` implements it. A server that is alone has none, and doesn't import
 that or a client of etcd."""
 
+from collections.abc import Sequence
 from typing import Protocol
 
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import TenantSource
 from memql.errors import Refusal
 from server.auth.credential_database import CredentialDatabase
-from server.cluster.status import ClusterStatus, NodeAction
+from server.cluster.status import ClusterStatus, NodeAction, TenantPlacement
 
 
 class Administration(Protocol):
@@ -19,6 +20,15 @@ class Administration(Protocol):
 
     def change_node(self, name: str, action: NodeAction) -> Refusal | None:
         """Drain, resume or remove a node. Return why that is refused."""
+        ...
+
+    def list_tenants(self) -> Sequence[TenantPlacement] | Refusal:
+        """Return the shard and the node of each tenant, by name."""
+        ...
+
+    def move_tenant(self, name: str, node: str | None) -> Refusal | None:
+        """Pin the shard of a tenant to a node; with None, unpin it. Return why that is refused. The shard moves
+        afterwards."""
         ...
 
 

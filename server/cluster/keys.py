@@ -6,6 +6,7 @@
 | `report/<node>` | what the node last reported about itself; it stays when the node is gone |
 | `drain/<node>` | empty: the node gives its shards to the others; with its lease if it only stops |
 | `owner/<shard>` | the node that owns the shard; with its lease. The revision of the last change is the epoch |
+| `pin/<shard>` | the node that owns the shard whenever it runs and is not drained |
 | `handover/<shard>` | the next owner of the shard, and the tenants that it opens before; with the lease of the owner |
 | `tenant/<name>` | uid of the tenant |
 | `log/<uid>/<position>` | records from that position, encrypted, with the epoch of their owner |
@@ -52,6 +53,11 @@ class ClusterKeys:
     def drains(self) -> bytes:
         """The common prefix of the nodes that give away their shards."""
         return self._key("drain", "")
+
+    @cached_property
+    def pins(self) -> bytes:
+        """The common prefix of the shards that an operator has moved to a node."""
+        return self._key("pin", "")
 
     @cached_property
     def handovers(self) -> bytes:

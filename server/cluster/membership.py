@@ -138,6 +138,8 @@ class Membership:
         """The URL of each node, as of the last update."""
         self.owners: Mapping[int, str] = {}
         """The node that owns each shard, as of the last update."""
+        self.pins: Mapping[int, str] = {}
+        """The node to which an operator has moved some shards, as of the last update."""
         self.successors: Collection[str] = ()
         """The other nodes that can take over shards, as of the last update."""
         self.handovers: Mapping[int, Handover] = {}
@@ -187,7 +189,7 @@ class Membership:
         lease = self._lease
         if lease is None or not lease.is_valid():
             return
-        prefixes = self._keys.nodes, self._keys.owners, self._keys.drains, self._keys.handovers
+        prefixes = self._keys.nodes, self._keys.owners, self._keys.drains, self._keys.handovers, self._keys.pins
         state = self._etcd.transact((), tuple(Get(prefix, prefix_end(prefix)) for prefix in prefixes))
         nodes = {pair.key.removeprefix(self._keys.nodes).decode(): pair for pair in state.responses[0]}
         owners = {int(pair.key.removeprefix(self._keys.owners), 16): pair for pair in state.responses[1]}
@@ -199,12 +201,14 @@ class Membership:
         self.handovers = {
             int(pair.key.removeprefix(self._keys.handovers), 16): Handover.decode(pair) for pair in state.responses[3]
         }
+        self.pins = {int(it.key.removeprefix(self._keys.pins), 16): it.value.decode() for it in state.responses[4]}
         leases = {node: pair.lease for node, pair in nodes.items()} | {self._node: lease.id}
         if self._node not in nodes or nodes[self._node].lease != lease.id:
             key = self._keys.nodes + self._node.encode()
             self._etcd.transact((), (Put(key, self._url.encode(), lease.id),))
         # If all nodes are drained, they keep their shards.
-        placement = place_shards(leases.keys() - drained_nodes or leases.keys(), self.owners, self._keys.shard_count)
+        serving_nodes = leases.keys() - drained_nodes or leases.keys()
+        placement = place_shards(serving_nodes, self.owners, self.pins, self._keys.shard_count)
         self._release(placement, leases)
         self._claim([shard for shard, node in placement.items() if node == self._node and shard not in owners], lease)
 

@@ -76,6 +76,16 @@ class NodeStatus:
 
 
 @dataclass(frozen=True, slots=True)
+class TenantPlacement:
+    """The shard of a tenant, the node that owns it, and the one to which an operator has moved it."""
+
+    name: str
+    shard: int
+    node: str | None
+    pinned_node: str | None
+
+
+@dataclass(frozen=True, slots=True)
 class EtcdMember:
     """A member of etcd. It has no version if it does not respond. Sizes are in bytes."""
 

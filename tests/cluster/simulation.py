@@ -1,7 +1,7 @@
 """A simulated cluster with faults, and checks of what its clients have seen.
 
 A seed determines everything that happens. Three nodes run the real code on a twin of etcd, while processes are paused
-and killed, disks are lost, clocks jump, and messages are delayed, lost and repeated.
+and killed, disks are lost, clocks jump, operators move the tenant, and messages are delayed, lost and repeated.
 """
 
 import itertools
@@ -32,6 +32,7 @@ from engine.model.record_packing import unpack_records
 from engine.write.committer import OUTCOME_UNKNOWN
 from memql.errors import Refusal
 from server.cluster.etcd import Delete, Get, KeyValue, Put, prefix_end
+from server.cluster.keys import encode_number
 from server.cluster.log.archive import ClusterArchive, TailKey
 from server.cluster.log.tail import LogTail
 from server.cluster.membership import Ownership
@@ -173,7 +174,7 @@ class Simulation:
         if owner := next((each for each in self.nodes if each.tenant and each.tenant.log.is_current()), None):
             node = random.choice([node, owner])
         seconds = random.uniform(0, 3 * LEASE_SECONDS)
-        match random.randrange(6):
+        match random.randrange(7):
             case 0:
                 node.process.paused_until = self.scheduler.time + seconds
             case 1 if not node.process.is_killed:
@@ -191,6 +192,9 @@ class Simulation:
                 key = KEYS.drains + node.name.encode()
                 self.twin.transact((), (Put(key, b""),))
                 self.scheduler.call_after(seconds, partial(self.twin.transact, (), (Delete(key),)))
+            case 6:
+                pin = Put(KEYS.pins + encode_number(0), random.choice(self.nodes).name.encode())
+                self.twin.transact((), (pin,))
 
     def _disturb(self, nodes: list[SimulatedNode], seconds: float) -> None:
         """Delay the messages between nodes and etcd, then lose all of them."""

@@ -12,6 +12,7 @@ from contextlib import suppress
 from typing import Any
 
 import httpx
+import orjson
 import pytest
 from websockets.exceptions import ConnectionClosed
 
@@ -249,3 +250,35 @@ def test_key_is_valid_and_revoked_on_all_nodes(servers: list[ServerProcess]) -> 
     while count_accepting():
         assert sent_at < revoked_at + 1
         sent_at = time.monotonic()
+
+
+def test_moved_tenant_returns_to_its_node(servers: list[ServerProcess]) -> None:
+    """Another node has it while its own is stopped."""
+    execute(servers[0], REMEMBER, text="before the move")
+    owner = find_owner(servers)
+    target = next(server for server in servers if server is not owner)
+    name = target.data.name
+    assert run_command(owner, "move", "default", name) == (0, f"default is on {name}\n")
+    assert find_owner([target])
+    (row,) = orjson.loads(run_command(owner, "tenants", "--format", "json")[1])
+    assert (row["tenant"], row["node"], row["pinned to"]) == ("default", name, name)
+    target.stop()
+    execute(owner, REMEMBER, text="while its node is stopped")
+    assert move(owner, "default", name) == ("NODE_NOT_SERVING", "node")
+    assert move(owner, "default", "node-9") == ("NOT_FOUND", "node")
+    assert move(owner, "nobody", owner.data.name) == ("NOT_FOUND", "name")
+    target.start()
+    assert find_owner([target])
+    texts = [memory["text"] for memory in execute(target, READS[0])["memories"]["nodes"]]
+    assert texts[-2:] == ["before the move", "while its node is stopped"]
+    assert run_command(owner, "unpin", "default") == (0, "default is not pinned to a node\n")
+    assert execute(owner, "{ cluster { tenants { pinnedNode } } }")["cluster"]["tenants"] == [{"pinnedNode": None}]
+
+
+def move(server: ServerProcess, tenant: str, node: str) -> tuple[str, str]:
+    """Return the code and the place of the problem for which a move is refused."""
+    mutation = """mutation ($input: MoveTenantInput!) {
+      moveTenant(input: $input) { ... on Error { problems { code place } } }
+    }"""
+    (problem,) = execute(server, mutation, input={"name": tenant, "node": node})["moveTenant"]["problems"]
+    return problem["code"], problem["place"]

@@ -10,8 +10,8 @@ from tests.cluster.simulation import simulate
 SEEDS = 2_000
 NOTICING_SEEDS = {
     "guard-from-response": 76,
-    "no-read-guard": 22,
-    "owner-reads-after-handover": 15,
+    "no-read-guard": 15,
+    "owner-reads-after-handover": 18,
     "retry-at-new-position": 30,
 }
 """Seeds to try first, where many others notice nothing."""

@@ -61,7 +61,7 @@ class Follower:
         followed_shards = set[int]()
         for owner in set(owners.values()) - {node}:
             remaining = {shard: other for shard, other in owners.items() if other != owner}
-            placement = place_shards({*nodes, node} - {owner}, remaining, shard_count)
+            placement = place_shards({*nodes, node} - {owner}, remaining, self._tenants.membership.pins, shard_count)
             followed_shards |= {shard for shard, it in owners.items() if it == owner and placement[shard] == node}
         return followed_shards
 

@@ -1,17 +1,19 @@
-"""The mutation that maintains the nodes of a cluster. It needs an administrator of all tenants."""
+"""The mutations that maintain a cluster. They need an administrator of all tenants."""
 
 import asyncio
+from collections.abc import Callable
 from enum import Enum
 from typing import Any
 
 import strawberry
 import structlog
 
-from memql.errors import conflict
+from memql.errors import Refusal, conflict
+from server.cluster.contract import Administration
 from server.cluster.status import NodeAction
-from server.graphql.context import ResolverInfo
+from server.graphql.context import Context, ResolverInfo
 from server.graphql.mutations.field import create_mutation
-from server.graphql.types.fields import field
+from server.graphql.types.fields import field, optional_field
 from server.graphql.types.scalars import member
 
 log = structlog.get_logger("memql")
@@ -35,18 +37,42 @@ class ChangeClusterNodePayload:
     name: str = field("Name of the node.")
 
 
-async def _change_node(info: ResolverInfo, input_: ChangeClusterNodeInput) -> Any:
-    context, action = info.context, NodeAction(input_.action.value)
+@strawberry.input(description="A tenant of the cluster, and the node that should have it.")
+class MoveTenantInput:
+    name: str = field("Name of the tenant.")
+    node: str | None = optional_field("Name of the node. If it is null or omitted, the cluster chooses the node again.")
+
+
+@strawberry.type(description="A tenant that is about to move. `cluster.tenants` shows when it has arrived.")
+class MoveTenantPayload:
+    name: str = field("Name of the tenant.")
+
+
+async def _administer(context: Context, action: Callable[[Administration], Refusal | None]) -> Refusal | None:
+    """Run an action in a thread, if the caller may change the cluster."""
     if refusal := context.identity.check_server_administrator():
         return refusal
     if (cluster := context.tenants.cluster) is None:
         return conflict("NO_CLUSTER", "this server is alone", "", "set `cluster.etcd` to start a cluster")
-    if refusal := await asyncio.to_thread(cluster.administration.change_node, input_.name, action):
+    return await asyncio.to_thread(action, cluster.administration)
+
+
+async def _change_node(info: ResolverInfo, input_: ChangeClusterNodeInput) -> Any:
+    action = NodeAction(input_.action.value)
+    if refusal := await _administer(info.context, lambda cluster: cluster.change_node(input_.name, action)):
         return refusal
-    log.info("a node was changed", node=input_.name, action=action.value, by=context.principal.id)
+    log.info("a node was changed", node=input_.name, action=action.value, by=info.context.principal.id)
     return ChangeClusterNodePayload(name=input_.name)
 
 
-CHANGE_CLUSTER_NODE = create_mutation(
-    "changeClusterNode", ChangeClusterNodeInput, ChangeClusterNodePayload, _change_node
+async def _move_tenant(info: ResolverInfo, input_: MoveTenantInput) -> Any:
+    if refusal := await _administer(info.context, lambda cluster: cluster.move_tenant(input_.name, input_.node)):
+        return refusal
+    log.info("a tenant was moved", tenant=input_.name, node=input_.node, by=info.context.principal.id)
+    return MoveTenantPayload(name=input_.name)
+
+
+CLUSTER_MUTATIONS = (
+    create_mutation("changeClusterNode", ChangeClusterNodeInput, ChangeClusterNodePayload, _change_node),
+    create_mutation("moveTenant", MoveTenantInput, MoveTenantPayload, _move_tenant),
 )

@@ -3,7 +3,7 @@
 from strawberry.tools import create_type
 
 from server.graphql.mutations.batch import WRITE_BATCH
-from server.graphql.mutations.cluster import CHANGE_CLUSTER_NODE
+from server.graphql.mutations.cluster import CLUSTER_MUTATIONS
 from server.graphql.mutations.commands import COMMAND_MUTATIONS
 from server.graphql.mutations.consolidation import CONSOLIDATE
 from server.graphql.mutations.erasure import ERASE
@@ -22,7 +22,7 @@ Mutation = create_type(
         MEMQL_WRITE,
         *KEY_MUTATIONS,
         *TENANT_MUTATIONS,
-        CHANGE_CLUSTER_NODE,
+        *CLUSTER_MUTATIONS,
         CONSOLIDATE,
         UPDATE_INSIGHTS,
         APPLY_RETENTION_RULES,

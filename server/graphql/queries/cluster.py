@@ -5,6 +5,7 @@ from enum import Enum
 
 import strawberry
 
+from memql.errors import Refusal
 from server.cluster.status import ClusterState, ClusterStatus, EtcdMember, NodeState, NodeStatus
 from server.graphql.context import ResolverInfo
 from server.graphql.types.errors import RefusalError
@@ -64,6 +65,22 @@ class ClusterProblem:
     is_critical: bool = field("Whether some tenants can't be used.")
 
 
+@strawberry.type(description="A tenant of a cluster, and the node that has it.")
+class ClusterTenant:
+    name: str = field("Name of the tenant.")
+    shard: int = field("Its shard. All tenants of a shard have the same node.")
+    node: str | None = field("The node that owns it; null while there is none.")
+    pinned_node: str | None = field("The node to which `moveTenant` has pinned the shard; null if there is none.")
+
+
+async def _read_tenants(info: ResolverInfo) -> list[ClusterTenant] | None:
+    assert info.context.tenants.cluster, "otherwise the parent of this field is null"
+    placements = await asyncio.to_thread(info.context.tenants.cluster.administration.list_tenants)
+    if isinstance(placements, Refusal):
+        return None
+    return [ClusterTenant(name=it.name, shard=it.shard, node=it.node, pinned_node=it.pinned_node) for it in placements]
+
+
 @strawberry.type(name="Cluster", description="The state of a cluster, as one of its nodes sees it.")
 class ClusterOverview:
     name: str = field("Name of the cluster.")
@@ -76,6 +93,9 @@ class ClusterOverview:
     etcd_members: list[ClusterEtcdMember] = field("The members of etcd.")
     nodes: list[ClusterNode] = field("The nodes, by name.")
     problems: list[ClusterProblem] = field("What is wrong; empty if the cluster is sound.")
+    tenants: list[ClusterTenant] | None = strawberry.field(
+        resolver=_read_tenants, description="All tenants with their nodes, by name; null if etcd does not respond."
+    )
 
 
 async def read_cluster(info: ResolverInfo) -> ClusterOverview | None:

@@ -245,6 +245,12 @@ MUTATIONS: Sequence[MutationEntry] = (
         scope=Scope.ADMIN,
     ),
     MutationEntry(
+        "moveTenant", None,
+        "Moves a tenant to a node of the cluster, with the other tenants of its shard, and pins it there. While that "
+        "node is stopped or drained, another one has it.",
+        scope=Scope.ADMIN,
+    ),
+    MutationEntry(
         "consolidate", None,
         "Finds facts in events that were consolidated before, by the present method. Each call reads the next events; "
         "repeat it with `after` until `lastEvent` is null. New events need no call.",

@@ -492,6 +492,7 @@ MUTATIONS: Mapping[str, Inputs] = {
     "applyRetentionRules": [{"dryRun": True}, {}],
     "consolidate": [{"dryRun": True}, {}],
     "changeClusterNode": [{"name": "node-1", "action": "DRAIN"}],
+    "moveTenant": [{"name": "default", "node": "node-1"}],
 }
 """The inputs of each mutation. Every role runs them in this order, in both tenants."""
 
@@ -516,6 +517,7 @@ PAYLOADS = {
             "restoreTenant",
             "recoverTenant",
             "changeClusterNode",
+            "moveTenant",
             "rebuildStores",
             "updateInsights",
             "applyRetentionRules",

@@ -7,6 +7,7 @@ import signal
 from collections.abc import AsyncIterator, Callable
 from contextlib import AbstractAsyncContextManager, asynccontextmanager
 
+from tests.soak.cluster_faults.clients import TENANTS
 from tests.soak.cluster_faults.node import SLOW_ARCHIVE_FILE
 from tests.soak.cluster_faults.proxied_cluster import ETCD_QUOTA, LEASE_SECONDS, ProxiedCluster
 
@@ -53,9 +54,17 @@ async def restart_node(cluster: ProxiedCluster) -> AsyncIterator[None]:
 @asynccontextmanager
 async def drain_node(cluster: ProxiedCluster) -> AsyncIterator[None]:
     node = cluster.choose_node()
-    await cluster.change_node(node, "DRAIN")
+    await cluster.administer("changeClusterNode", f'name: "{node.name}", action: DRAIN')
     yield
-    await cluster.change_node(node, "RESUME")
+    await cluster.administer("changeClusterNode", f'name: "{node.name}", action: RESUME')
+
+
+@asynccontextmanager
+async def move_tenant(cluster: ProxiedCluster) -> AsyncIterator[None]:
+    tenant = cluster.random.choice(TENANTS)
+    await cluster.administer("moveTenant", f'name: "{tenant}", node: "{cluster.choose_node().name}"')
+    yield
+    await cluster.administer("moveTenant", f'name: "{tenant}"')
 
 
 @asynccontextmanager
@@ -204,6 +213,7 @@ FAULTS: dict[str, Fault] = {
     "node paused": pause_node,
     "node restarted": restart_node,
     "node drained": drain_node,
+    "tenant moved": move_tenant,
     "node added": add_node,
     "node's disk full": fill_disk,
     "node cut off from etcd": cut_node_off_from_etcd,

@@ -136,20 +136,18 @@ class ProxiedCluster:
                 await asyncio.sleep(0.2)
         raise TimeoutError("etcd does not respond")
 
-    async def change_node(self, node: ProxiedNode, action: str) -> None:
-        """Drain or resume a node, by way of any other, until one accepts it."""
-        mutation = (
-            f'mutation {{ changeClusterNode(input: {{name: "{node.name}", action: {action}}}) {{ __typename }} }}'
-        )
+    async def administer(self, field: str, input_fields: str) -> None:
+        """Send a mutation that changes the cluster to any node, until one accepts it."""
+        mutation = f"mutation {{ {field}(input: {{{input_fields}}}) {{ __typename }} }}"
         async with httpx.AsyncClient(timeout=5, trust_env=False) as http:
             for _ in range(100):
                 with suppress(httpx.HTTPError):
                     headers = {"x-memql-node": "local"}
                     response = await http.post(self.choose_url(), json={"query": mutation}, headers=headers)
-                    if "ChangeClusterNodePayload" in response.text:
+                    if "Payload" in response.text:
                         return
                 await asyncio.sleep(0.2)
-        raise TimeoutError(f"no node can change {node.name}")
+        raise TimeoutError(f"no node accepts {mutation}")
 
 
 @asynccontextmanager
