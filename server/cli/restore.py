@@ -143,7 +143,7 @@ async def install_tenant(
     with workspace.open() as draft:
         journal = write_journal(draft)
         if settings.cluster.etcd:
-            from server.cluster.tenant_import import import_tenant
+            from server.cluster.operations.tenant_import import import_tenant
 
             return import_tenant(settings, name, source, draft) or describe_journal(name, journal)
         workspace.complete()

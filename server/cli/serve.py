@@ -77,7 +77,7 @@ def serve(
 
             if problem := find_certificate_problem(settings.cluster):
                 exit_with_problems([problem])
-            node = ClusterNode(settings, url, SystemClock())
+            node = ClusterNode(settings, url, SystemClock(), schema.documents.trusted_ids)
             if problem := node.find_start_problem():
                 exit_with_problems([problem])
         with closing(open_key_store(settings, SystemClock(), node.credentials if node else None)) as store:

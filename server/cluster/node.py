@@ -4,7 +4,7 @@ import dataclasses
 import os
 import shutil
 import threading
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Collection
 from contextlib import suppress
 from pathlib import Path
 from typing import TypeVar
@@ -14,11 +14,11 @@ import structlog
 
 from engine.backup.storage import open_storage
 from engine.clock import ClusterClock
+from engine.model.record_format import RECORD_VERSION
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Refusal
 from server import __version__
-from server.cluster.administration import EtcdAdministration
 from server.cluster.archiver import Archiver
 from server.cluster.copies.follower import Follower
 from server.cluster.copies.open_copies import OpenCopies
@@ -28,10 +28,12 @@ from server.cluster.copies.usage_reports import UsageReports
 from server.cluster.credentials import SharedCredentials
 from server.cluster.etcd import EtcdError, Put
 from server.cluster.keys import ClusterKeys
-from server.cluster.member_file import Member, find_member
+from server.cluster.member_file import find_member
 from server.cluster.membership import STOP_SECONDS, Membership
+from server.cluster.operations.administration import EtcdAdministration
+from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
 from server.cluster.secure_connections import connect_to_etcd
-from server.cluster.status import NodeReport, NodeStatus
+from server.cluster.status import NodeReport
 from server.cluster.tenants import ClusterTenants
 from server.config.settings import Settings
 
@@ -55,10 +57,12 @@ log = structlog.get_logger("memql")
 class ClusterNode:
     """The connection to etcd, and the threads that keep this node in the cluster. It is a `Cluster`."""
 
-    def __init__(self, settings: Settings, url: str, clock: ClusterClock) -> None:
+    def __init__(self, settings: Settings, url: str, clock: ClusterClock, document_ids: Collection[str]) -> None:
+        """`document_ids` are those of the trusted documents of this server."""
         options, member = settings.cluster, find_member(settings.data)
         assert member, "the server has joined the cluster"
         self._settings = settings
+        self._shared_settings = describe_shared_settings(settings, document_ids)
         self._member = member
         self._clock = clock
         self._url = options.url or url
@@ -85,7 +89,7 @@ class ClusterNode:
         deadline = self._clock.monotonic() + _CONNECT_SECONDS
         while True:
             try:
-                return _find_conflict(self._member, self.administration.list_nodes())
+                return find_join_problem(self._member, self.administration.list_nodes())
             except EtcdError:
                 if self._clock.monotonic() > deadline:
                     hint = "start it, and check the addresses and certificates"
@@ -213,19 +217,12 @@ class ClusterNode:
             is_disk_full=self._is_disk_full,
             archive_problem=self.tenants.archive_problem,
             unpurged_places=self.tenants.unpurged_places,
+            record_version=RECORD_VERSION,
+            settings=self._shared_settings,
         )
         self._etcd.transact(
             (), (Put(self._keys.reports + self._member.node.encode(), orjson.dumps(dataclasses.asdict(report))),)
         )
-
-
-def _find_conflict(member: Member, nodes: Iterable[NodeStatus]) -> Problem | None:
-    """Return why `member` can't run beside these nodes."""
-    for node in nodes:
-        if node.name == member.node and node.report.id != member.id and node.is_running:
-            message = f"the node `{node.name}` is running already, at {node.report.url}"
-            return Problem("CLUSTER_NODE_EXISTS", message, "cluster.node", "give each node another name")
-    return None
 
 
 def read_memory_size() -> int:

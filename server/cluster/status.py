@@ -59,6 +59,10 @@ class NodeReport:
     """Why it can't move records to the archive."""
     unpurged_places: Mapping[str, Sequence[str]] = field(default_factory=dict)
     """Where content may be left that was erased from its tenants."""
+    record_version: int = 4
+    """The format in which it writes records. Nodes that don't report it have the fourth."""
+    settings: Mapping[str, str] = field(default_factory=dict)
+    """The settings that all nodes should share, as far as they differ from the defaults."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -132,6 +136,15 @@ class ClusterStatus:
             return ClusterState.UNAVAILABLE
         return ClusterState.DEGRADED if self.problems else ClusterState.SOUND
 
+    @property
+    def summary(self) -> object:
+        """A value that changes with the status, but not with its times and sizes."""
+        return (
+            [(node.name, node.state, node.owned_shards) for node in self.nodes],
+            [(member.address, member.version, member.is_leader) for member in self.etcd_members],
+            [problem.hint for problem in self.problems],
+        )
+
 
 def _find_problems(status: ClusterStatus) -> Iterator[ClusterProblem]:
     """Yield the problems of a cluster, the critical ones first."""
@@ -157,6 +170,15 @@ def _find_problems(status: ClusterStatus) -> Iterator[ClusterProblem]:
         names = ", ".join(sorted({report.embedder or "none" for report in running}))
         hint = "set the same embedder everywhere, or a tenant's search changes when it moves"
         yield ClusterProblem(f"the nodes use different embedding models: {names}", hint)
+    yield from _find_setting_problems([node for node in status.nodes if node.is_running])
+
+
+def _find_setting_problems(nodes: Sequence[NodeStatus]) -> Iterator[ClusterProblem]:
+    for name in sorted({name for node in nodes for name in node.report.settings}):
+        values = {node.name: node.report.settings.get(name, "the default") for node in nodes}
+        if len(set(values.values())) > 1:
+            message = f"`{name}` differs: " + ", ".join(f"{value} on {node}" for node, value in values.items())
+            yield ClusterProblem(message, f"set the same `{name}` everywhere, or responses depend on the node")
 
 
 def _find_member_problems(member: EtcdMember, quota: int) -> Iterator[ClusterProblem]:

@@ -37,6 +37,7 @@ from server.graphql.context import Context, TenantAccess
 from server.graphql.execution.documents import resolve_document_id
 from server.graphql.policy.cost_rates import WINDOW_SECONDS
 from server.graphql.schema import NO_SUCH_OPERATION, Schema, format_errors, make_schema
+from server.graphql.subscriptions.cluster import watches_cluster
 from server.graphql.subscriptions.operation_stream import (
     Caller,
     Operation,
@@ -220,8 +221,9 @@ class Endpoint(GraphQL[Context, None]):
         """Yield the messages of an operation from the node that has its tenant. If another node takes over, a
         subscription goes on there behind the last message. Raises `OwnerLostError` if that is not possible."""
         after: str | None = None
+        is_local = watches_cluster(operation, caller, self.schema.documents)
         while True:
-            response = await self.forwarder.open_stream(operation, caller, after)
+            response = None if is_local else await self.forwarder.open_stream(operation, caller, after)
             is_remote, closing = response is not None, self.streams.closing
             messages = read_messages(response, closing) if response else self.streams.run(operation, caller, after)
             try:

@@ -259,7 +259,7 @@ def test_moved_tenant_returns_to_its_node(servers: list[ServerProcess]) -> None:
     target = next(server for server in servers if server is not owner)
     name = target.data.name
     assert run_command(owner, "move", "default", name) == (0, f"default is on {name}\n")
-    assert find_owner([target])
+    assert find_owner([target]) is target
     (row,) = orjson.loads(run_command(owner, "tenants", "--format", "json")[1])
     assert (row["tenant"], row["node"], row["pinned to"]) == ("default", name, name)
     target.stop()
@@ -268,7 +268,7 @@ def test_moved_tenant_returns_to_its_node(servers: list[ServerProcess]) -> None:
     assert move(owner, "default", "node-9") == ("NOT_FOUND", "node")
     assert move(owner, "nobody", owner.data.name) == ("NOT_FOUND", "name")
     target.start()
-    assert find_owner([target])
+    assert find_owner([target]) is target
     texts = [memory["text"] for memory in execute(target, READS[0])["memories"]["nodes"]]
     assert texts[-2:] == ["before the move", "while its node is stopped"]
     assert run_command(owner, "unpin", "default") == (0, "default is not pinned to a node\n")
@@ -282,3 +282,17 @@ def move(server: ServerProcess, tenant: str, node: str) -> tuple[str, str]:
     }"""
     (problem,) = execute(server, mutation, input={"name": tenant, "node": node})["moveTenant"]["problems"]
     return problem["code"], problem["place"]
+
+
+async def test_administrator_watches_the_owner_fail(servers: list[ServerProcess]) -> None:
+    """The node that has the client responds itself, so the subscription does not depend on any other."""
+    execute(servers[0], "{ position }")
+    owner = find_owner(servers)
+    entry = next(server for server in servers if server is not owner)
+    async with connect_websocket(entry.url) as socket:
+        await socket.subscribe("subscription { clusterChanged { ... on Cluster { node nodes { name state } } } }")
+        assert (await socket.data())["node"] == entry.data.name
+        for action, state in ((owner.kill, "LOST"), (owner.start, "SERVING")):
+            await asyncio.to_thread(action)
+            while {"name": owner.data.name, "state": state} not in (await socket.data())["nodes"]:
+                pass

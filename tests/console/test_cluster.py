@@ -55,7 +55,7 @@ def test_administrator_drains_a_node(browser: Browser, tmp_path: Path) -> None:
         page = browser.new_context(base_url=node.url.removesuffix("/graphql")).new_page()
         page.goto("/")
         page.get_by_role("navigation").get_by_role("link", name="Cluster").click()
-        row = page.get_by_role("row", name="node-1")
+        row = page.get_by_role("table", name="Nodes").get_by_role("row", name="node-1")
         expect(row).to_contain_text("Serving")
         expect(page.get_by_role("main")).to_contain_text("64 of 64 have an owner")
         assert find_violations(page) == []
@@ -67,3 +67,27 @@ def test_administrator_drains_a_node(browser: Browser, tmp_path: Path) -> None:
         expect(row).to_contain_text("Serving")
         page.context.close()
         node.stop()
+
+
+@requires_etcd
+def test_administrator_moves_a_tenant(browser: Browser, tmp_path: Path) -> None:
+    with run_etcd(tmp_path) as etcd:
+        nodes = etcd.create_nodes(tmp_path, 2)
+        for node in nodes:
+            node.start()
+        record(nodes[0], "A gull")
+        page = browser.new_context(base_url=nodes[0].url.removesuffix("/graphql")).new_page()
+        page.goto("/cluster")
+        row = page.get_by_role("table", name="Tenants").get_by_role("row", name="default")
+        expect(row).to_be_visible()
+        assert find_violations(page) == []
+        row.get_by_role("button", name="Move").click()
+        page.get_by_role("dialog").get_by_role("button", name="Node").click()
+        page.get_by_role("option", name="node-2").click()
+        page.get_by_role("dialog").get_by_role("button", name="Move").click()
+        expect(row.get_by_role("cell", name="node-2")).to_have_count(2)
+        assert find_owner(nodes) is nodes[1]
+        row.get_by_role("button", name="Unpin").click()
+        page.get_by_role("dialog").get_by_role("button", name="Unpin").click()
+        expect(row.get_by_role("button", name="Unpin")).to_have_count(0)
+        page.context.close()

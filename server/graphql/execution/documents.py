@@ -6,7 +6,7 @@ digits, as in the GraphQL over HTTP specification, and is never valid GraphQL. N
 
 import hashlib
 import re
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from operator import attrgetter
 from pathlib import Path
@@ -122,6 +122,10 @@ class DocumentRegistry:
                 place = f", line {error.locations[0].line}" if error.locations else ""
                 problems.append(Problem("BAD_DOCUMENT", error.message, f"{id_}{place}", "generate the manifest anew"))
         return problems
+
+    @property
+    def trusted_ids(self) -> Collection[str]:
+        return self._trusted_documents.keys()
 
     def add_hint(self, error: GraphQLError) -> GraphQLError:
         """Return the error with the names that the schema has, if it is about an unknown one."""

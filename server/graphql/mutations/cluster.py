@@ -8,11 +8,12 @@ from typing import Any
 import strawberry
 import structlog
 
-from memql.errors import Refusal, conflict
+from memql.errors import Refusal
 from server.cluster.contract import Administration
 from server.cluster.status import NodeAction
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.mutations.field import create_mutation
+from server.graphql.queries.cluster import NO_CLUSTER
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.scalars import member
 
@@ -53,7 +54,7 @@ async def _administer(context: Context, action: Callable[[Administration], Refus
     if refusal := context.identity.check_server_administrator():
         return refusal
     if (cluster := context.tenants.cluster) is None:
-        return conflict("NO_CLUSTER", "this server is alone", "", "set `cluster.etcd` to start a cluster")
+        return NO_CLUSTER
     return await asyncio.to_thread(action, cluster.administration)
 
 

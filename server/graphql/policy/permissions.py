@@ -50,7 +50,7 @@ REQUIRED_SCOPES: Mapping[str, Mapping[str, Scope]] = {
         ),
         _READ,
     )
-    | {"auditRecorded": Scope.AUDIT},
+    | {"auditRecorded": Scope.AUDIT, "clusterChanged": _ADMIN},
 }  # fmt: skip
 
 

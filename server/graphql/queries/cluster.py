@@ -5,12 +5,14 @@ from enum import Enum
 
 import strawberry
 
-from memql.errors import Refusal
+from memql.errors import Refusal, conflict
 from server.cluster.status import ClusterState, ClusterStatus, EtcdMember, NodeState, NodeStatus
 from server.graphql.context import ResolverInfo
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Timestamp, member
+
+NO_CLUSTER = conflict("NO_CLUSTER", "this server is alone", "", "set `cluster.etcd` to start a cluster")
 
 
 @strawberry.enum(name="ClusterState", description="Whether a cluster serves all tenants.")
@@ -102,10 +104,10 @@ async def read_cluster(info: ResolverInfo) -> ClusterOverview | None:
     if refusal := info.context.identity.check_server_administrator():
         raise RefusalError(refusal)
     cluster = info.context.tenants.cluster
-    return _build_overview(await asyncio.to_thread(cluster.administration.read_status)) if cluster else None
+    return build_overview(await asyncio.to_thread(cluster.administration.read_status)) if cluster else None
 
 
-def _build_overview(status: ClusterStatus) -> ClusterOverview:
+def build_overview(status: ClusterStatus) -> ClusterOverview:
     return ClusterOverview(
         name=status.name, state=State(status.state.value), node=status.node, shard_count=status.shard_count,
         unowned_shards=status.unowned_shards, lease_seconds=status.lease_seconds,

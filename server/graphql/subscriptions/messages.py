@@ -9,6 +9,7 @@ from graphql import GraphQLError
 from strawberry.scalars import JSON
 
 from server.graphql.execution.field_access import ReportedValue
+from server.graphql.queries.cluster import ClusterOverview
 from server.graphql.queries.memql import MemqlColumn, MemqlError
 from server.graphql.queries.operations import Consolidation
 from server.graphql.queries.search.hits import SearchConnection
@@ -207,6 +208,7 @@ SEARCH_UNION = _union(
     "SearchEvent", "The results of a search, the progress of consolidation while it waits for memories, or an error.",
     SearchResults, Consolidation,
 )  # fmt: skip
+CLUSTER_UNION = _union("ClusterEvent", "The state of the cluster, or an error.", ClusterOverview)
 
 
 def resume_message(after: str | None, reason: str) -> ResumeAfter:

@@ -121,6 +121,8 @@ class StreamContext(Context):
         self.end_reason: EndReason = "closing"
         self._streams = streams
         self.caller = caller
+        self.closing = streams.closing
+        """Set when the server stops."""
 
     async def get_tenant(self) -> Tenant | Refusal:
         """Return the tenant of the operation."""

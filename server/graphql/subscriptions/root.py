@@ -1,4 +1,4 @@
-"""The fields of Subscription. Every message has a cursor from which a client can resume."""
+"""The fields of Subscription. Every message about changed data has a cursor from which a client can resume."""
 
 from collections.abc import AsyncGenerator
 from typing import Annotated, Any, Protocol, TypeAlias
@@ -12,6 +12,7 @@ from server.graphql.queries.memql import Params, Text
 from server.graphql.queries.search.hits import First
 from server.graphql.queries.search.inputs import Search
 from server.graphql.subscriptions.audit import AuditFeed
+from server.graphql.subscriptions.cluster import watch_cluster
 from server.graphql.subscriptions.feeds import RecordSubscription
 from server.graphql.subscriptions.items import ItemFeed
 from server.graphql.subscriptions.live import LiveQuerySubscription
@@ -19,6 +20,7 @@ from server.graphql.subscriptions.messages import (
     AUDIT_UNION,
     CHANGE_MESSAGES,
     CHANGE_UNIONS,
+    CLUSTER_UNION,
     ITEM_UNION,
     LIVE_UNION,
     RELATION_UNION,
@@ -151,6 +153,10 @@ def _search_stream(info: StreamInfo, input_: Search, first: First = 10) -> Messa
     return _select_messages(info, SearchSubscription(info, input_, first), None)
 
 
+def _cluster_changes(info: StreamInfo) -> MessageStream:
+    return watch_cluster(info.context)
+
+
 @strawberry.type(
     description="Subscriptions, over a WebSocket (graphql-transport-ws) or server-sent events. Changes of data that "
     "you may not see send no message."
@@ -198,4 +204,11 @@ class Subscription:
         description="Sends the results of a search twice: first those found by words alone, then the final ranking, "
         "equal to that of `search`. Without an embedding model only the final ranking is sent.",
         directives=[Cost(weight=40, multipliers=["first"])],
+    )
+    cluster_changed: Any = strawberry.subscription(
+        resolver=_cluster_changes,
+        graphql_type=CLUSTER_UNION,
+        description="Sends the state of the cluster, and again within a second when nodes, their shards, the members "
+        "of etcd or the problems change. For administrators of the whole server. It ends when the node stops.",
+        directives=[_SUBSCRIPTION_COST],
     )

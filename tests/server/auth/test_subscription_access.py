@@ -244,9 +244,20 @@ async def wait_until_quiet(recorders: Sequence[MessageRecorder], seconds: float 
 
 
 def test_every_subscription_has_a_test_and_a_required_scope() -> None:
-    assert (
-        root_fields("Subscription") == ARGUMENTS.keys() == SELECTIONS.keys() == REQUIRED_SCOPES["Subscription"].keys()
-    )
+    assert root_fields("Subscription") == REQUIRED_SCOPES["Subscription"].keys()
+    assert root_fields("Subscription") - {"clusterChanged"} == ARGUMENTS.keys() == SELECTIONS.keys()
+
+
+async def test_only_administrators_of_the_server_watch_the_cluster(open_server: Callable[..., Any]) -> None:
+    """Those of a tenant are refused before they learn that this server is alone."""
+    document = "subscription { clusterChanged { __typename ... on Error { message } } }"
+    async with open_server(requests=REQUEST_LIMITS) as server, server.listening() as url:
+        client, _ = await create_tenant_pair(server)
+        tenant_administrator = {"authorization": f"Bearer {client.keys['admin']}"}
+        for payload, expected in ((tenant_administrator, "Forbidden"), ({}, "Conflict")):
+            async with connect_websocket(url, payload) as socket:
+                await socket.subscribe(document)
+                assert (await socket.data())["__typename"] == expected
 
 
 @pytest.mark.timeout(300)

@@ -1,10 +1,14 @@
-"""What the status of a cluster names as a problem, and how bad it is."""
+"""What the status of a cluster names as a problem, how bad it is, and which nodes can't join."""
 
 from dataclasses import replace
 from typing import Any
 
 import pytest
 
+from engine.limits import Limits
+from engine.model.record_format import RECORD_VERSION
+from server.cluster.member_file import Member
+from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
 from server.cluster.status import (
     ClusterState,
     ClusterStatus,
@@ -13,6 +17,7 @@ from server.cluster.status import (
     NodeState,
     NodeStatus,
 )
+from server.config.settings import Settings
 
 REPORT = NodeReport(
     id="a", url="http://a", version="1.0", embedder="minilm", reported_at=0, started_at=0, open_tenants=1,
@@ -50,6 +55,10 @@ def test_sound_cluster_has_no_problems() -> None:
         ),
         ({"nodes": [NODES[0], replace(NODES[1], report=replace(REPORT, version="1.1"))]}, "versions: 1.0, 1.1"),
         ({"nodes": [NODES[0], replace(NODES[1], report=replace(REPORT, embedder=None))]}, "models: minilm, none"),
+        (
+            {"nodes": [NODES[0], replace(NODES[1], report=replace(REPORT, settings={"limits.read_rows": "50"}))]},
+            "`limits.read_rows` differs: the default on a, 50 on b",
+        ),
     ],
 )  # fmt: skip
 def test_degraded_cluster_says_what_is_wrong(changes: dict[str, Any], message: str) -> None:
@@ -74,3 +83,30 @@ def test_cluster_is_unavailable_if_tenants_wait(changes: dict[str, Any]) -> None
     status = replace(STATUS, **changes)
     assert status.problems[0].is_critical
     assert status.state is ClusterState.UNAVAILABLE
+
+
+def test_nodes_compare_the_settings_that_responses_depend_on() -> None:
+    """Addresses and sizes of caches may differ."""
+    settings = Settings(port=1, create_tenants=True, limits=Limits(read_rows=50, item_memory=1_000_000))
+    assert describe_shared_settings(settings, ()) == {"create_tenants": "True", "limits.read_rows": "50"}
+    first, reordered, other = (describe_shared_settings(Settings(), ids) for ids in ("ab", "ba", "ac"))
+    assert first == reordered != other
+
+
+@pytest.mark.parametrize(
+    ("name", "state", "version_difference", "code"),
+    [
+        ("a", NodeState.SERVING, 0, None),
+        ("new", NodeState.SERVING, 0, "CLUSTER_NODE_EXISTS"),
+        ("new", NodeState.LOST, 0, None),
+        ("a", NodeState.STOPPED, 1, "CLUSTER_VERSION"),
+        ("a", NodeState.DRAINED, -1, "CLUSTER_VERSION"),
+        ("a", NodeState.STOPPED, -1, None),
+    ],
+)
+def test_node_joins_if_all_can_read_its_records_and_it_theirs(
+    name: str, state: NodeState, version_difference: int, code: str | None
+) -> None:
+    node = NodeStatus(name, state, 0, replace(REPORT, record_version=RECORD_VERSION + version_difference))
+    problem = find_join_problem(Member("test", "new", "id of new"), [node])
+    assert (problem and problem.code) == code

@@ -9,6 +9,7 @@ import { Empty, Loaded } from "../../ui/States";
 import { ConfirmButton } from "./ConfirmButton";
 import styles from "./operate.module.css";
 import { Table } from "./Table";
+import { TenantNodes } from "./TenantNodes";
 import { text } from "./text";
 
 type Cluster = NonNullable<ClusterStateQuery["cluster"]>;
@@ -103,6 +104,7 @@ function Overview({ cluster, refresh }: { cluster: Cluster; refresh: () => Promi
           ))}
         </Table>
       </Section>
+      <TenantNodes nodes={cluster.nodes.filter((node) => node.state === "SERVING").map(({ name }) => name)} />
       <Section title={text.members}>
         <Table label={text.members} columns={[text.address, text.state, text.size, text.version]}>
           {cluster.etcdMembers.map(({ address, version, isLeader, databaseSize }) => (

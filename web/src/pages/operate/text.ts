@@ -181,6 +181,20 @@ export const text = {
   removeNodeTitle: (node: string) => `Remove ${node} from the list?`,
   removeNodeText:
     "Do this if it will not come back. Its data directory has copies of the tenants: delete it.",
+  clusterTenants: "Tenants",
+  findTenant: (count: number, shown: number) =>
+    `Find one of ${count.toLocaleString()} tenants; the first ${String(shown)} are shown`,
+  tenant: "Tenant",
+  shard: "Shard",
+  noOwner: "None",
+  pinnedTo: "Pinned to",
+  move: "Move",
+  moveTitle: (tenant: string) => `Move ${tenant} to another node?`,
+  moveText:
+    "The other tenants of its shard move with it. They stay on that node whenever it runs. Clients notice a short pause.",
+  unpin: "Unpin",
+  unpinTitle: (tenant: string) => `Unpin ${tenant}?`,
+  unpinText: "The cluster chooses its node again.",
   members: "Members of etcd",
   address: "Address",
   leader: "Leader",

@@ -1,0 +1,1 @@
+"""What operators do with a cluster: look at it, add and drain nodes, move and import tenants."""
