@@ -16,7 +16,8 @@ from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values, count_characters
 from engine.query.columns.column_filters import ColumnarCondition, ConditionContext, compile_condition
 from engine.query.columns.column_values import ColumnarValue, ColumnSources, compile_value
-from engine.query.columns.stream_conditions import stream_argument, streams_of
+from engine.query.columns.identities import identity_mask
+from engine.query.columns.stream_conditions import streams_of
 from engine.query.columns.version_overlap import overlap_mask
 from engine.query.expression_traits import analyze_expression
 from engine.query.lazy_values import LazyGraph
@@ -339,8 +340,8 @@ class PreparedExpression:
             return self._stream_condition.mask(distinct_streams)[rows]
         if isinstance(self._expression, ir.VersionOverlap):
             return overlap_mask(self._execution.view_at(self._expression.time), self._expression, batch)
-        if (identity_mask := _identity_mask(self._expression, self._graph, batch)) is not None:
-            return identity_mask
+        if (mask := identity_mask(self._expression, self._graph, batch)) is not None:
+            return mask
         if self._columnar_condition and isinstance(column := batch.columns[self._variables[0]], Nodes):
             decision = self._columnar_condition(column.numbers)
             undecided_rows = np.flatnonzero(decision.is_undecided)
@@ -362,35 +363,6 @@ class PreparedExpression:
         for start in range(0, batch.size, ROWS_PER_DEADLINE_CHECK):
             self._execution.count(min(ROWS_PER_DEADLINE_CHECK, batch.size - start) * self._traits.steps)
             yield from islice(rows, ROWS_PER_DEADLINE_CHECK)
-
-
-def _identity_mask(expression: Expression, graph: LazyGraph, batch: Batch) -> Mask | None:
-    """Compare two nodes by identity, without reading them. Returns None for any other expression."""
-    if not isinstance(expression, ir.Comparison) or expression.operator not in ("=", "<>"):
-        return None
-    left, right = (_node_column(operand, graph, batch) for operand in (expression.left, expression.right))
-    if (
-        left is None
-        or right is None
-        or isinstance(expression.left, ir.Property) != isinstance(expression.right, ir.Property)
-    ):
-        return None
-    roots = graph.view.scope.columns.column("root")
-    equal: Mask = roots[left.numbers] == roots[right.numbers]
-    present = (left.numbers > 0) & (right.numbers > 0)
-    return (equal if expression.operator == "=" else ~equal) & present
-
-
-def _node_column(expression: Expression, graph: LazyGraph, batch: Batch) -> Nodes | None:
-    """Return the column of a node, for the expressions `n`, `n.id` and `n.stream`."""
-    if variable := stream_argument(expression):
-        column = batch.columns.get(variable)
-        return streams_of(graph, column) if isinstance(column, Nodes) else None
-    match expression:
-        case ir.Local(variable=variable) | ir.Property(operand=ir.Local(variable=variable), name="id"):
-            column = batch.columns.get(variable)
-            return column if isinstance(column, Nodes) else None
-    return None
 
 
 def kind_mask(execution: QueryExecution, dense_ids: Numbers, kinds: frozenset[str] | None) -> Mask:
