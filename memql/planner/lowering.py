@@ -217,9 +217,10 @@ def expand_steps(
 def _may_pass_retired(steps: tuple[ir.PatternStep, ...], prior_variables: Set[Variable]) -> bool:
     """Whether the pattern may continue from a retired item that a lasting relation leads to, or reach such a relation
     from its other end. A single relation in one direction needs no check, since its ends alone decide, unless its
-    target was bound before: a retired item may have a relation to itself."""
+    target was bound before or an empty chain leads to its source: a retired item may have a relation to itself."""
     lasting_steps = [step for step in steps if _has_lasting_kind(step)]
-    if len(lasting_steps) != 1:
+    has_empty_chain = any(step.repetition is not None and step.repetition.minimum == 0 for step in steps)
+    if len(lasting_steps) != 1 or has_empty_chain:
         return bool(lasting_steps)
     (single_step,) = lasting_steps
     if isinstance(single_step, ir.GroupStep) or single_step.repetition is not None:
