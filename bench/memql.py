@@ -87,6 +87,8 @@ CONDITIONS = {
     "groups": "MATCH (m:Memory) RETURN m.category AS c, count(*) AS n ORDER BY n DESC, c LIMIT 10",
     "a mean": "MATCH (m:Memory) WHERE m.importance < 0.25 RETURN avg(m.importance) AS mean",
     "a substring": "MATCH (m:Memory) WHERE m.text CONTAINS 'word4321' RETURN m.id AS id",
+    "an optional filter": "MATCH (m:Memory) WHERE 'category 1' IS NULL OR m.category = 'category 1' RETURN count(*)",
+    "a count by CASE": "MATCH (m:Memory) RETURN count(CASE WHEN m.importance * 2 > 1 THEN 1 END) AS n",
 }
 
 
@@ -96,6 +98,9 @@ PATTERNS = {
     "two steps from a value": "MATCH (m:Memory {category: 'category 1'})-[:SIMILAR_TO]->(y:Memory)-[:SIMILAR_TO]->"
     "(x:Memory) RETURN x.category AS c, count(*) AS n ORDER BY n DESC, c LIMIT 10",
     "every relation": "MATCH (m:Memory)-[r:SIMILAR_TO]->(x:Memory) RETURN avg(r.weight) AS mean",
+    "relations by weight": "MATCH (:Memory)-[r:SIMILAR_TO]->(:Memory) WHERE r.weight > 0.98 RETURN count(*) AS n",
+    "the most linked": "MATCH (m:Memory)<-[:SIMILAR_TO]-(:Memory) WITH m, count(*) AS n "
+    "RETURN n ORDER BY n DESC LIMIT 10",
     "triangles at a value": "MATCH (a:Memory {category: 'category 1'})-[:SIMILAR_TO]->(b:Memory)-[:SIMILAR_TO]->"
     "(c:Memory), (a)-[:SIMILAR_TO]->(c) RETURN count(*) AS n",
 }

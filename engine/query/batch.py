@@ -11,7 +11,7 @@ from typing import Protocol, Self, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.projections.columns.properties import ABSENT, FLOAT, INTEGER, PropertyColumn
+from engine.projections.columns.properties import ABSENT, FLOAT, INTEGER, STRING_LIST, PropertyColumn
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.lazy_values import LazyGraph
 from memql.ir import Variable
@@ -222,10 +222,14 @@ class Ids:
 
 @dataclass(frozen=True, slots=True)
 class PropertyValues:
-    """One property of item versions, from its in-memory column."""
+    """Rows of a `PropertyColumn`: one property of item versions, or values that were computed for a batch."""
 
     property_column: PropertyColumn
     numbers: Numbers
+
+    @classmethod
+    def of(cls, column: PropertyColumn) -> Self:
+        return cls(column, np.arange(column.next_dense))
 
     def __len__(self) -> int:
         return len(self.numbers)
@@ -245,6 +249,9 @@ class PropertyValues:
     def not_null(self) -> Mask:
         mask: Mask = self.property_column.type_codes.take(self.numbers) != ABSENT
         return mask
+
+    def has_lists(self) -> bool:
+        return bool((self.property_column.type_codes.take(self.numbers) == STRING_LIST).any())
 
 
 @dataclass(frozen=True, slots=True)
@@ -307,10 +314,11 @@ def concat_columns(columns: Sequence[Column]) -> Column:
             np.concatenate([column.numbers for column in columns]),  # type: ignore[attr-defined]
             np.concatenate([column.roots for column in columns]),  # type: ignore[attr-defined]
         )
-    property_columns = {id(column.property_column) for column in columns if isinstance(column, PropertyValues)}
-    if column_types == {PropertyValues} and len(property_columns) == 1:
-        numbers = np.concatenate([column.numbers for column in columns])  # type: ignore[attr-defined]
-        return PropertyValues(columns[0].property_column, numbers)  # type: ignore[attr-defined]
+    if column_types == {PropertyValues}:
+        parts = [(each.property_column, each.numbers) for each in columns if isinstance(each, PropertyValues)]
+        if all(property_column is parts[0][0] for property_column, _ in parts):
+            return PropertyValues(parts[0][0], np.concatenate([numbers for _, numbers in parts]))
+        return PropertyValues.of(PropertyColumn.concat(parts))
     return Values([value for column in columns for value in _stored_values(column)])
 
 
@@ -376,8 +384,7 @@ def dense_ids_of(column: Column) -> Numbers:
     """Return the dense ids of any column of nodes; 0 where the value is null or not a node."""
     if isinstance(column, Nodes):
         return column.numbers
-    assert isinstance(column, Values)
-    return np.array([value.state.dense if isinstance(value, Node) else 0 for value in column.values], np.int64)
+    return np.array([it.state.dense if isinstance(it, Node) else 0 for it in _stored_values(column)], np.int64)
 
 
 def relations_per_row(column: Column) -> list[tuple[int, ...]]:
@@ -394,5 +401,4 @@ def row_numbers(column: Column) -> Numbers:
     """Return the row numbers of any column of relations; 0 where the value is null or not a relation."""
     if isinstance(column, Relations):
         return column.numbers
-    assert isinstance(column, Values)
-    return np.array([value.state.row if isinstance(value, Relation) else 0 for value in column.values], np.int64)
+    return np.array([it.state.row if isinstance(it, Relation) else 0 for it in _stored_values(column)], np.int64)

@@ -13,13 +13,14 @@ import numpy as np
 
 from engine.projections.columns.properties import PropertyColumn
 from engine.projections.columns.visibility import Mask, Numbers
-from engine.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values, count_characters
+from engine.query.batch import Batch, Column, Nodes, PropertyValues, RelationChains, Relations, Values, count_characters
 from engine.query.columns.column_filters import ColumnarCondition, ConditionContext, compile_condition
 from engine.query.columns.column_values import ColumnarValue, ColumnSources, compile_value
+from engine.query.columns.distinct_inputs import LONG_VALUE_SIZE, DistinctInputs, find_distinct_inputs, fold_constants
 from engine.query.columns.identities import identity_mask
 from engine.query.columns.stream_conditions import streams_of
 from engine.query.columns.version_overlap import overlap_mask
-from engine.query.expression_traits import analyze_expression
+from engine.query.expression_traits import ExpressionTraits, analyze_expression
 from engine.query.lazy_values import LazyGraph
 from engine.query.read_times import early_read_notice, resolve_read_time, view_at
 from engine.read.read_view import ReadView
@@ -39,8 +40,6 @@ ROWS_PER_DEADLINE_CHECK = 64
 """Rows between two checks of the deadline: evaluating one expression can take milliseconds."""
 MIN_COLUMN_ROWS = 64
 """Below this number of rows, items are read one by one instead of loading the column of a property for all versions."""
-LONG_VALUE_SIZE = 100
-"""Larger values count towards `query_steps`: one step for each member of lists and maps, and for eight characters."""
 
 
 @dataclass(slots=True)
@@ -192,7 +191,7 @@ class QueryExecution:
             raise RefusedError(limit_refusal("query_path_relations", message, hint))
 
     def prepare(self, expression: Expression) -> "PreparedExpression":
-        return PreparedExpression(self, expression)
+        return PreparedExpression(self, expression, analyze_expression(expression, self.analysis_cache))
 
     def root(self, id_: str) -> int:
         """Return the identity of the item with this id, visible or not; 0 if there is none."""
@@ -216,9 +215,7 @@ class QueryExecution:
     @property
     def column_sources(self) -> ColumnSources:
         """The columns from which numbers of many rows are computed at once."""
-        view = self.view
-        weights = view.adjacency.column("weight")
-        return ColumnSources(view.scope.columns, self.graph, weights, self.property_column, self.constant)
+        return ColumnSources(self.graph, self.property_column, self.constant, MIN_COLUMN_ROWS)
 
     def constant_count(self, expression: Expression, clause: str) -> int:
         """Return the value of an expression that must be a constant non-negative integer; `clause` names it in the
@@ -254,11 +251,11 @@ def limit_refusal(limit: str, message: str, hint: str) -> Refusal:
 class PreparedExpression:
     """An expression prepared for the batches of one execution. Its compiled forms are created at first use."""
 
-    def __init__(self, execution: QueryExecution, expression: Expression) -> None:
+    def __init__(self, execution: QueryExecution, expression: Expression, traits: ExpressionTraits) -> None:
         self._execution, self._graph = execution, execution.graph
         self._columns = execution.view.scope.columns
         self._expression = expression
-        self._traits = analyze_expression(expression, execution.analysis_cache)
+        self._traits = traits
         self._variables = self._traits.variables
 
     @cached_property
@@ -288,11 +285,24 @@ class PreparedExpression:
     @cached_property
     def _stream_condition(self) -> "PreparedExpression | None":
         condition = self._traits.stream_condition
-        return None if condition is None else PreparedExpression(self._execution, condition)
+        return None if condition is None else self._execution.prepare(condition)
 
     @cached_property
     def _columnar_value(self) -> ColumnarValue | None:
         return compile_value(self._execution.column_sources, self._expression)
+
+    @cached_property
+    def _folded_expression(self) -> Expression:
+        return fold_constants(self._execution.column_sources, self._expression)
+
+    def _find_inputs(self, batch: Batch) -> "tuple[DistinctInputs, PreparedExpression] | None":
+        """Return the distinct inputs of many rows, and the expression for them."""
+        if batch.size < max(MIN_COLUMN_ROWS, 1):
+            return None
+        inputs = find_distinct_inputs(self._execution.column_sources, self._folded_expression, batch)
+        if inputs is None:
+            return None
+        return inputs, PreparedExpression(self._execution, inputs.expression, analyze_expression(inputs.expression, {}))
 
     def column(self, batch: Batch) -> Column:
         """Return the value of the expression for each row. A variable returns its column unchanged."""
@@ -300,6 +310,9 @@ class PreparedExpression:
             return batch.columns[self._expression.variable]
         if (column := self._columnar_value and self._columnar_value(batch)) is not None:
             return column
+        if match := self._find_inputs(batch):
+            inputs, remainder = match
+            return inputs.expand(remainder.datums(inputs.batch), self._execution.count)
         return Values(self.datums(batch))
 
     def iterate_values(self, batch: Batch) -> Iterator[Datum]:
@@ -309,6 +322,9 @@ class PreparedExpression:
     def iterate_members(self, batch: Batch) -> Iterator[Datum]:
         """Yield the lists row by row, whose members are to be read in their order. Those of `range` are Python
         ranges."""
+        if isinstance(column := self._columnar_value and self._columnar_value(batch), PropertyValues):
+            self._execution.count(batch.size * self._traits.steps)
+            return iter(column.as_list())
         compiled = self._execution.evaluator.compile_members(self._expression, self._traits.positions)
         return self._iterate(compiled, batch)
 
@@ -353,6 +369,13 @@ class PreparedExpression:
         return self._evaluate_rows(batch)
 
     def _evaluate_rows(self, batch: Batch) -> Mask:
+        if match := self._find_inputs(batch):
+            inputs, remainder = match
+            mask = remainder._interpret_condition(inputs.batch)
+            return mask if inputs.rows is None else mask[inputs.rows]
+        return self._interpret_condition(batch)
+
+    def _interpret_condition(self, batch: Batch) -> Mask:
         condition = self._condition
         return np.fromiter((condition(row) for row in self._argument_rows(batch)), np.bool_, batch.size)
 

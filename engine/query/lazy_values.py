@@ -151,10 +151,19 @@ class LazyGraph:
         if self._is_past[node.time]:
             hint = "it is derived from the present state and not versioned: remove AS OF, or this property"
             raise UndefinedResultError("Q307", f"`{name}` is not available AS OF an earlier time", hint)
-        value = self.view.state_values(node.state.root).get(name, 0.0 if name in COUNTERS else None)
-        if value is None or STATE[name] == "float":
-            return value
-        return instant(int(value)) if STATE[name] == "datetime" else int(value)
+        return convert_state(name, self.view.state_values(node.state.root).get(name))
+
+    def is_past(self, time: int) -> bool:
+        """Return whether a read time is AS OF an earlier one."""
+        return self._is_past[time]
+
+
+def convert_state(name: str, number: float | None) -> int | float | datetime | None:
+    """Return the state value `name` of an item, given the number that is stored for it, if any."""
+    value = 0.0 if number is None and name in COUNTERS else number
+    if value is None or STATE[name] == "float":
+        return value
+    return instant(int(value)) if STATE[name] == "datetime" else int(value)
 
 
 def _cached_item_count(cache: Mapping[int, Mapping[int, object]]) -> int:

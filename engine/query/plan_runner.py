@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 from functools import partial
+from typing import cast
 
 import numpy as np
 
@@ -11,6 +12,7 @@ from engine.query.batch import (
     UNIT,
     Batch,
     Column,
+    Floats,
     NodeChains,
     Nodes,
     RelationChains,
@@ -19,6 +21,7 @@ from engine.query.batch import (
     concat_columns,
     null_column,
 )
+from engine.query.columns.built_in_properties import create_column
 from engine.query.execution import QueryExecution
 from engine.query.operators.aggregation import aggregate
 from engine.query.operators.expand import expand, trace_paths
@@ -145,9 +148,9 @@ def _run_subplan(execution: QueryExecution, operator: _SubplanOperator, batch: B
         return _run_subplan_per_row(execution, operator, batch)
     depth = sum(1 for variable in batch.columns if variable.number < OUTER_ROW_BASE)
     row = Variable(OUTER_ROW_BASE - 1 - depth, "row", INTEGER)
-    tagged = batch.with_columns({row: Values(list(range(batch.size)))})
+    tagged = batch.with_columns({row: Floats(np.arange(batch.size, dtype=np.float64), np.zeros(batch.size, np.bool_))})
     result = list(run_operator(execution, operator.inner, tagged))
-    parts = [np.array(batch.columns[row].datums(execution.graph), np.int64) for batch in result]
+    parts = [cast(Floats, batch.columns[row]).numbers.astype(np.int64) for batch in result]
     return result, np.concatenate([np.empty(0, np.int64), *parts])
 
 
@@ -215,9 +218,8 @@ def _evaluate_subquery(
 ) -> Iterator[Batch]:
     for batch in source:
         subplan_batches, numbers = _run_subplan(execution, operator, batch)
-        yield batch.with_columns(
-            {operator.variable: Values(_subquery_values(execution, operator, batch.size, subplan_batches, numbers))}
-        )
+        column = _subquery_values(execution, operator, batch.size, subplan_batches, numbers)
+        yield batch.with_columns({operator.variable: column})
 
 
 def _subquery_values(
@@ -226,7 +228,7 @@ def _subquery_values(
     size: int,
     subplan_batches: list[Batch],
     numbers: Numbers,
-) -> list[bool] | list[int] | list[list[Datum]]:
+) -> Column:
     if operator.column is not None:
         execution.hold_rows(len(numbers))
         lists: list[list[Datum]] = [[] for _ in range(size)]
@@ -235,6 +237,6 @@ def _subquery_values(
         )
         for row, value in zip(numbers.tolist(), values, strict=True):
             lists[row].append(value)
-        return lists
-    counts: list[int] = np.bincount(numbers, minlength=size).tolist()
-    return [count > 0 for count in counts] if operator.operation == "exists" else counts
+        return Values(list(lists))
+    counts = np.bincount(numbers, minlength=size)
+    return create_column(counts > 0 if operator.operation == "exists" else counts)

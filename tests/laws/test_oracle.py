@@ -8,11 +8,13 @@ import tempfile
 from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 from hypothesis import HealthCheck, Phase, example, given, settings
 from hypothesis import strategies as st
 
+from engine.query import execution
 from engine.query.operators import scan
 from engine.query.parameters import bind_parameters
 from engine.read.read_options import ReadOptions
@@ -48,16 +50,17 @@ laws = settings(
 @pytest.fixture(autouse=True, scope="module")
 def use_graph_store() -> Iterator[None]:
     """Query the graph store even if there are few items."""
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(scan, "MIN_GRAPH_SCAN_ITEMS", 0)
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        monkeypatch.setattr(scan, "MIN_GRAPH_SCAN_ITEMS", 0)
         yield
 
 
+@example(731)  # An empty chain leads to a retired item that has a lasting relation to itself.
 @example(118_203)  # A retired item is two nodes of a match, and a lasting relation leads to one of them.
 @laws
 @given(st.integers(0, 2**32))
 def test_engine_and_oracle_return_the_same_rows(seed: int) -> None:
-    """With all optimizer rules and with none. Both refuse the same queries."""
+    """With all optimizer rules and with none, by columns and by items. Both refuse the same queries."""
     rng = random.Random(seed)
     with tempfile.TemporaryDirectory() as folder, open_tenant(Path(folder) / "t") as tenant:
         fill(tenant, rng)
@@ -71,6 +74,8 @@ def test_engine_and_oracle_return_the_same_rows(seed: int) -> None:
                     continue
                 expected = run_on_oracle(view, principal, query, question)
                 assert run_on_engine(view, query, question) == expected, question
+                with patch.object(execution, "MIN_COLUMN_ROWS", 0):
+                    assert run_on_engine(view, query, question) == expected, question
                 unoptimized = compile_question(question.text, view.catalog, ())
                 assert not isinstance(unoptimized, Refusal)
                 assert run_on_engine(view, unoptimized, question) == expected, question

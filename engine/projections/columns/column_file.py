@@ -23,7 +23,7 @@ from engine.projections.columns.visibility import Columns
 T = TypeVar("T")
 
 FILE_NAME = "properties.columns"
-_FORMAT = 1
+_FORMAT = 2
 _TRAILER = struct.Struct("<QI")
 """The end of the file: the offset and the checksum of its header."""
 

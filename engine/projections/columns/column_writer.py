@@ -9,7 +9,7 @@ from engine.journal.item_index import ItemIndex
 from engine.journal.journal import JOURNAL_READ_ERRORS, Journal
 from engine.limits import Limits
 from engine.projections.columns.column_file import ColumnFile, ColumnSet
-from engine.projections.columns.properties import PropertyColumn, read_properties
+from engine.projections.columns.properties import LABELS, PropertyColumn, read_properties
 from engine.projections.columns.visibility import Columns
 from engine.worker import Worker
 from memql.catalog.catalog import Catalog
@@ -81,7 +81,8 @@ class ColumnWriter(Worker):
     def _write(self) -> None:
         """Read the new versions, and write the file with their properties."""
         kinds = self._get_catalog().kinds.values()
-        names = frozenset(each.name for kind in kinds for each in kind.properties.values() if each.type in SCALARS)
+        properties = (each for kind in kinds for each in kind.properties.values())
+        names = frozenset({LABELS, *(each.name for each in properties if each.type in (*SCALARS, "string[]"))})
         content = self._file.read_all()
         if content is None or content.names != names:
             # Earlier versions may have a property that was declared later.

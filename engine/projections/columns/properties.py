@@ -4,9 +4,11 @@ A column has one row per version. Versions never change, so a commit only append
 represent exactly is marked `NOT_STORED`, and its item is read instead.
 """
 
+import math
 import zlib
 from collections.abc import Callable, Sequence
-from datetime import date, datetime
+from contextlib import suppress
+from datetime import UTC, date, datetime
 from typing import Any, Final
 
 import numpy as np
@@ -26,13 +28,18 @@ STRING: Final = 3
 BOOLEAN: Final = 4
 DATETIME: Final = 5
 DATE: Final = 6
-NOT_STORED: Final = 7
+STRING_LIST: Final = 7
+NOT_STORED: Final = 8
 """Type codes of values. The number stored with each is: for numbers the number itself, for a string its index in the
-column's texts, for a datetime microseconds, for a date its ordinal. `NOT_STORED` marks integers that a float cannot
-represent exactly, lists, maps and other types of time."""
+column's texts, for a short list of strings the index of its JSON, for a datetime microseconds, for a date its ordinal.
+`NOT_STORED` marks integers that a float cannot represent exactly, other lists, maps and other types of time."""
 
+LABELS: Final = "labels"
+"""The column with the labels of each version, if it has any. No property can have this name."""
 MAX_EXACT_INTEGER: Final = 2**53
 """Up to this limit a float represents every integer exactly."""
+_MAX_LIST_CHARACTERS = 400
+"""Longest JSON of a list that is stored, such as tags. The limits of a query count longer ones for each row."""
 _ROW_BYTES, _TEXT_BYTES = 9, 80
 """Bytes per row, and per text in addition to its characters."""
 
@@ -62,6 +69,30 @@ class PropertyColumn:
         self._character_count = sum(map(len, texts))
         self._ranks: NDArray[np.float64] = np.empty(0, np.float64)
 
+    @classmethod
+    def from_values(cls, values: Sequence[Datum]) -> "PropertyColumn | None":
+        """Return a column with one row for each value, from 0 on; None if it can't represent one of them exactly."""
+        column = cls("", _NO_TYPE_CODES[:0], _NO_NUMBERS[:0])
+        rows = [column._encode(value) for value in values]
+        type_codes, numbers = np.array(rows, np.float64).reshape(-1, 2).T
+        column = cls("", type_codes.astype(np.int8), np.ascontiguousarray(numbers), column.texts)
+        return column if column.is_complete else None
+
+    @classmethod
+    def concat(cls, parts: Sequence[tuple["PropertyColumn", Numbers]]) -> "PropertyColumn":
+        """Return a column with these rows of several others, from 0 on."""
+        indexes: dict[str, int] = {}
+        all_codes, all_numbers = [], []
+        for column, rows in parts:
+            type_codes, numbers = column.type_codes[rows], column.numbers[rows]
+            if (is_text := (type_codes == STRING) | (type_codes == STRING_LIST)).any():
+                old_indexes, places = np.unique(numbers[is_text].astype(np.int64), return_inverse=True)
+                new_indexes = [indexes.setdefault(text, len(indexes)) for text in column.texts_at(old_indexes)]
+                numbers[is_text] = np.array(new_indexes)[places]
+            all_codes.append(type_codes)
+            all_numbers.append(numbers)
+        return cls("", np.concatenate(all_codes), np.concatenate(all_numbers), list(indexes))
+
     @property
     def size_bytes(self) -> int:
         return _ROW_BYTES * len(self.type_codes) + _TEXT_BYTES * len(self.texts) + self._character_count
@@ -81,7 +112,7 @@ class PropertyColumn:
             elif type_code in (FLOAT, BOOLEAN):
                 numbers[places] = selected_values
             elif type_code != ABSENT:
-                encoded_values = np.array([_encode(value) for value in selected_values])
+                encoded_values = np.array([self._encode(from_json(value)) for value in selected_values])
                 type_codes[places], numbers[places] = encoded_values.T
                 self.is_complete = self.is_complete and not (type_codes[places] == NOT_STORED).any()
         self.next_dense += count
@@ -90,6 +121,16 @@ class PropertyColumn:
         """Append versions that do not have the property."""
         self._reserve(count)
         self.next_dense += count
+
+    def _encode(self, value: Datum) -> tuple[int, float]:
+        """Return the type code and the number of a value. Its text is added to those of the column."""
+        if type(value) is str:
+            return STRING, self._index_texts([value])[0]
+        if type(value) is list and len(value) < _MAX_LIST_CHARACTERS and all(type(each) is str for each in value):
+            with suppress(orjson.JSONEncodeError):  # Computed strings may have unpaired surrogates.
+                if len(text := orjson.dumps(value).decode()) <= _MAX_LIST_CHARACTERS:
+                    return STRING_LIST, self._index_texts([text])[0]
+        return _encode_scalar(value)
 
     def _reserve(self, count: int) -> None:
         missing = self.next_dense + count - len(self.type_codes)
@@ -111,7 +152,10 @@ class PropertyColumn:
 
     def values(self, dense_ids: Numbers) -> list[Datum]:
         """Return the values of these versions. None of them may be `NOT_STORED`."""
-        decoders = _DECODERS | {STRING: lambda index: self.texts[int(index)]}
+        decoders = _DECODERS | {
+            STRING: lambda index: self.texts[int(index)],
+            STRING_LIST: lambda index: orjson.loads(self.texts[int(index)]),
+        }
         pairs = zip(self.type_codes[dense_ids].tolist(), self.numbers[dense_ids].tolist(), strict=True)
         return [decoders[type_code](number) for type_code, number in pairs]
 
@@ -135,17 +179,21 @@ class PropertyColumn:
 _TYPE_CODES = {type(None): ABSENT, float: FLOAT, int: INTEGER, str: STRING, bool: BOOLEAN}
 
 
-def _encode(value: Any) -> tuple[int, float]:
-    """Return the type code and the number of an integer, a time, or a value that a column cannot store."""
+def _encode_scalar(value: Datum) -> tuple[int, float]:
+    """Return the type code and the number of a value that needs no text."""
     match value:
+        case None:
+            return ABSENT, 0.0
+        case bool():
+            return BOOLEAN, float(value)
         case int() if -MAX_EXACT_INTEGER <= value <= MAX_EXACT_INTEGER:
             return INTEGER, float(value)
-        case dict():
-            python_value = from_json(value)
-            if type(python_value) is datetime and abs(us := micros(python_value)) <= MAX_EXACT_INTEGER:
-                return DATETIME, float(us)
-            if type(python_value) is date:
-                return DATE, float(python_value.toordinal())
+        case float() if not math.isnan(value):
+            return FLOAT, value
+        case datetime() if value.tzinfo is UTC and abs(us := micros(value)) <= MAX_EXACT_INTEGER:
+            return DATETIME, float(us)
+        case date() if type(value) is date:
+            return DATE, float(value.toordinal())
     return NOT_STORED, 0.0
 
 
@@ -160,8 +208,8 @@ _DECODERS: dict[int, Callable[[float], Datum]] = {
 
 
 def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, Any]]:
-    """Return the properties, as JSON values, of `count` versions from the dense id `first` on, after verifying the
-    checksum of each row."""
+    """Return the properties and `LABELS`, as JSON values, of `count` versions from the dense id `first` on, after
+    verifying the checksum of each row."""
     rows = index.db.execute(
         "SELECT dense, crc, id, body FROM items WHERE dense >= ? AND dense < ? ORDER BY dense", (first, first + count)
     ).fetchall()
@@ -172,6 +220,10 @@ def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, 
             raise ValueError
         # Parsing one array takes two thirds of the time of as many objects.
         contents = orjson.loads(b"[%b]" % b",".join([body or b"{}" for _, _, _, body in rows]))
-        return [content.get("properties", {}) for content in contents]
+        return [
+            {**content.get("properties", {}), LABELS: labels} if (labels := content.get(LABELS))
+            else content.get("properties", {})
+            for content in contents
+        ]  # fmt: skip
     except (TypeError, ValueError, AttributeError):
         raise JournalError("rows of items do not match their checksums") from None

@@ -30,7 +30,7 @@ _TIMES = ("valid_from", "valid_to", "recorded_at")
 _KINDS_WITH_AUTHOR = ("Event", "Memory")
 """Kinds whose author is a column. In other kinds, `author` is an ordinary property."""
 _MIRRORED_OPERATORS = {"=": "=", "<>": "<>", "<": ">", "<=": ">=", ">": "<", ">=": "<="}
-_COMPARISONS: dict[str, Callable[[Any, Any], Any]] = {
+COMPARISONS: dict[str, Callable[[Any, Any], Any]] = {
     "=": np.equal,
     "<>": np.not_equal,
     "<": np.less,
@@ -317,7 +317,7 @@ def _number_comparison(
         or (type(value) is int and abs(value) > MAX_EXACT_INTEGER)
     ):
         return None
-    return lambda numbers: np.asarray(_COMPARISONS[operator](numbers, float(value)), np.bool_)
+    return lambda numbers: np.asarray(COMPARISONS[operator](numbers, float(value)), np.bool_)
 
 
 # Columns of every item
@@ -331,7 +331,7 @@ def _column_comparison(
     value = constant(operand)
     if name in _TIMES:
         return (
-            _time_condition(columns, name, lambda times: _COMPARISONS[operator](times, _us(value)))
+            _time_condition(columns, name, lambda times: COMPARISONS[operator](times, _us(value)))
             if _is_time(value)
             else None
         )

@@ -1,22 +1,42 @@
-"""Compute values for many rows at once: weights, properties with a column, and arithmetic on floats.
+"""Compute values for many rows at once: properties with a column, arithmetic on floats, and comparisons of numbers and
+of times.
 
 Where the reference evaluator differs from machine arithmetic, as for integers that overflow, no column is computed, and
 each row is evaluated individually.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Any, TypeAlias
 
 import numpy as np
-from numpy.typing import NDArray
 
-from engine.projections.columns.properties import MAX_EXACT_INTEGER, NOT_STORED, PropertyColumn
-from engine.projections.columns.visibility import Columns
-from engine.query.batch import Batch, Column, Floats, Ids, Nodes, PropertyValues, Relations, as_floats
+from engine.projections.columns.properties import (
+    ABSENT,
+    BOOLEAN,
+    DATETIME,
+    FLOAT,
+    INTEGER,
+    LABELS,
+    MAX_EXACT_INTEGER,
+    NOT_STORED,
+    PropertyColumn,
+)
+from engine.projections.columns.visibility import isin_codes
+from engine.query.batch import Batch, Column, Floats, Nodes, PropertyValues, Relations, as_floats
+from engine.query.columns.built_in_properties import (
+    create_values,
+    read_node_property,
+    read_relation_property,
+    read_state,
+)
+from engine.query.columns.column_filters import COMPARISONS
+from engine.query.columns.row_comparison import group_rows
 from engine.query.columns.stream_conditions import stream_argument, streams_of
 from engine.query.lazy_values import LazyGraph
 from memql import ir
+from memql.functions.access import matches_labels
 from memql.ir import Expression
 from memql.types.graph_values import NODE_PROPERTIES, Datum
 
@@ -28,13 +48,13 @@ _ARITHMETIC: dict[str, Callable[[Any, Any], Any]] = {"+": np.add, "-": np.subtra
 
 @dataclass(frozen=True, slots=True)
 class ColumnSources:
-    """Where values are read from. `get_column` returns the column of a property, given the number of requested rows."""
+    """Where values are read from. `get_column` returns the column of a property, given the number of requested rows.
+    Below `min_rows`, reading the items is cheaper than any column but those of ids and weights."""
 
-    columns: Columns
     graph: LazyGraph
-    weights: NDArray[np.float64]
     get_column: Callable[[str, int], PropertyColumn | None]
     constant: Callable[[Expression], Datum]
+    min_rows: int
 
 
 def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
@@ -44,6 +64,19 @@ def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarVal
     match expression:
         case ir.Property(operand=ir.Local(variable=variable), name=name):
             return lambda batch: _property_column(sources, batch.columns[variable], name)
+        case ir.Call(function="type", arguments=(ir.Local(variable=variable),)):
+            return lambda batch: _kind_column(sources, batch.columns[variable])
+        case ir.Call(function="labels", arguments=(ir.Local(variable=variable),)):
+            return lambda batch: _label_column(sources, batch.columns[variable], lambda kind, labels: [kind, *labels])
+        case ir.LabelTest(operand=ir.Local(variable=variable), labels=labels):
+            return lambda batch: _label_column(sources, batch.columns[variable], partial(matches_labels, labels))
+        case ir.StateValue(operand=ir.Local(variable=variable), name=name):
+            return lambda batch: _state_column(sources, batch.columns[variable], name)
+        case ir.Comparison(operator=operator, left=left, right=right):
+            left_side, right_side = _comparison_operand(sources, left), _comparison_operand(sources, right)
+            if left_side is None or right_side is None:
+                return None
+            return partial(_compare, sources, operator, left_side, right_side)
         case ir.Call(function="+" | "-" | "*" | "/" as operator, arguments=(left, right)):
             left_operand, right_operand = _operand(sources, left), _operand(sources, right)
             if (
@@ -72,20 +105,50 @@ def _stream_column(sources: ColumnSources, column: Column) -> Column | None:
     return streams_of(sources.graph, column) if isinstance(column, Nodes) else None
 
 
+def _kind_column(sources: ColumnSources, column: Column) -> Column | None:
+    return _property_column(sources, column, "kind") if isinstance(column, Relations) else None
+
+
+def _state_column(sources: ColumnSources, column: Column, name: str) -> Column | None:
+    if not isinstance(column, Nodes) or len(column) < sources.min_rows:
+        return None
+    return read_state(sources.graph, column, name)
+
+
+def _label_column(sources: ColumnSources, column: Column, compute: Callable[[str, list[str]], Datum]) -> Column | None:
+    """Return a value that follows from the kind and the labels of nodes, computed once for each combination."""
+    if not isinstance(column, Nodes):
+        return None
+    labels = _stored_column(sources, column, LABELS)
+    kinds = read_node_property(sources.graph, column, "kind") if labels is not None else None
+    if labels is None or kinds is None:
+        return None
+    rows, first_rows = group_rows([kinds, labels], len(column))
+    pairs = zip(kinds.take(first_rows).datums(sources.graph), labels.take(first_rows).as_list(), strict=True)
+    values = PropertyColumn.from_values([None if kind is None else compute(kind, names or []) for kind, names in pairs])
+    return None if values is None else PropertyValues(values, rows)
+
+
 def _property_column(sources: ColumnSources, column: Column, name: str) -> Column | None:
+    if len(column) < sources.min_rows and name not in ("id", "weight"):
+        return None
     match column:
-        case Relations(numbers=numbers) if name == "weight":
-            return Floats(sources.weights[numbers], numbers == 0)
-        case Nodes(numbers=numbers) if name == "id":
-            return Ids(numbers, sources.columns.column("root")[numbers])
-        case Nodes(numbers=numbers) if name not in NODE_PROPERTIES:
-            property_column = sources.get_column(name, len(numbers))
-            if property_column is None:
-                return None
-            if not property_column.is_complete and (property_column.type_codes[numbers] == NOT_STORED).any():
-                return None
-            return PropertyValues(property_column, numbers)
+        case Relations():
+            return read_relation_property(sources.graph, column, name)
+        case Nodes() if name == LABELS:
+            return _label_column(sources, column, lambda kind, labels: labels)
+        case Nodes() if name in NODE_PROPERTIES:
+            return read_node_property(sources.graph, column, name)
+        case Nodes():
+            return _stored_column(sources, column, name)
     return None
+
+
+def _stored_column(sources: ColumnSources, nodes: Nodes, name: str) -> PropertyValues | None:
+    column = sources.get_column(name, len(nodes))
+    if column is None or (not column.is_complete and (column.type_codes[nodes.numbers] == NOT_STORED).any()):
+        return None
+    return PropertyValues(column, nodes.numbers)
 
 
 def _compute(
@@ -105,3 +168,38 @@ def _as_floats(operand: ColumnarValue | float, batch: Batch) -> Floats | None:
         return Floats(np.full(batch.size, operand), np.zeros(batch.size, np.bool_))
     column = operand(batch)
     return None if column is None else as_floats(column)
+
+
+def _comparison_operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
+    """Compile one side of a comparison. The column of a constant has a single row."""
+    match expression:
+        case ir.Local(variable=variable):
+            return lambda batch: batch.columns[variable]
+        case ir.Constant() | ir.Parameter():
+            column = PropertyColumn.from_values([sources.constant(expression)])
+            return None if column is None else lambda batch: PropertyValues.of(column)
+    return compile_value(sources, expression)
+
+
+def _compare(
+    sources: ColumnSources, operator: str, left_side: ColumnarValue, right_side: ColumnarValue, batch: Batch
+) -> Column | None:
+    """Compare two columns if both have numbers, or both times."""
+    if batch.size < sources.min_rows:
+        return None
+    left, right = left_side(batch), right_side(batch)
+    for type_codes in ((FLOAT, INTEGER), (DATETIME,)):
+        if (first := as_numbers(left, type_codes)) and (second := as_numbers(right, type_codes)):
+            is_null = np.broadcast_to(first.absent | second.absent, batch.size)
+            return create_values(BOOLEAN, COMPARISONS[operator](first.numbers, second.numbers), is_null)
+    return None
+
+
+def as_numbers(column: Column | None, type_codes: Sequence[int]) -> Floats | None:
+    """Return the numbers that stand for the values of a column; None unless each is null or has one of these types."""
+    if not isinstance(column, PropertyValues):
+        return column if isinstance(column, Floats) and FLOAT in type_codes else None
+    codes = column.property_column.type_codes.take(column.numbers)
+    if not isin_codes(codes, (ABSENT, *type_codes)).all():
+        return None
+    return Floats(column.property_column.numbers.take(column.numbers), codes == ABSENT)

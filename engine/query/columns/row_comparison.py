@@ -127,7 +127,7 @@ def _sort_numbers(column: Column, graph: LazyGraph) -> tuple[NDArray[np.float64]
             nan = np.isnan(numbers)
             classes = np.where(absent, _SORT_CLASSES[ABSENT], np.where(nan, _NAN_CLASS, _SORT_CLASSES[FLOAT]))
             return classes, np.where(absent | nan, 0.0, numbers)
-        case PropertyValues(property_column=property_column, numbers=numbers):
+        case PropertyValues(property_column=property_column, numbers=numbers) if not column.has_lists():
             type_codes, values = property_column.type_codes[numbers], property_column.numbers[numbers]
             classes = _SORT_CLASSES[type_codes]
             texts = np.flatnonzero(type_codes == STRING)

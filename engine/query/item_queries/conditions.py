@@ -3,16 +3,17 @@
 MemQL's own operators do the work, so that values, nulls and ties behave as in a query.
 """
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Literal, TypeAlias
+from typing import Literal, TypeAlias
 
 import numpy as np
 
 from engine.projections.columns.properties import MAX_EXACT_INTEGER
 from engine.projections.columns.visibility import Columns, Mask, Numbers
-from engine.query.batch import Batch, Column, Floats, Nodes, Relations
+from engine.query.batch import Batch, Floats, Nodes, Relations
+from engine.query.columns.column_filters import COMPARISONS
 from engine.query.columns.row_comparison import sort_rows
 from engine.query.execution import QueryExecution
 from engine.query.lazy_values import LazyGraph
@@ -34,8 +35,6 @@ from memql.types.values import FOREVER, micros
 
 ITEM = "item"
 """The variable that expressions use for the item."""
-_TIMES = frozenset({"valid_from", "valid_to", "recorded_at"})
-_NAME_COLUMNS = frozenset({"kind", "owner"})
 
 
 @dataclass(frozen=True, slots=True)
@@ -105,21 +104,16 @@ def _compare_column(
 ) -> TruthMasks | None:
     column = execution.view.adjacency.column
     if name == "weight" and type(value) in (int, float) and abs(value) <= MAX_EXACT_INTEGER:  # type: ignore[arg-type]
-        is_true: Mask = np.asarray(_COMPARISONS[operator](column("weight")[rows], value), np.bool_)
+        is_true: Mask = np.asarray(COMPARISONS[operator](column("weight")[rows], value), np.bool_)
         return is_true, ~is_true
     if name == "kind" and isinstance(value, str) and operator in ("=", "<>"):
         is_equal: Mask = column("kind")[rows] == execution.view.scope.columns.codes.get(value, -1)
         return (is_equal, ~is_equal) if operator == "=" else (~is_equal, is_equal)
     if name in ("valid_from", "valid_to") and isinstance(value, datetime):
         times = column(name)[rows]
-        is_present, is_match = times < FOREVER, _COMPARISONS[operator](times, micros(value))
+        is_present, is_match = times < FOREVER, COMPARISONS[operator](times, micros(value))
         return is_present & is_match, is_present & ~is_match
     return None
-
-
-_COMPARISONS: Mapping[str, Callable[[Any, Any], Any]] = {
-    "=": np.equal, "<>": np.not_equal, "<": np.less, "<=": np.less_equal, ">": np.greater, ">=": np.greater_equal,
-}  # fmt: skip
 
 
 def sort_items(
@@ -139,7 +133,7 @@ def sort_items(
         batch = Batch(len(dense_ids), {bound_keys.variable: Nodes(dense_ids)})
         columns = [
             _activity_column(view, key.activity, dense_ids) if key.activity
-            else sort_column(execution, expression, batch, dense_ids)
+            else execution.prepare(expression).column(batch)
             for key, expression in zip(sort_keys, bound_keys.expressions, strict=True)
         ]  # fmt: skip
         rows = sort_rows(
@@ -153,16 +147,6 @@ def sort_items(
         return sorted_ids
 
     return run_or_refuse(work)
-
-
-def sort_column(execution: QueryExecution, expression: Expression, batch: Batch, dense_ids: Numbers) -> Column:
-    """Return the column of an expression. For columns of every item, return numbers that sort like its values."""
-    match expression:
-        case ir.Property(operand=ir.Local(), name=name) if name in _TIMES:
-            return time_column(execution.view.scope.columns, name, dense_ids)
-        case ir.Property(operand=ir.Local(), name=name) if name in _NAME_COLUMNS:
-            return _name_ranks(execution.view.scope.columns, name, dense_ids)
-    return execution.prepare(expression).column(batch)
 
 
 def time_column(columns: Columns, name: str, dense_ids: Numbers) -> Floats:
@@ -180,10 +164,3 @@ def _activity_column(view: ReadView, name: str, dense_ids: Numbers) -> Floats:
     if name != "event_count":
         is_absent |= activity.event_count[roots] == 0
     return Floats(getattr(activity, name)[roots].astype(np.float64), is_absent)
-
-
-def _name_ranks(columns: Columns, name: str, dense_ids: Numbers) -> Floats:
-    codes, code_indexes = np.unique(columns.column(name)[dense_ids], return_inverse=True)
-    ranks = np.empty(len(codes))
-    ranks[sorted(range(len(codes)), key=lambda index: columns.names[int(codes[index])])] = np.arange(len(codes))
-    return Floats(ranks[code_indexes], np.zeros(len(dense_ids), np.bool_))

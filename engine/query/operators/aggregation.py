@@ -12,6 +12,7 @@ from engine.query.batch import (
     Batch,
     Column,
     Floats,
+    Ids,
     Indexes,
     Nodes,
     PropertyValues,
@@ -20,6 +21,7 @@ from engine.query.batch import (
     as_integers,
     concat_columns,
 )
+from engine.query.columns.built_in_properties import create_column
 from engine.query.columns.exact_sums import partial_sums
 from engine.query.columns.row_comparison import first_rows, group_rows, row_keys, sum_groups
 from engine.query.execution import QueryExecution
@@ -110,7 +112,7 @@ class _AggregateValues:
         totals = np.zeros(count, np.int64)
         totals[: len(self._totals)] = self._totals
         if self._name == "count":
-            return Values(totals.tolist())
+            return create_column(totals)
         numbers = np.concatenate([np.empty(0, np.int64), *self._groups])
         column = concat_columns(self._columns) if self._columns else Values([])
         is_mean = self._name == "avg"
@@ -153,6 +155,7 @@ class _GroupNumbers:
     def __init__(self, variables: Sequence[Variable]) -> None:
         self._variables = variables
         self._numbers: dict[object, int] = {}
+        self._numbers_by_root: Indexes | None = None
         self._key_columns: list[Sequence[Column]] = []
         self.count = 0 if variables else 1
 
@@ -168,6 +171,8 @@ class _GroupNumbers:
             self._key_columns, self.count = [first_keys], len(firsts)
             execution.hold_rows(len(firsts))
             return batch_groups
+        if len(first_keys) == 1 and isinstance(first_keys[0], Nodes | Ids):
+            return self._number_items(execution, first_keys[0])[batch_groups]
         if not self._numbers:
             self._numbers = {key: number for number, key in enumerate(row_keys(self._key_columns[0], self.count))}
         numbers, new_rows = [], []
@@ -182,9 +187,28 @@ class _GroupNumbers:
         self.count = len(self._numbers)
         return np.array(numbers, np.int64)[batch_groups]
 
+    def _number_items(self, execution: QueryExecution, items: Nodes | Ids) -> Indexes:
+        """Return the group numbers of distinct items. There may be as many groups as items, for which a dictionary is
+        slow."""
+        if self._numbers_by_root is None:
+            self._numbers_by_root = np.full(execution.view.scope.columns.count, -1)
+            self._numbers_by_root[_identities(self._key_columns[0][0])] = np.arange(self.count)
+        roots = _identities(items)
+        new_rows = np.flatnonzero(self._numbers_by_root[roots] < 0)
+        execution.hold_rows(len(new_rows))
+        self._numbers_by_root[roots[new_rows]] = self.count + np.arange(len(new_rows))
+        self._key_columns.append([items.take(new_rows)])
+        self.count += len(new_rows)
+        return self._numbers_by_root[roots]
+
     def columns(self) -> dict[Variable, Column]:
         variables = enumerate(self._variables)
         return {
             variable: concat_columns([columns[position] for columns in self._key_columns])
             for position, variable in variables
         }
+
+
+def _identities(items: Column) -> Indexes:
+    assert isinstance(items, Nodes | Ids), "all columns of a variable have the same kind"
+    return items.roots if isinstance(items, Ids) else items.identities

@@ -10,7 +10,7 @@ from collections.abc import Iterator
 import numpy as np
 
 from engine.projections.columns.visibility import Mask, Numbers
-from engine.query.batch import Batch, relations_per_row
+from engine.query.batch import Batch, Column, Relations, relations_per_row
 from engine.query.execution import QueryExecution
 from engine.query.operators.expand import roots_of
 from memql.catalog.catalog import LASTING
@@ -34,16 +34,15 @@ def _visibility_mask(execution: QueryExecution, operator: VisibilityCheck, batch
     """Return the rows in which every retired or invalid item is reached by lasting relations."""
     view = execution.view_at(operator.time)
     scope, adjacency = view.scope, view.adjacency
-    chains = [relations_per_row(batch.columns[variable]) for variable in operator.relations]
-    relation_rows = np.array([number for chain in chains for numbers in chain for number in numbers], np.int64)
-    lengths = np.array([len(numbers) for chain in chains for numbers in chain], np.int64)
-    rows = np.repeat(np.tile(np.arange(batch.size), len(chains)), lengths)
+    parts = [_list_relations(batch.columns[variable]) for variable in operator.relations]
+    rows, relation_rows = np.concatenate([np.empty((2, 0), np.int64), *parts], axis=1)
     nodes = [roots_of(execution, batch.columns[node]) for node in operator.nodes]
     all_rows = np.arange(batch.size)
-    items = _row_keys(
-        scope.count, [(rows, adjacency.column("source")[relation_rows]), *((all_rows, node) for node in nodes)]
-    )
-    hidden = items[(items % scope.count > 0) & (scope.visible_versions(items % scope.count) == 0)]
+    hidden_items = []
+    for item_rows, roots in ((rows, adjacency.column("source")[relation_rows]), *((all_rows, node) for node in nodes)):
+        is_hidden = (roots > 0) & (scope.visible_versions(roots) == 0)
+        hidden_items.append((item_rows[is_hidden], roots[is_hidden]))
+    hidden = _row_keys(scope.count, hidden_items)
     if not len(hidden):
         return np.ones(batch.size, np.bool_)
     codes = [scope.columns.codes[kind] for kind in LASTING if kind in scope.columns.codes]
@@ -62,6 +61,15 @@ def _visibility_mask(execution: QueryExecution, operator: VisibilityCheck, batch
     mask = np.ones(batch.size, np.bool_)
     mask[hidden[~np.isin(hidden, reached)] // scope.count] = False
     return mask
+
+
+def _list_relations(column: Column) -> Numbers:
+    """Return two lines of numbers: the row of each relation in a column, and the relation."""
+    if isinstance(column, Relations):
+        rows = np.flatnonzero(column.numbers)
+        return np.stack([rows, column.numbers[rows]])
+    pairs = [(row, number) for row, chain in enumerate(relations_per_row(column)) for number in chain]
+    return np.array(pairs, np.int64).reshape(-1, 2).T
 
 
 def _row_keys(count: int, pairs: list[tuple[Numbers, Numbers]]) -> Numbers:

@@ -1,10 +1,12 @@
 """Property columns in memory: queries return the same rows with them as by reading every item."""
 
+import os
 import random
 from collections.abc import Callable, Iterator
 from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
+from unittest import mock
 
 import pytest
 from hypothesis import given, settings
@@ -59,7 +61,7 @@ OTHER_VALUES: tuple[Any, ...] = (
 )
 TYPED_VALUES: dict[str, list[Any]] = {
     "w": [0.5, -1.0, 0.1, 0.2, 1e300], "i": [1, 2, 2**62, -3], "s": list(TEXTS[1:]), "t": list(OTHER_VALUES[4:6]),
-    "b": [True, False], "d": ["2026-03-01", "1999-12-31"],
+    "b": [True, False], "d": ["2026-03-01", "1999-12-31"], "l": [["a"], ["a", "b"], ["ä", "a"], ['["a"]'], []],
 }  # fmt: skip
 OPERANDS = (
     "0", "1", "-1", "0.5", "-0.0", "3.0", "9007199254740992", "9007199254740993", "9223372036854775807", "1e308",
@@ -77,16 +79,25 @@ def write(tenant: Tenant, command: Command) -> str:
 @pytest.fixture(scope="module")
 def tenant(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tenant]:
     """A tenant with items that have `x` of any type and some of `w` (float), `i` (integer), `s` (string), `t`
-    (datetime), `b` (boolean) and `d` (date)."""
+    (datetime), `b` (boolean), `d` (date) and `l` (list of strings). Some have labels."""
     path: Path = tmp_path_factory.mktemp("properties")
     new_tenant = Tenant.open("t", path, Environment(SystemClock(), Limits()))
     assert isinstance(new_tenant, Tenant)
-    property_types = {"w": "float", "i": "integer", "s": "string", "t": "datetime", "b": "boolean", "d": "date"}
+    property_types = {
+        "w": "float",
+        "i": "integer",
+        "s": "string",
+        "t": "datetime",
+        "b": "boolean",
+        "d": "date",
+        "l": "string[]",
+    }
     properties = (
         PropertyInput(name="x", type="any"),
         *(PropertyInput(name=n, type=type_name) for n, type_name in property_types.items()),
     )
     write(new_tenant, DeclareKind(name="Thing", text="s", properties=properties))
+    write(new_tenant, SetCatalog(open=True))
     rng, previous_id = random.Random(7), ""
     for n, value in enumerate((*NUMBERS, *TEXTS, *OTHER_VALUES, None, None, *NUMBERS)):
         values: dict[str, Any] = {"x": value} if value is not None else {}
@@ -94,8 +105,8 @@ def tenant(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tenant]:
             if rng.random() < 0.8:
                 values[name] = rng.choice(options)
         links = (Link(kind="ABOUT", target=previous_id, weight=n / 7),) if previous_id else ()
-        previous_id = write(new_tenant, AddItem(kind="Thing", properties=values, links=links))
-    write(new_tenant, SetCatalog(open=True))
+        labels = rng.choice([(), (), ("Red",), ("Red", "Old")])
+        previous_id = write(new_tenant, AddItem(kind="Thing", properties=values, links=links, labels=labels))
     write(new_tenant, AddItem(kind="Thing", properties={"undeclared": 5}))
     yield new_tenant
     new_tenant.close()
@@ -119,7 +130,7 @@ def run_with_and_without_columns(tenant: Tenant, text: str) -> tuple[object, obj
     return results[0], results[1]
 
 
-NAMES = st.sampled_from(["x", "w", "i", "s", "t", "b", "d", "undeclared", "nowhere"])
+NAMES = st.sampled_from(["x", "w", "i", "s", "t", "b", "d", "l", "undeclared", "nowhere"])
 COMPARISON_SIDES = st.tuples(NAMES, st.sampled_from(OPERANDS), st.booleans())
 COMPARISONS = st.builds(
     lambda side, sign: f"{side[1]} {sign} n.{side[0]}" if side[2] else f"n.{side[0]} {sign} {side[1]}",
@@ -189,6 +200,82 @@ def test_weights_are_aggregated_the_same_with_and_without_columns(tenant: Tenant
             tenant, f"MATCH (a:Thing)-[r:ABOUT]->(b) {match} RETURN {columns}"
         )
         assert actual == expected
+
+
+OPERANDS_OF_ROWS = st.one_of(
+    NAMES.map("n.{}".format),
+    st.sampled_from([
+        "n.kind", "n.owner", "n.domain", "n.version", "n.valid_from", "n.valid_to", "n.recorded_at", "n.access_count",
+        "n.activation", "m.kind", "m.valid_from", "m.w", "m.access_count", "type(r)", "r.kind", "r.weight",
+        "r.valid_from", "r.valid_to", "r.version", "n.t.year", "m.t.dayOfWeek", "n.t.hour", "date(n.t)", "n.x.month",
+        "n.labels", "labels(m)", "(n:Red)", "(m:Thing&!Old)", "(r:ABOUT)", "('a' IN n.l)", "size(m.l)",
+    ]),
+)  # fmt: skip
+EXPRESSIONS = st.recursive(
+    st.one_of(OPERANDS_OF_ROWS, OPERANDS_OF_ROWS, st.sampled_from([*OPERANDS, "1 / 0", "toUpper('a')"])),
+    lambda inner: st.one_of(
+        st.builds("({} {} {})".format, inner, st.sampled_from(["=", "<>", "<", ">=", "+", "-", "*", "/"]), inner),
+        st.builds("{}({})".format, st.sampled_from(["toString", "toStringOrNull", "date", "abs"]), inner),
+        st.builds("coalesce({}, {})".format, inner, inner),
+        st.builds("CASE WHEN {} > {} THEN {} END".format, inner, inner, inner),
+        st.builds("({} IS NULL OR {} = {})".format, inner, inner, inner),
+        st.builds("[each IN [1, {}] WHERE each <> {}]".format, inner, inner),
+    ),
+    max_leaves=4,
+)
+USES = (
+    "RETURN n.id AS id, {0} AS v", "RETURN {0} AS v, count(*) AS c", "WITH * WHERE {0} RETURN n.id AS id",
+    "RETURN n.id AS id ORDER BY {0} DESC, id LIMIT 9", "RETURN min({0}) AS l, count(DISTINCT {0}) AS c",
+    "RETURN m, count({0}) AS c", "RETURN sum({0}) AS s", "UNWIND {0} AS v RETURN v, count(*) AS c",
+    "WITH n, {0} AS v OPTIONAL MATCH (v)-->(o) RETURN n.id AS id, o",
+)  # fmt: skip
+
+
+@settings(max_examples=int(os.environ.get("MEMQL_EXAMPLES", "25")) * 12, deadline=None)
+@given(EXPRESSIONS, st.sampled_from(USES), st.sampled_from([7, 1_000]))
+def test_expressions_are_the_same_with_and_without_columns(
+    tenant: Tenant, expression: str, use: str, batch_rows: int
+) -> None:
+    """So are their errors. `m` and `r` are null in some rows, and each batch has columns of its own."""
+    query = f"MATCH (n:Thing) OPTIONAL MATCH (n)-[r:ABOUT]->(m:Thing {{b: true}}) {use.format(expression)}"
+    with pytest.MonkeyPatch.context() as patch:
+        for name in ("FIRST_BATCH_ROWS", "MAX_BATCH_ROWS", "FULL_BATCH_ROWS"):
+            patch.setattr(scan, name, batch_rows)
+        actual, expected = run_with_and_without_columns(tenant, query)
+    assert actual == expected
+
+
+@pytest.mark.parametrize(
+    "query",
+    [
+        "MATCH (m:Memory) WHERE $category IS NULL OR m.category = $category RETURN count(*)",
+        "MATCH (m:Memory) WHERE m.recorded_at > datetime() - duration('P1D') RETURN count(*)",
+        "MATCH (m:Memory) WHERE m.importance * m.confidence > 0.1 AND m.access_count = 0 RETURN count(*)",
+        "MATCH (m:Memory) RETURN m.owner ORDER BY m.recorded_at DESC LIMIT 1",
+        "MATCH (m:Memory) RETURN date(m.valid_from) AS day, m.owner, count(*)",
+        "MATCH (n) RETURN n.kind, sum(CASE WHEN n.importance > 0.5 THEN 1 ELSE 0 END)",
+        "MATCH ()-[r]->() WHERE r.weight > 0.1 RETURN type(r), count(*)",
+        "MATCH (m:Memory) WHERE 'hot' IN m.tags UNWIND m.tags AS tag RETURN tag, count(*)",
+        "MATCH (n) RETURN labels(n), count(*)",
+    ],
+)
+def test_common_queries_read_no_items(open_tenant: Callable[..., Tenant], query: str) -> None:
+    """Reading them takes a hundred times as long as their columns."""
+    tenant, links = open_tenant(), list[Link]()
+    for number in range(20):
+        id_ = write(
+            tenant, Remember(text="tea", category=f"c{number % 2}", importance=0.7, tags=("hot",), links=tuple(links))
+        )
+        links = [Link(kind="ABOUT", target=id_)]
+    parameters = {"category": "c1"} if "$" in query else {}
+    with (
+        mock.patch.object(ReadView, "items", autospec=True, side_effect=ReadView.items) as read_items,
+        mock.patch.object(ReadView, "relations", autospec=True, side_effect=ReadView.relations) as read_relations,
+    ):
+        result = run(tenant, query, parameters, ME)
+    assert isinstance(result, QueryResult), result
+    assert result.rows
+    assert (read_items.call_count, read_relations.call_count) == (0, 0)
 
 
 # Writes

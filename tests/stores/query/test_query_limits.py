@@ -75,7 +75,7 @@ def used_megabytes(name: str) -> float:
         (f"{LONG_LISTS} RETURN DISTINCT s, x", "query_steps"),
         (f"{LONG_LISTS} RETURN s, count(x) AS n", "query_steps"),
         (f"{LONG_LISTS} RETURN count(DISTINCT s) AS n", "query_steps"),
-        ("UNWIND range(1, 9000) AS x WITH x WHERE $text =~ '.*a.*b.*c.*d' RETURN x", "query_steps"),
+        ("UNWIND range(1, 9000) AS x WITH x WHERE $text =~ '.*a.*b.*c.*d' + x RETURN x", "query_steps"),
         # Values that double
         ("RETURN size(reduce(s = 'a', x IN range(1, 60) | s + s)) AS n", "value_length"),
         ("RETURN size(reduce(s = [1], x IN range(1, 60) | s + s)) AS n", "value_length"),
