@@ -62,6 +62,13 @@ def _import_engine(engine: GraphEngine) -> Any:
     return importlib.import_module(engine)
 
 
+def return_free_memory() -> None:
+    """Return what a closed database has freed to the operating system. glibc would keep it for this process, since
+    other data lies behind it; other allocators have no such function."""
+    if hasattr(libc := ctypes.CDLL(None), "malloc_trim"):
+        libc.malloc_trim(0)
+
+
 class GraphFile:
     """The file is opened on first use, so that tenants whose graph is never read pay nothing for it.
 

@@ -22,7 +22,7 @@ from engine.model.events import EVENTS, RelationRecorded
 from engine.model.record_format import Record
 from engine.projections.contract import ProjectionError
 from engine.projections.graph import cypher
-from engine.projections.graph.database import GraphError, GraphFile, installed_version
+from engine.projections.graph.database import GraphError, GraphFile, installed_version, return_free_memory
 from engine.projections.graph.write_buffer import (
     PAGE_CACHE_BYTES_PER_ROW,
     VERSION_BYTES,
@@ -157,6 +157,7 @@ class GraphStore:
         if self._file.is_open and not self._is_invalid:
             self._checkpoint()
             self._file.release(interrupt_reads=False)
+            return_free_memory()
 
     def clear(self) -> None:
         self._file.release(is_broken=self._is_invalid)
