@@ -28,7 +28,9 @@ from bench.stores import benchmark_import, benchmark_vector_search
 from engine.limits import Limits
 from engine.model.commands import Embedding, EventInput, Link, RecordEvents, Remember
 from engine.model.record_format import Receipt
+from engine.projections.graph.database import return_free_memory
 from engine.tenant.tenant import Tenant
+from server.http.app import limit_malloc_arenas
 
 
 def benchmark_commit() -> None:
@@ -98,37 +100,42 @@ def benchmark_concurrent_writers() -> None:
 
 
 def benchmark_open_tenants() -> None:
-    """Report the memory and the disk space of open tenants during writes, compared with a process without tenants."""
-    print_line("open tenants during writes")
+    """Report the memory and the disk space of open tenants, during writes and when they are idle, compared with a
+    process without tenants."""
+    print_line("open tenants")
     for count in (1, 16, 64):
         command = [sys.executable, "-m", "bench.engine", "--tenants", str(count)]
         process = subprocess.run(command, capture_output=True, text=True, check=True)
-        base_mb, added_mb, disk_mb = json.loads(process.stdout)
-        tenant_mb = added_mb / count
-        status = "ok" if tenant_mb <= 40 else "OVER"
+        base_mb, busy_mb, idle_mb, disk_mb = json.loads(process.stdout)
+        status = "ok" if idle_mb / count <= 15 else "OVER"
         print_line(
-            f"  {count:2} open: {added_mb:,.0f} MB more than the {base_mb:,.0f} MB of the libraries "
-            f"= {tenant_mb:.1f} MB each (at most 40) {status}; {disk_mb / count:.1f} MB each on disk"
+            f"  {count:2} open, each beyond the {base_mb:,.0f} MB of the libraries: {busy_mb / count:.1f} MB during "
+            f"writes, {idle_mb / count:.1f} MB idle (at most 15) {status}; {disk_mb / count:.1f} MB on disk"
         )
 
 
 def measure_open_tenants(count: int) -> None:
-    """Print three numbers of megabytes as JSON: the memory of a process that has only loaded the libraries, the memory
-    that the tenants add, and their disk space."""
+    """Print four numbers of megabytes as JSON: the memory of a process that has only loaded the libraries, the memory
+    that the tenants add during writes and when they are idle, and their disk space."""
+    limit_malloc_arenas()  # as in the server
+    limits = Limits(graph_buffer=67_108_864)
     with temporary_directory() as warm_up_path, temporary_directory() as path:
         warm_up_tenant = open_tenant(warm_up_path)
         write_sample_data(warm_up_tenant, 1)
         warm_up_tenant.close()
+        return_free_memory()
         base_mb = resident_mb()
-        tenants = [open_tenant(path / str(n), Limits(graph_buffer=67_108_864)) for n in range(count)]
+        tenants = [open_tenant(path / str(n), limits) for n in range(count)]
         for _ in range(3):
             for tenant in tenants:
                 write_sample_data(tenant, 40)
-        added_mb = resident_mb() - base_mb
+        busy_mb = resident_mb() - base_mb
+        time.sleep(limits.graph_idle_ms / 1000 + 5)
+        idle_mb = resident_mb() - base_mb
         disk_mb = sum(file.stat().st_size for file in path.rglob("*") if file.is_file()) / 1e6
         for tenant in tenants:
             tenant.close()
-        print_line(json.dumps([base_mb, added_mb, disk_mb]))
+        print_line(json.dumps([base_mb, busy_mb, idle_mb, disk_mb]))
 
 
 def write_sample_data(tenant: Tenant, count: int) -> None:

@@ -6,7 +6,7 @@ The schema has all its limits, and the items are stored in a real tenant. In pro
 of its result, compared with converting the rows to dicts and encoding them with orjson. The times to load the rows and
 to create the objects are reported separately. Over HTTP: a MemQL server on the loopback interface, compared with a
 Starlette application with one route that returns the same data. This measures the process CPU time of the server, first
-without storage (the rows are loaded once), then with storage in both.
+without storage (the rows are loaded once), then with storage in both: with the cache of versions, and without it.
 """
 
 import argparse
@@ -69,6 +69,8 @@ QUERIES = {
     "a connection of 1,000 edges": f"{{ memories(first: 1000) {{ edges {{ cursor node {{ {FIELDS} }} }} pageInfo "
     "{ hasNextPage endCursor } position } }",
 }
+STORAGE = {"none": "rows loaded before", "warm": "rows read again", "cold": "rows that are not cached"}
+"""How the servers get their rows."""
 MAX_RATIOS = {"1,000 nodes with times and enums": 4.0}
 """Maximum ratio to the handwritten handler, in process. Default: 2."""
 
@@ -99,8 +101,12 @@ def create_tenant(path: Path) -> None:
     tenant.close()
 
 
-def open_tenant(path: Path) -> Tenant:
-    tenant = Tenant.open("default", path, Environment(CLOCK, LIMITS))
+def select_limits(storage: str) -> Limits:
+    return LIMITS.model_copy(update={"item_memory": 0, "relation_memory": 0}) if storage == "cold" else LIMITS
+
+
+def open_tenant(path: Path, limits: Limits = LIMITS) -> Tenant:
+    tenant = Tenant.open("default", path, Environment(CLOCK, limits))
     assert isinstance(tenant, Tenant), tenant
     return tenant
 
@@ -288,25 +294,25 @@ async def _read_cached(
 _CACHED_RESULTS: dict[object, Any] = {}
 
 
-def serve_memql(path: Path, port: int, storage: bool) -> None:
-    """Run the server as `memql serve` does. Without `storage`, each query reads the tenant only once."""
-    if not storage:
+def serve_memql(path: Path, port: int, storage: str) -> None:
+    """Run the server as `memql serve` does. Without storage, each query reads the tenant only once."""
+    if storage == "none":
         Context.read = _read_cached  # type: ignore[assignment, method-assign]
     gc.set_threshold(200_000, 50, 100)
     configure_logging("json", "info")
-    settings = Settings(data=path, limits=LIMITS, embedder="none")
+    settings = Settings(data=path, limits=select_limits(storage), embedder="none")
     run_server(make_app_from_settings(settings, CLOCK, None), port)
 
 
-def serve_handwritten(path: Path, port: int, storage: bool) -> None:
+def serve_handwritten(path: Path, port: int, storage: str) -> None:
     """Serve one route with the handwritten handler."""
-    tenant = open_tenant(path / "tenants" / "default")
+    tenant = open_tenant(path / "tenants" / "default", select_limits(storage))
     rows_by_name = {name: tenant.read_sync(partial(load_rows, name), LOCAL.principal) for name in QUERIES}
     names_by_query = {query: name for name, query in QUERIES.items()}
 
     async def graphql(request: Request) -> Response:
         name = names_by_query[orjson.loads(await request.body())["query"]]
-        rows = await tenant.read(partial(load_rows, name), LOCAL.principal) if storage else rows_by_name[name]
+        rows = rows_by_name[name] if storage == "none" else await tenant.read(partial(load_rows, name), LOCAL.principal)
         assert not isinstance(rows, Refusal)
         return Response(create_response(name, rows), media_type="application/json")
 
@@ -326,13 +332,13 @@ def process_cpu_ms(pid: int) -> float:
     return nanoseconds / 1e6
 
 
-def measure_server(server_type: str, path: Path, storage: bool, requests: int) -> dict[str, tuple[float, bytes]]:
+def measure_server(server_type: str, path: Path, storage: str, requests: int) -> dict[str, tuple[float, bytes]]:
     """Start a server and send it each query. Return the CPU milliseconds of one request, and the response."""
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
         port = probe.getsockname()[1]
     command = [sys.executable, __file__, "--serve", server_type, "--data", str(path), "--port", str(port)]
-    server = subprocess.Popen([*command, *(["--storage"] if storage else [])], stderr=subprocess.DEVNULL)
+    server = subprocess.Popen([*command, "--storage", storage], stderr=subprocess.DEVNULL)
     results = {}
     try:
         connection = _connect_when_ready(port)
@@ -374,15 +380,15 @@ def _connect_when_ready(port: int) -> http.client.HTTPConnection:
 
 
 def benchmark_over_http(path: Path, requests: int) -> None:
-    for storage in (False, True):
-        print_line(
-            f"over HTTP, server CPU time of one request, {'storage in both' if storage else 'rows loaded before'}"
-        )
+    for storage, description in STORAGE.items():
+        print_line(f"over HTTP, server CPU time of one request, {description}")
         memql_results = measure_server("memql", path, storage, requests)
         baseline_results = measure_server("handwritten", path, storage, requests)
         for name in QUERIES:
             assert orjson.loads(memql_results[name][1]) == orjson.loads(baseline_results[name][1]), name
-            report_ratio(name, memql_results[name][0], baseline_results[name][0], 2.5, "ms")
+            report_ratio(
+                name, memql_results[name][0], baseline_results[name][0], 2.0 if storage == "none" else 2.5, "ms"
+            )
 
 
 def main(arguments: Sequence[str]) -> None:
@@ -392,7 +398,7 @@ def main(arguments: Sequence[str]) -> None:
     parser.add_argument("--serve", choices=("memql", "handwritten"))
     parser.add_argument("--data", type=Path)
     parser.add_argument("--port", type=int)
-    parser.add_argument("--storage", action="store_true")
+    parser.add_argument("--storage", choices=STORAGE)
     options = parser.parse_args(arguments)
     if options.serve:
         serve = serve_memql if options.serve == "memql" else serve_handwritten

@@ -226,7 +226,7 @@ def benchmark_hybrid_query(runner: QueryRunner) -> None:
     costs = {name: statistics.median(milliseconds) for name, milliseconds in samples.items()}
     print_line(f"  parts: {', '.join(f'{name} {costs[name]:.2f}' for name in ('vectors', 'steps', 'rows'))} ms of CPU")
     total = costs["vectors"] + costs["steps"] + costs["rows"]
-    report_ratio("compared with the sum of its parts", costs["memql"], total, 1.5, "ms")
+    report_ratio("compared with the sum of its parts", costs["memql"], total, 1.2, "ms")
     if has_kuzu_index:
         report_ratio("compared with Kùzu's vector index and Cypher", costs["memql"], costs["kuzu"], 0.5, "ms")
 
@@ -304,7 +304,7 @@ def compare_with_cypher(runner: QueryRunner, queries: Mapping[str, str]) -> None
         assert are_equal_rows(memql_rows, cypher_rows), (name, memql_rows[:3], cypher_rows[:3])
         costs = median_cpu_ms({"memql": partial(runner.run_memql, text), "cypher": partial(runner.run_cypher, text)}, 9)
         print_line(f"  {name}: first {first_ms:.1f} ms")
-        report_ratio(f"{name}, compared with the same Cypher, prepared", costs["memql"], costs["cypher"], 4.0, "ms")
+        report_ratio(f"{name}, compared with the same Cypher, prepared", costs["memql"], costs["cypher"], 1.5, "ms")
 
 
 def benchmark_filtered_searches(runner: QueryRunner) -> None:

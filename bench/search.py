@@ -155,7 +155,7 @@ def benchmark_search(count: int, question_count: int, embedder: Embedder | None)
             print_line(f"  {name}: p50 {np.percentile(each, 50):.2f}, p95 {np.percentile(each, 95):.2f} ms")
         for column, unit in enumerate(("CPU", "wall")):
             search_ms, parts_ms = float(np.median(search_durations[:, column])), float(np.median(part_sums[:, column]))
-            report_ratio(f"{unit} time, compared with the sum of the parts", search_ms, parts_ms, 1.5, "ms")
+            report_ratio(f"{unit} time, compared with the sum of the parts", search_ms, parts_ms, 1.2, "ms")
         db.close()
         tenant.close()
         return float(np.percentile(wall, 95))

@@ -19,6 +19,7 @@ from bench.harness.measure import (
     random_text,
     report_ratio,
     temporary_directory,
+    thread_cpu_ms,
 )
 from engine.journal.journal import create_journal
 from engine.limits import Limits
@@ -38,13 +39,15 @@ def benchmark_import() -> None:
     contents = [random_text(rng) for _ in range(100_000)]
     with temporary_directory() as path:
         tenant = open_tenant(path)
-        start_time = time.process_time()
+        start_time, threads_before = time.process_time(), thread_cpu_ms()
         for start in range(0, len(contents), 1_000):
             events = tuple(EventInput(content=content) for content in contents[start : start + 1_000])
             assert isinstance(tenant.write_sync(RecordEvents(stream="s", events=events), ME), Receipt)
         print_line(f"  committed after {time.process_time() - start_time:.2f} s, with the stores updated concurrently")
         assert tenant.wait_for_stores(600)
         import_seconds = time.process_time() - start_time
+        threads = {name: (ms - threads_before.get(name, 0)) / 1e3 for name, ms in thread_cpu_ms().items()}
+        print_line("  by thread: " + ", ".join(f"{name} {seconds:.2f} s" for name, seconds in threads.items()))
         start_time = time.process_time()
         tenant.rebuild()
         assert tenant.wait_for_stores(600)
@@ -55,7 +58,7 @@ def benchmark_import() -> None:
         print_line(
             "  bulk loads: " + ", ".join(f"{name} {seconds:.2f} s" for name, seconds in bulk_load_seconds.items())
         )
-        report_ratio("import", import_seconds, baseline, 3.0, "s")
+        report_ratio("import", import_seconds, baseline, 1.5, "s")
         report_ratio("rebuild", rebuild_seconds, baseline, 1.5, "s")
 
 

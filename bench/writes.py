@@ -2,9 +2,9 @@
 
     python -m bench.writes [http] [links] [--writes 500] [--memories 20000]
 
-The server runs in this process, so that the CPU time of each of its threads can be told apart: `http` prints it by
-name, without the client, after what the same web server needs for an empty response, and SQLite for the same rows.
-`links` writes memories one at a time, each with ten links to earlier ones, until all stores have them.
+`http` runs the server in this process and its client in another one. It prints the CPU time of a write at each layer,
+from SQLite's own commit of the same rows up to the socket, and the last one by thread. The layers take turns. `links`
+writes memories one at a time, each with ten links to earlier ones, until all stores have them.
 """
 
 import argparse
@@ -18,40 +18,40 @@ import threading
 import time
 from collections import defaultdict
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager, suppress
+from concurrent.futures import ProcessPoolExecutor
+from contextlib import closing, contextmanager
+from functools import partial
+from multiprocessing import get_context
 from pathlib import Path
 
 import numpy as np
 import orjson
 import uvicorn
+import uvloop
 from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
 from starlette.types import ASGIApp
 
-from bench.harness.measure import CLOCK, ME, open_tenant, print_line, random_text, temporary_directory
+from bench.harness.measure import CLOCK, ME, open_tenant, print_line, random_text, temporary_directory, thread_cpu_ms
 from engine.journal.commit_witness import CommitWitness
 from engine.journal.journal import create_journal
 from engine.model.commands import Link, Remember
 from engine.model.record_format import Receipt
+from engine.refusals import unwrap
+from server.auth.identity import LOCAL
 from server.config.log_format import configure_logging
 from server.config.settings import Settings
+from server.graphql.connections.ranking_cache import RankingCache
+from server.graphql.context import Context, TenantAccess
+from server.graphql.schema import make_schema
 from server.http.app import make_app_from_settings
 
 REMEMBER = """mutation ($text: String!) {
   remember(input: {text: $text}) { ... on RememberPayload { position memory { id } } ... on Error { message } } }"""
 LINK_COUNT = 10
-
-
-def thread_cpu_ms() -> dict[str, float]:
-    """Return the CPU time of all threads in milliseconds, by name. Threads of libraries are called "native"."""
-    names = {thread.native_id: thread.name.rstrip("0123456789_") for thread in threading.enumerate()}
-    milliseconds: dict[str, float] = defaultdict(float)
-    for task in Path("/proc/self/task").iterdir():
-        with suppress(FileNotFoundError, ProcessLookupError):  # A thread has ended meanwhile.
-            milliseconds[names.get(int(task.name), "native")] += int((task / "schedstat").read_text().split()[0]) / 1e6
-    return milliseconds
+ROUNDS = 10
 
 
 @contextmanager
@@ -79,78 +79,101 @@ async def respond_empty(request: Request) -> Response:
 
 
 def benchmark_http(write_count: int) -> None:
-    """Write small memories one after the other through GraphQL."""
+    """Write small memories one after the other, through more and more layers of the server."""
+    rng = np.random.default_rng(3)
+    texts = [random_text(rng) for _ in range(write_count // ROUNDS)]
     empty_app = Starlette(routes=[Route("/graphql", respond_empty, methods=["POST"])])
-    with running_server(empty_app) as port:
-        print_threads("an empty response by HTTP", measure_requests(port, write_count))
     with temporary_directory() as path:
         settings = Settings(data=path, embedder="none", console=None)
-        with running_server(make_app_from_settings(settings, CLOCK, None)) as port:
-            samples = measure_requests(port, write_count)
-        print_line(f"a bare commit of the same rows: {measure_commits(path / 'tenants' / 'default'):.2f} ms of CPU")
-        print_threads("a small write by HTTP", samples)
+        schema = make_schema(settings.requests)
+        app = make_app_from_settings(settings, CLOCK, None, schema=schema)
+        tenants: TenantAccess = app.state.tenants
+        with (
+            ProcessPoolExecutor(1, get_context("spawn")) as client,
+            running_server(empty_app) as empty_port,
+            running_server(app) as port,
+            tenants.registry.use("default") as open_result,
+        ):
+            tenant = unwrap(open_result)
+
+            def post(port: int, query: str) -> None:
+                client.submit(post_requests, port, query, texts).result()
+
+            async def write_async() -> None:
+                for text in texts:
+                    await tenant.write(Remember(text=text), ME)
+
+            async def execute_mutations() -> None:
+                for text in texts:
+                    context = Context(tenants, "default", LOCAL, settings.requests, RankingCache(1))
+                    assert not (await schema.execute(REMEMBER, {"text": text}, context)).errors
+                    await context.close()
+
+            layers: dict[str, Callable[[], object]] = {
+                "in the caller's thread": lambda: [tenant.write_sync(Remember(text=text), ME) for text in texts],
+                "from an event loop": lambda: uvloop.run(write_async()),
+                "by GraphQL": lambda: uvloop.run(execute_mutations()),
+                "by HTTP": partial(post, port, REMEMBER),
+                "by HTTP, { position } instead": partial(post, port, "{ position }"),
+                "by HTTP, an empty response of uvicorn": partial(post, empty_port, REMEMBER),
+            }
+            rounds = [
+                {name: measure_threads(layer, len(texts)) for name, layer in layers.items()} for _ in range(ROUNDS)
+            ]
+        print_line("CPU time of a small write")
+        print_line(f"  a bare commit of the same rows: {measure_commits(path / 'tenants' / 'default'):.2f} ms")
+    for name in layers:
+        print_threads(name, [each[name] for each in rounds], by_thread=name == "by HTTP")
 
 
-def measure_requests(port: int, count: int) -> list[dict[str, float]]:
-    """Return the CPU time of one write by thread in milliseconds, several times."""
-    rng = np.random.default_rng(3)
-    connection = http.client.HTTPConnection("127.0.0.1", port)
-
-    def write() -> None:
-        body = orjson.dumps({"query": REMEMBER, "variables": {"text": random_text(rng)}})
-        connection.request("POST", "/graphql", body, {"content-type": "application/json"})
-        response = connection.getresponse().read()
-        assert b'"position"' in response, response
-
-    for _ in range(100):
-        write()
-    samples = [measure_threads(write, count // 5) for _ in range(5)]
-    connection.close()
-    return samples
+def post_requests(port: int, query: str, texts: Sequence[str]) -> None:
+    with closing(http.client.HTTPConnection("127.0.0.1", port)) as connection:
+        for text in texts:
+            body = orjson.dumps({"query": query, "variables": {"text": text}})
+            connection.request("POST", "/graphql", body, {"content-type": "application/json"})
+            response = connection.getresponse().read()
+            assert b'"position"' in response, response
 
 
 def measure_commits(path: Path) -> float:
     """Return the CPU time in milliseconds in which SQLite commits the rows of one write of this tenant, and the commit
     witness is written."""
-    source = sqlite3.connect(path / "journal.db")
-    rows_by_table = {name: source.execute(f"SELECT * FROM {name}").fetchall() for name in ("records", "items", "ids")}
-    source.close()
-    statements = {
-        name: f"INSERT INTO {name} VALUES ({', '.join('?' * len(rows[0]))})" for name, rows in rows_by_table.items()
-    }
-    with temporary_directory() as directory:
-        db, witness = (
-            create_journal(directory / "bare.db", bytes(16)),
-            CommitWitness(directory / "bare.head", bytes(16)),
-        )
+    rows_by_write: dict[int, dict[str, list[tuple[object, ...]]]] = defaultdict(lambda: defaultdict(list))
+    with closing(sqlite3.connect(path / "journal.db")) as source:
+        for position, *row in source.execute("SELECT position, * FROM records"):
+            rows_by_write[position]["records"].append(tuple(row))
+        for table, key in (("items", "dense"), ("relations", "row")):
+            for position, id_, number, *row in source.execute(f"SELECT born, id, {key}, * FROM {table}"):
+                rows_by_write[position][table].append(tuple(row))
+                rows_by_write[position]["ids"].append((id_, number, number))
+    with (
+        temporary_directory() as directory,
+        closing(create_journal(directory / "bare.db", bytes(16))) as db,
+        closing(CommitWitness(directory / "bare.head", bytes(16))) as witness,
+    ):
         start_time = time.thread_time()
-        for rows in zip(*rows_by_table.values(), strict=False):
+        for rows_by_table in rows_by_write.values():
             db.execute("BEGIN IMMEDIATE")
-            for statement, row in zip(statements.values(), rows, strict=True):
-                db.execute(statement, row)
+            for table, rows in rows_by_table.items():
+                db.executemany(f"INSERT INTO {table} VALUES ({', '.join('?' * len(rows[0]))})", rows)
             db.execute("COMMIT")
             witness.advance(1, 1, bytes(32))
-        seconds = time.thread_time() - start_time
-        db.close()
-        witness.close()
-    return 1e3 * seconds / len(rows_by_table["records"])
+        return 1e3 * (time.thread_time() - start_time) / len(rows_by_write)
 
 
-def print_threads(name: str, samples: Sequence[Mapping[str, float]]) -> None:
-    print_line(f"{name}: {statistics.median(sum(sample.values()) for sample in samples):.2f} ms of CPU")
-    for thread in sorted({thread for sample in samples for thread in sample}):
+def print_threads(name: str, samples: Sequence[Mapping[str, float]], *, by_thread: bool) -> None:
+    print_line(f"  {name}: {statistics.median(sum(sample.values()) for sample in samples):.2f} ms")
+    for thread in sorted({thread for sample in samples for thread in sample}) if by_thread else ():
         milliseconds = statistics.median(sample.get(thread, 0.0) for sample in samples)
         if milliseconds >= 0.005:
-            print_line(f"  {thread}: {milliseconds:.2f} ms")
+            print_line(f"    {thread}: {milliseconds:.2f} ms")
 
 
-def measure_threads(function: Callable[[], None], count: int) -> dict[str, float]:
-    """Return the CPU time of one call by thread in milliseconds, without the calling thread."""
+def measure_threads(function: Callable[[], object], count: int) -> dict[str, float]:
+    """Call a function that writes `count` times. Return the CPU time of one write by thread in milliseconds."""
     before = thread_cpu_ms()
-    for _ in range(count):
-        function()
+    function()
     after = thread_cpu_ms()
-    del after[threading.current_thread().name]
     return {name: (after[name] - before.get(name, 0.0)) / count for name in after}
 
 
@@ -179,12 +202,13 @@ def benchmark_links(memory_count: int) -> None:
         for name, milliseconds in sorted(thread_cpu_ms().items()):
             print_line(f"    {name}: {(milliseconds - before.get(name, 0.0)) / memory_count:.3f} ms each")
         tenant.close()
+        print_line(f"  a bare commit of the same rows: {measure_commits(path):.2f} ms")
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(prog="python -m bench.writes", description=__doc__.splitlines()[0])
     parser.add_argument("sections", nargs="*", choices=["http", "links", []], help="default: all")
-    parser.add_argument("--writes", type=int, default=500)
+    parser.add_argument("--writes", type=int, default=3_000)
     parser.add_argument("--memories", type=int, default=20_000)
     options = parser.parse_args()
     gc.set_threshold(200_000, 50, 100)  # as in the server

@@ -9,9 +9,11 @@ import shutil
 import statistics
 import sys
 import tempfile
+import threading
 import time
+from collections import defaultdict
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import numpy as np
@@ -68,3 +70,13 @@ def median_cpu_ms(function: Callable[[], object], runs: int) -> float:
 
 def random_text(rng: np.random.Generator, word_count: int = 16) -> str:
     return " ".join(WORDS[n] for n in rng.zipf(1.3, word_count) % len(WORDS))
+
+
+def thread_cpu_ms() -> dict[str, float]:
+    """Return the CPU time of all threads in milliseconds, by name. Threads of libraries are called "native"."""
+    names = {thread.native_id: thread.name.rstrip("0123456789_") for thread in threading.enumerate()}
+    milliseconds: dict[str, float] = defaultdict(float)
+    for task in Path("/proc/self/task").iterdir():
+        with suppress(FileNotFoundError, ProcessLookupError):  # A thread has ended meanwhile.
+            milliseconds[names.get(int(task.name), "native")] += int((task / "schedstat").read_text().split()[0]) / 1e6
+    return milliseconds
