@@ -62,6 +62,14 @@ class Delete(NamedTuple):
 Operation: TypeAlias = Get | Put | Delete
 
 
+class Transaction(NamedTuple):
+    """The operations run if all conditions hold, otherwise the alternatives."""
+
+    conditions: tuple[Condition, ...]
+    operations: tuple[Operation, ...]
+    alternatives: tuple[Operation, ...] = ()
+
+
 class TransactionResult(NamedTuple):
     """The revision of etcd after a transaction, and the keys that each of its operations has read."""
 
@@ -90,6 +98,11 @@ class Etcd(Protocol):
     ) -> TransactionResult:
         """Run the operations if all conditions hold, otherwise the alternatives, as one step. Reads return the latest
         state."""
+        ...
+
+    def append(self, transaction: Transaction) -> TransactionResult:
+        """Run a transaction that adds to a log, like `transact`. Its conditions must prevent a second execution, since
+        it may be sent several times. It may share its revision with those of other logs."""
         ...
 
     def grant_lease(self, seconds: int) -> int:

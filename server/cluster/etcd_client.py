@@ -8,11 +8,14 @@ member until it fails, and then to the next.
 """
 
 from collections.abc import Iterable, Sequence
+from contextlib import suppress
+from queue import Empty, SimpleQueue
 from typing import Any
 
 import grpc
 from google.protobuf import descriptor_pb2, descriptor_pool, message_factory
 
+from server.cluster.append_queue import MAX_GROUP_BYTES, AppendQueue, count_bytes
 from server.cluster.etcd import (
     Condition,
     DatabaseUsage,
@@ -22,6 +25,7 @@ from server.cluster.etcd import (
     KeyValue,
     Operation,
     Put,
+    Transaction,
     TransactionResult,
 )
 from server.cluster.status import EtcdMember
@@ -33,8 +37,8 @@ _MESSAGES = {
     "RangeResponse": "*kvs:KeyValue=2",
     "PutRequest": "key=1 value=2 lease=3",
     "DeleteRequest": "key=1 range_end=2",
-    "RequestOp": "range:RangeRequest=1 put:PutRequest=2 delete:DeleteRequest=3",
-    "ResponseOp": "range:RangeResponse=1",
+    "RequestOp": "range:RangeRequest=1 put:PutRequest=2 delete:DeleteRequest=3 transaction:TxnRequest=4",
+    "ResponseOp": "range:RangeResponse=1 transaction:TxnResponse=4",
     "Compare": "target=2 key=3 create_revision=5 mod_revision=6",
     "TxnRequest": "*compare:Compare=1 *success:RequestOp=2 *failure:RequestOp=3",
     "TxnResponse": "header:Header=1 succeeded=2 *responses:ResponseOp=3",
@@ -53,6 +57,9 @@ _BYTE_FIELDS = frozenset({"key", "value", "range_end", "server_version"})
 _CREATED, _CHANGED = 1, 2
 """Numbers of the revisions that a comparison can use."""
 _DESCENDING = 2
+_HEDGES = 4
+"""Copies of a request for appends that are sent within one timeout, while there is no response. A leader that fails
+drops the requests that it has, and they should not wait much longer than the election of the next one."""
 
 _CHANNEL_OPTIONS = (
     # etcd closes connections with more frequent pings.
@@ -132,6 +139,7 @@ class EtcdClient:
         requests until it fails. With `credentials` they are connected by TLS."""
         self._timeout_seconds = timeout_seconds
         self._members = [_Member(endpoint, credentials) for endpoint in endpoints]
+        self._appends = AppendQueue(self._send_appends)
 
     def close(self) -> None:
         for member in self._members:
@@ -143,15 +151,20 @@ class EtcdClient:
         operations: tuple[Operation, ...],
         alternatives: tuple[Operation, ...] = (),
     ) -> TransactionResult:
-        request = _TYPES["TxnRequest"](
-            compare=map(_encode_condition, conditions),
-            success=map(_encode_operation, operations),
-            failure=map(_encode_operation, alternatives),
-        )
+        request = _encode_transaction(Transaction(conditions, operations, alternatives))
         is_read = all(isinstance(operation, Get) for operation in (*operations, *alternatives))
         response = self._call("transact", request, is_repeatable=is_read)
-        responses = tuple(_decode_pairs(each.range.kvs) for each in response.responses)
-        return TransactionResult(bool(response.succeeded), response.header.revision, responses)
+        return _decode_result(response, response.header.revision)
+
+    def append(self, transaction: Transaction) -> TransactionResult:
+        is_large = count_bytes(transaction) > MAX_GROUP_BYTES
+        return self.transact(*transaction) if is_large else self._appends.append(transaction)
+
+    def _send_appends(self, transactions: Sequence[Transaction]) -> list[TransactionResult]:
+        """Run transactions as the operations of one. Each succeeds or fails by itself."""
+        operations = (_TYPES["RequestOp"](transaction=_encode_transaction(each)) for each in transactions)
+        response = self._call_hedged(_TYPES["TxnRequest"](success=operations))
+        return [_decode_result(each.transaction, response.header.revision) for each in response.responses]
 
     def grant_lease(self, seconds: int) -> int:
         lease: int = self._call("grant", _TYPES["LeaseGrantRequest"](TTL=seconds)).ID
@@ -172,11 +185,36 @@ class EtcdClient:
             try:
                 return getattr(member, method)(request, timeout=self._timeout_seconds)
             except (grpc.RpcError, EtcdError) as error:
-                if self._members[0] is member:  # else another thread has selected the next one
-                    self._members = [*self._members[1:], member]
+                self._skip(member)
                 if is_last:
                     raise _convert_error(error) from None
         raise AssertionError
+
+    def _skip(self, member: _Member) -> None:
+        """Let the next member get the following requests, unless another thread has selected one."""
+        members = self._members
+        if members[0] is member:
+            self._members = [*members[1:], member]
+
+    def _call_hedged(self, request: Any) -> Any:
+        """Send a transaction that may be repeated, and again to the next member whenever a response takes too long.
+        Return the first response."""
+        member, seconds = self._members[0], self._timeout_seconds / _HEDGES
+        with suppress(grpc.RpcError):
+            return member.transact(request, timeout=seconds)  # A future would cost another thread.
+        calls, responses = [], SimpleQueue[Any]()
+        try:
+            for _ in range(_HEDGES):
+                self._skip(member)
+                member = self._members[0]
+                calls.append(member.transact.future(request, timeout=self._timeout_seconds))
+                calls[-1].add_done_callback(lambda call: call.code() is grpc.StatusCode.OK and responses.put(call))
+                with suppress(Empty):
+                    return responses.get(timeout=seconds).result()
+        finally:
+            for call in calls:
+                call.cancel()
+        raise EtcdError(", ".join(sorted({str(call.code()) for call in calls})))
 
     def read_members(self) -> list[EtcdMember]:
         """Return the state of each member, by address."""
@@ -211,6 +249,19 @@ def _read_member(address: str, call: Any) -> EtcdMember:
 
 def _convert_error(error: Any) -> EtcdError:
     return error if isinstance(error, EtcdError) else EtcdError(str(error.code()))
+
+
+def _encode_transaction(transaction: Transaction) -> Any:
+    return _TYPES["TxnRequest"](
+        compare=map(_encode_condition, transaction.conditions),
+        success=map(_encode_operation, transaction.operations),
+        failure=map(_encode_operation, transaction.alternatives),
+    )
+
+
+def _decode_result(response: Any, revision: int) -> TransactionResult:
+    responses = tuple(_decode_pairs(each.range.kvs) for each in response.responses)
+    return TransactionResult(bool(response.succeeded), revision, responses)
 
 
 def _encode_condition(condition: Condition) -> Any:

@@ -15,6 +15,7 @@ from server.cluster.etcd import (
     KeyValue,
     Operation,
     Put,
+    Transaction,
     TransactionResult,
 )
 
@@ -48,6 +49,9 @@ class EtcdTwin:
     ) -> TransactionResult:
         with self._lock:
             return self._transact(conditions, operations, alternatives)
+
+    def append(self, transaction: Transaction) -> TransactionResult:
+        return self.transact(*transaction)
 
     def _transact(
         self, conditions: tuple[Condition, ...], operations: tuple[Operation, ...], alternatives: tuple[Operation, ...]

@@ -8,7 +8,7 @@ from typing import Any, TypeVar
 
 from engine.backup.storage import StorageError
 from memql.errors import unavailable
-from server.cluster.etcd import Condition, DatabaseUsage, EtcdError, Operation, TransactionResult
+from server.cluster.etcd import Condition, DatabaseUsage, EtcdError, Operation, Transaction, TransactionResult
 from tests.cluster.etcd_twin import EtcdTwin
 from tests.cluster.scheduler import Process, Reply, Scheduler
 
@@ -64,6 +64,9 @@ class Network:
     ) -> TransactionResult:
         result: TransactionResult = self._call(partial(self._twin.transact, conditions, operations, alternatives))
         return result
+
+    def append(self, transaction: Transaction) -> TransactionResult:
+        return self.transact(*transaction)
 
     def grant_lease(self, seconds: int) -> int:
         return int(self._call(partial(self._twin.grant_lease, seconds)))

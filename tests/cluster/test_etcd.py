@@ -1,11 +1,15 @@
 """What the cluster relies on in etcd. A real etcd and its twin in memory, on which the simulation runs, must agree."""
 
+import socket
 import time
 from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from pathlib import Path
 
 import pytest
 
-from server.cluster.etcd import Condition, Delete, Etcd, EtcdError, Get, Put, prefix_end
+from server.cluster.etcd import Condition, Delete, Etcd, EtcdError, Get, KeyValue, Put, Transaction, prefix_end
 from server.cluster.etcd_client import EtcdClient
 from tests.cluster.etcd_twin import EtcdTwin
 from tests.harness.fake_clock import FakeClock
@@ -123,4 +127,37 @@ def test_request_without_a_response_is_an_error() -> None:
     client = EtcdClient(["127.0.0.1:1"], timeout_seconds=0.1)
     with pytest.raises(EtcdError):
         client.transact((), (Put(b"f", b""),))
+    with ThreadPoolExecutor(4) as executor:
+        appends = [executor.submit(client.append, Transaction((), (Put(b"f/%d" % n, b""),))) for n in range(4)]
+    assert all(isinstance(append.exception(), EtcdError) for append in appends)
     client.close()
+
+
+def test_concurrent_appends_succeed_or_fail_by_themselves(etcd: Etcd) -> None:
+    """Two threads compete for each log, and exactly one of them gets each position. One log has large values."""
+
+    def append_to_log(number: int) -> list[tuple[bytes, bytes, int]]:
+        pairs = []
+        for position in range(20):
+            key, value = b"i/%d/%02d" % (number // 2, position), b"%d" % number * (200_000 if number < 2 else 1)
+            result = etcd.append(Transaction((Condition(key, 0),), (Put(key, value),), (Get(key),)))
+            # An earlier copy of the same request may have succeeded.
+            (pair,) = (KeyValue(key, value, result.revision, 0, 0),) if result.succeeded else result.responses[0]
+            pairs.append((pair.key, pair.value, pair.created))
+        return pairs
+
+    with ThreadPoolExecutor(16) as executor:
+        results = list(executor.map(append_to_log, range(16)))
+    for number, pairs in enumerate(results):
+        prefix = b"i/%d/" % (number // 2)
+        stored_pairs = etcd.transact((), (Get(prefix, prefix_end(prefix)),)).responses[0]
+        assert pairs == [(pair.key, pair.value, pair.created) for pair in stored_pairs]
+
+
+@requires_etcd
+def test_append_goes_to_the_next_member_while_one_hangs(tmp_path: Path) -> None:
+    with run_etcd(tmp_path) as cluster, socket.create_server(("127.0.0.1", 0)) as silent_member:
+        endpoints = [f"127.0.0.1:{silent_member.getsockname()[1]}", *cluster.endpoints]
+        with closing(EtcdClient(endpoints, timeout_seconds=2)) as client:
+            client.append(Transaction((Condition(b"j", 0),), (Put(b"j", b"once"),)))
+            assert read(client, Get(b"j")) == [(b"j", b"once")]

@@ -18,7 +18,7 @@ from engine.journal.journal import AppendOutcome, JournalError
 from engine.model.erased_content import has_erasure
 from engine.model.record_format import GENESIS, StoredRecord
 from engine.model.record_packing import pack_records, unpack_records
-from server.cluster.etcd import Condition, Delete, Etcd, Get, KeyValue, Put, prefix_end
+from server.cluster.etcd import Condition, Delete, Etcd, Get, KeyValue, Put, Transaction, prefix_end
 from server.cluster.keys import ClusterKeys, encode_number
 from server.cluster.log.archive import ArchiveManifest, ClusterArchive
 from server.cluster.membership import Ownership
@@ -173,11 +173,8 @@ class LogTail:
         log would get a gap, because etcd was restored from a backup."""
         value = batch.value if len(batch.value) <= self.part_bytes else self._put_parts(batch)
         purge = (Put(self._purge_key, encode_number(batch.erasure)),) if batch.erasure else ()
-        result = self._etcd.transact(
-            self._append_conditions(batch),
-            (Put(batch.key, value), *purge),
-            (Get(self.ownership.key), Get(batch.key), Get(self._mark_key)),
-        )
+        reads = Get(self.ownership.key), Get(batch.key), Get(self._mark_key)
+        result = self._etcd.append(Transaction(self._append_conditions(batch), (Put(batch.key, value), *purge), reads))
         if result.succeeded:
             self.byte_count += len(batch.value)
             self._last_batch = Condition(batch.key, result.revision)
