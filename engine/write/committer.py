@@ -70,6 +70,8 @@ class Committer:
         """Items that were read or written lately, for reads and for the next commands."""
         self._queue: deque[PendingCommand] = deque()
         self._commit_lock = threading.Lock()
+        self._turn = threading.Condition()
+        self._is_turn_taken = False
         self._unresolved_group: CommitGroup | None = None
         """The group whose append has an unknown outcome. Nothing is written until the outcome is known."""
         self._must_truncate_log = False
@@ -83,8 +85,13 @@ class Committer:
     def write_batch(self, requests: Sequence[CommandRequest]) -> list[Receipt | Refusal]:
         """Commit several commands together, decided in this order. Return the receipt or refusal of each."""
         pending = [self.enqueue(PendingCommand(request)) for request in requests]
-        while not all(command.is_finished for command in pending):
-            self.commit_group()
+        while self._wait_for_turn(pending):
+            try:
+                self.commit_group()
+            finally:
+                with self._turn:
+                    self._is_turn_taken = False
+                    self._turn.notify_all()
         results = []
         for command in pending:
             if command.error:
@@ -92,6 +99,19 @@ class Committer:
             assert command.result is not None
             results.append(command.result)
         return results
+
+    def _wait_for_turn(self, pending: Sequence[PendingCommand]) -> bool:
+        """Wait until no other caller of `write_batch` commits. Return False if these commands are finished by then.
+
+        Callers that all waited for the lock would commit one command each, however many of them there are.
+        """
+        with self._turn:
+            while not all(command.is_finished for command in pending):
+                if not self._is_turn_taken:
+                    self._is_turn_taken = True
+                    return True
+                self._turn.wait()
+        return False
 
     @property
     def pending_count(self) -> int:
