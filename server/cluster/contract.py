@@ -50,6 +50,10 @@ class Cluster(Protocol):
         """What operators use."""
         ...
 
+    def refresh_owners(self) -> None:
+        """Read who owns the shards within moments, instead of at the usual time. Never waits."""
+        ...
+
     def acquire_copy(self, tenant: str, max_staleness: float) -> Tenant | None:
         """Return this node's copy of a tenant that another one owns, if it has everything that was acknowledged
         `max_staleness` seconds ago. Its user releases it. Never waits: the copy is opened after the first request."""

@@ -39,6 +39,8 @@ from server.config.settings import Settings
 
 _POLL_SECONDS = 0.05
 """Time between two attempts to reach etcd, and between two looks at shards that this node gives away."""
+_MIN_UPDATE_SECONDS = 0.02
+"""Shortest time between two updates of the membership, however many requests wait for an owner."""
 _KEY_SECONDS = 0.5
 """Time between two looks at the API keys. A revoked key is accepted that long."""
 _REPORT_SECONDS = 5.0
@@ -82,6 +84,8 @@ class ClusterNode:
         self._last_state: tuple[list[str], int] = [], 0
         self._logged_state = self._last_state
         self._is_closing = threading.Event()
+        self._is_update_requested = threading.Event()
+        self._is_update_requested.set()
         self._threads: list[threading.Thread] = []
 
     def find_start_problem(self) -> Problem | None:
@@ -111,7 +115,7 @@ class ClusterNode:
         for name, seconds, action in (
             # This thread does nothing else, so that nothing delays it.
             ("lease", self._settings.cluster.lease_seconds / 4, self._membership.renew),
-            ("shards", None, self._update),
+            ("shards", _MIN_UPDATE_SECONDS, self._update),
             ("handover", 0.25, registry.close_fenced),
             ("open", 0.1, TenantHandover(self.tenants, registry, copies).open),
             ("open-copies", 0.5, copies.open_requested),
@@ -129,9 +133,8 @@ class ClusterNode:
             thread.start()
             self._threads.append(thread)
 
-    def _repeat(self, seconds: float | None, action: Callable[[], None]) -> None:
-        """Run an action again and again, by default as often as the membership needs it. Errors are logged when they
-        begin."""
+    def _repeat(self, seconds: float, action: Callable[[], None]) -> None:
+        """Run an action again and again, with a pause of some seconds. Errors are logged when they begin."""
         is_failing = False
         while not self._is_closing.is_set():
             try:
@@ -142,15 +145,20 @@ class ClusterNode:
                     details = {"problem": str(error)} if isinstance(error, EtcdError) else {"exc_info": error}
                     log.warning("the node can't follow its cluster", **details)
                 is_failing = True
-            self._is_closing.wait(self._membership.update_seconds if seconds is None else seconds)
+            self._is_closing.wait(seconds)
 
     def _update(self) -> None:
+        self._is_update_requested.wait(self._membership.update_seconds - _MIN_UPDATE_SECONDS)
+        self._is_update_requested.clear()
         self._membership.update()
         state = sorted(self._membership.urls), self._membership.owned_shards
         if state == self._last_state != self._logged_state:  # Shards move in several steps.
             log.info("shards of this node", owned=state[1], total=self._keys.shard_count, nodes=" ".join(state[0]))
             self._logged_state = state
         self._last_state = state
+
+    def refresh_owners(self) -> None:
+        self._is_update_requested.set()
 
     def _check_disk(self) -> None:
         """Give all shards away while nothing can be written to the data directory. Its tenants could only be read."""

@@ -107,6 +107,11 @@ class TenantAccess:
         now."""
         return None if self.registry.is_owned(name) else await asyncio.to_thread(self.registry.find_owner, name)
 
+    def refresh_owners(self) -> None:
+        """Let `find_owner` soon have newer data, since a request has found it outdated."""
+        if self.cluster:
+            self.cluster.refresh_owners()
+
     async def release(self, tenant: Tenant) -> None:
         if tenant.needs_repair:  # its last user closes it, which takes time
             await asyncio.to_thread(self.registry.release, tenant.name)

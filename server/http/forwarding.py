@@ -10,7 +10,7 @@ import math
 import ssl
 from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 import orjson
 import structlog
@@ -58,6 +58,13 @@ _CHECK_SECONDS = 1.0
 """Time between two checks whether the node that has a request still owns the tenant."""
 
 
+class _ForwardedRequest(NamedTuple):
+    method: str
+    headers: Mapping[str, str]
+    query: bytes
+    content: bytes
+
+
 class RequestForwarder:
     """The connections to other nodes. `close` ends them."""
 
@@ -65,7 +72,7 @@ class RequestForwarder:
         self._tenants = tenants
         self._documents = documents
         self._clock = clock
-        self._http: httpx.AsyncClient | None = None
+        self._http: httpx.AsyncHTTPTransport | None = None
 
     async def pass_connection(self, request: Request, tenant: str) -> bool:
         """Pass the connection of a request to the process of this server that has the tenant. Return False if that is
@@ -92,16 +99,17 @@ class RequestForwarder:
     async def forward(self, request: Request, identity: Identity, tenant: str) -> Response | None:
         """Return the response of the node that has the tenant; None if this one must respond."""
         request_id, addressee = request.state.request_id, request.headers.get(NODE_HEADER)
-        if addressee == "local" or await self._tenants.find_owner(tenant) is None:
+        if addressee == "local" or (owner := await self._tenants.find_owner(tenant)) is None:
             return None
         if addressee:
+            self._tenants.refresh_owners()  # The other node may know more than this one.
             return error_response(421, "NOT_OWNER", "the tenant is on another node", request_id)
         headers = {name: request.headers[name] for name in _REQUEST_HEADERS if name in request.headers}
         headers |= _credential_headers(identity)
+        headers["x-request-id"] = request_id
+        forwarded = _ForwardedRequest(request.method, headers, request.scope["query_string"], await request.body())
         try:
-            response = await self._request_owner(
-                tenant, request.method, headers | {"x-request-id": request_id}, request.url.query, await request.body()
-            )
+            response = await self._request_owner(tenant, owner, forwarded)
         except TimeoutError:
             return error_response(503, "NOT_OWNER", "no node of the cluster has this tenant; retry later", request_id)
         except OwnerLostError:
@@ -112,7 +120,7 @@ class RequestForwarder:
     async def open_stream(self, operation: Operation, caller: Caller, after: str | None) -> "httpx.Response | None":
         """Run an operation with many messages on the node that has its tenant; None if it is this one. With `after`, it
         resumes there. Raises `OwnerLostError`."""
-        if await self._tenants.find_owner(caller.tenant) is None:
+        if (owner := await self._tenants.find_owner(caller.tenant)) is None:
             return None
         body = {
             "query": operation.document,
@@ -124,30 +132,32 @@ class RequestForwarder:
         headers |= {**caller.headers, **_credential_headers(caller.identity)} | ({AFTER_HEADER: after} if after else {})
         content = orjson.dumps({name: value for name, value in body.items() if value is not None})
         try:
-            return await self._request_owner(caller.tenant, "POST", headers, "", content)
+            return await self._request_owner(caller.tenant, owner, _ForwardedRequest("POST", headers, b"", content))
         except TimeoutError:
             raise OwnerLostError from None
 
     async def _request_owner(
-        self, tenant: str, method: str, headers: Mapping[str, str], query: str, content: bytes
+        self, tenant: str, owner: str | None, request: _ForwardedRequest
     ) -> "httpx.Response | None":
         """Send a request to the node that has the tenant, and repeat it if another one has it meanwhile. Return the
         response, completely unless it is an event stream; None if this node has the tenant. Raises `TimeoutError` if
         there is no owner, and `OwnerLostError` if a request that may write could have been executed."""
         import httpx
 
+        method, headers, query, content = request
         own_headers = {TENANT_HEADER: tenant, NODE_HEADER: "owner"}
         raw_headers = [(name.encode(), value.encode("latin-1")) for name, value in {**headers, **own_headers}.items()]
         deadline, delay, problem = self._clock.monotonic() + _MAX_SECONDS, _MIN_RETRY_SECONDS, ""
-        while (owner := await self._tenants.find_owner(tenant)) is not None:
+        while owner is not None:
             if owner:
                 try:
                     response = await self._send(
                         httpx.Request(
                             method,
-                            httpx.URL(f"{owner}/graphql", query=query.encode() or None),
+                            httpx.URL(f"{owner}/graphql", query=query or None),
                             headers=raw_headers,
                             content=content,
+                            extensions={"timeout": {"connect": 1}},
                         ),
                         tenant,
                         owner,
@@ -163,8 +173,9 @@ class RequestForwarder:
             if self._clock.monotonic() > deadline:
                 log.warning("no node responds for a tenant", tenant=tenant, owner=owner, problem=problem)
                 raise TimeoutError
+            self._tenants.refresh_owners()
             await asyncio.sleep(delay)
-            delay = min(1.5 * delay, _MAX_RETRY_SECONDS)
+            delay, owner = min(1.5 * delay, _MAX_RETRY_SECONDS), await self._tenants.find_owner(tenant)
         return None
 
     async def _send(self, request: "httpx.Request", tenant: str, owner: str) -> "httpx.Response":
@@ -188,13 +199,15 @@ class RequestForwarder:
         if self._http is None:
             # Servers close idle connections after 5 seconds, and a request could meet that.
             limits = httpx.Limits(max_connections=None, max_keepalive_connections=100, keepalive_expiry=3)
-            timeout = httpx.Timeout(None, connect=1)
             authority = self._tenants.settings.settings.cluster.certificate_authority
             context = ssl.create_default_context(cafile=authority)
-            self._http = httpx.AsyncClient(verify=context, timeout=timeout, limits=limits, trust_env=False)
-        response = await self._http.send(request, stream=True)
+            self._http = httpx.AsyncHTTPTransport(verify=context, limits=limits, trust_env=False)
+        response = await self._http.handle_async_request(request)
         if not _is_event_stream(response):
-            await response.aread()
+            try:
+                await response.aread()
+            finally:
+                await response.aclose()
         return response
 
     async def close(self) -> None:
