@@ -7,6 +7,7 @@ processors.
 """
 
 import argparse
+import gc
 
 from bench.cluster.log import measure_log
 from bench.cluster.nodes import measure_nodes
@@ -24,6 +25,7 @@ def main() -> None:
     parser.add_argument("--fillings", type=int, default=20)
     parser.add_argument("--memories", type=int, default=100_000)
     options = parser.parse_args()
+    gc.set_threshold(200_000, 50, 100)  # as in the server
     parts, is_good = options.parts or PARTS, True
     if "processes" in parts:
         is_good &= measure_processes(options.processes)

@@ -27,7 +27,7 @@ CREATE_KEY = (
     """mutation { createKey(input: {name: "bot", principal: "bot"}) { ... on KeyPayload { secret key { id } } } }"""
 )
 REVOKE_KEY = "mutation ($id: ID!) { revokeKey(input: {id: $id}) { __typename } }"
-DRAINS = 12
+DRAINS = 20
 REQUESTS = 300
 
 
@@ -84,9 +84,10 @@ async def measure_way(requests: Requests, servers: list[ServerProcess]) -> None:
 
 
 async def measure_drains(requests: Requests, servers: list[ServerProcess]) -> None:
-    """Move a tenant again and again while it is written by way of all nodes."""
+    """Move a tenant again and again while it is written by way of all nodes. A node that gets its first tenant
+    loads the libraries of the stores, so the first moves are reported separately."""
     pauses = []
-    for _ in range(DRAINS):
+    for _ in range(len(servers) + DRAINS):
         owner = await asyncio.to_thread(find_owner, servers)
         async with requests.writing(servers):
             await requests.execute(owner, CHANGE_NODE, name=owner.data.name, action="DRAIN")
@@ -95,7 +96,8 @@ async def measure_drains(requests: Requests, servers: list[ServerProcess]) -> No
         pauses.append(max(requests.durations))
         await requests.execute(owner, CHANGE_NODE, name=owner.data.name, action="RESUME")
         await asyncio.sleep(0.5)
-    print_pauses(f"{DRAINS} drains", pauses, 0.2)
+    print_line(f"first {len(servers)} drains: longest write {max(pauses[: len(servers)]) * 1_000:,.0f} ms")
+    print_pauses(f"{DRAINS} further drains", pauses[len(servers) :], 0.2)
 
 
 def print_pauses(name: str, pauses: list[float], maximum: float) -> None:

@@ -1,5 +1,6 @@
 """Write memories to a log without a server, and without the stores."""
 
+from itertools import cycle, islice
 from pathlib import Path
 
 import numpy as np
@@ -18,6 +19,14 @@ from engine.write.committer import Committer
 from memql.errors import Refusal
 from tests.harness.manual_node import ManualNode
 
+DISTINCT_MEMORIES = 1_000
+"""They are created in advance, which takes a tenth as long as writing them."""
+
+
+def _create_command(rng: np.random.Generator) -> CommandRequest:
+    embedding = Embedding(model="random", vector=rng.normal(size=384).astype("<f4").tobytes())
+    return CommandRequest(Remember(text=random_text(rng, 20), embedding=embedding), ME)
+
 
 class Writer:
     """Writes memories with vectors to one log."""
@@ -27,7 +36,8 @@ class Writer:
         columns = Columns(index, log.journal.position)
         adjacency = Adjacency(index, columns, log.journal.position)
         self._committer = Committer(log, index, columns, adjacency, environment, lambda records: None)
-        self._random = np.random.default_rng(7)
+        rng = np.random.default_rng(7)
+        self._commands = cycle([_create_command(rng) for _ in range(DISTINCT_MEMORIES)])
 
     @classmethod
     def open(cls, node: ManualNode, tenant: str, directory: Path) -> "Writer":
@@ -39,10 +49,5 @@ class Writer:
 
     def write(self, count: int) -> None:
         """Write so many memories together."""
-        commands = []
-        for _ in range(count):
-            vector = self._random.normal(size=384).astype("<f4").tobytes()
-            command = Remember(text=random_text(self._random, 20), embedding=Embedding(model="random", vector=vector))
-            commands.append(CommandRequest(command, ME))
-        results = self._committer.write_batch(commands)
+        results = self._committer.write_batch(list(islice(self._commands, count)))
         assert all(isinstance(result, Receipt) for result in results), results[0]

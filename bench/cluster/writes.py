@@ -1,9 +1,12 @@
 """Acknowledged writes per second to several tenants at once: through the log of a cluster, to the journals of a single
-machine, and bare transactions of etcd with the same conditions and as many bytes."""
+machine, and bare transactions of etcd with the same conditions and as many bytes, one for each write."""
 
+import statistics
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+from itertools import count, product
 from pathlib import Path
 
 from bench.cluster.writer import Writer
@@ -12,30 +15,32 @@ from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.journal.recovery import JournalDamage, open_journal
 from engine.limits import Limits
-from server.cluster.etcd import Condition, Put
+from server.cluster.etcd import Condition, Get, Put
 from server.cluster.etcd_client import EtcdClient
+from server.cluster.log.cluster_log import ClusterLog
 from server.config.cluster_settings import ClusterSettings
-from tests.harness.manual_node import ManualNode
+from tests.harness.manual_node import KEYS, ManualNode
 from tests.harness.servers.etcd_process import run_etcd
 
-SECONDS = 3.0
+SECONDS = 0.7
+ROUNDS = 5
 MIN_SHARE = 0.7
 CLOCK = SystemClock()
 
 
 def count_per_second(actions: Sequence[Callable[[], object]]) -> float:
     """Repeat each action in a thread of its own. Return how often all of them ran in a second."""
-    end = time.monotonic() + SECONDS
+    started_at = time.monotonic()
 
     def repeat(action: Callable[[], object]) -> int:
-        count = 0
-        while time.monotonic() < end:
+        runs = 0
+        while time.monotonic() < started_at + SECONDS:
             action()
-            count += 1
-        return count
+            runs += 1
+        return runs
 
     with ThreadPoolExecutor(len(actions)) as executor:
-        return sum(executor.map(repeat, actions)) / SECONDS
+        return sum(executor.map(repeat, actions)) / (time.monotonic() - started_at)
 
 
 def open_local_writer(directory: Path) -> Writer:
@@ -45,40 +50,48 @@ def open_local_writer(directory: Path) -> Writer:
     return Writer(*journal, Environment(CLOCK, Limits()))
 
 
-def create_transaction(client: EtcdClient, number: int, value: bytes) -> Callable[[], object]:
-    """Return a function that appends a value to a log of its own, as long as nobody else does."""
-    owner, mark = b"bare/%d/owner" % number, b"bare/%d/mark" % number
+def create_transaction(client: EtcdClient, value: bytes) -> Callable[[], object]:
+    """Return a function that appends a value to a log of its own, by the transaction that a cluster uses."""
+    uid, positions = CLOCK.entropy(16), count(1)
+    prefix = b"/bare" + KEYS.log(uid)
+    owner, mark = prefix + b"owner", prefix + b"mark"
     revision = client.transact((), (Put(owner, b""), Put(mark, b""))).revision
-    count = 0
+    last_batch = Condition(mark, revision)
 
     def append() -> None:
-        nonlocal count
-        count += 1
-        key = b"bare/%d/log/%016x" % (number, count)
+        nonlocal last_batch
+        key = prefix + b"%016x" % next(positions)
         conditions = Condition(owner, revision, "changed"), Condition(mark, revision, "changed"), Condition(key, 0)
-        assert client.transact(conditions, (Put(key, value),)).succeeded
+        result = client.transact((*conditions, last_batch), (Put(key, value),), (Get(owner), Get(key), Get(mark)))
+        assert result.succeeded
+        last_batch = Condition(key, result.revision)
 
     return append
 
 
 def measure_writes() -> bool:
-    """Print the figures for 1, 4 and 8 tenants. Return whether the cluster is fast enough."""
+    """Print the figures for 1, 4 and 8 tenants, with one client each and with eight. The three kinds of writes take
+    turns. Return whether the cluster is fast enough."""
     is_fast = True
     with temporary_directory() as folder, run_etcd(folder, 3) as etcd:
-        client = EtcdClient(etcd.endpoints)
+        client = EtcdClient(etcd.endpoints, timeout_seconds=10)
         node = ManualNode("a", folder, client, CLOCK, ClusterSettings())
         print_line("acknowledged writes/s of memories with vectors")
-        print_line("  tenants   bare etcd   cluster   share   single machine")
-        for size in (1, 4, 8):
-            writers = [Writer.open(node, f"t{size}-{each}", folder / f"copy-{size}-{each}") for each in range(size)]
-            local_writers = [open_local_writer(folder / f"local-{size}-{each}") for each in range(size)]
-            clustered = count_per_second([lambda writer=writer: writer.write(1) for writer in writers])
-            log = writers[0].log
-            value = bytes(log.tail.byte_count // log.journal.position)  # type: ignore[attr-defined]
-            bare = count_per_second([create_transaction(client, 10 * size + each, value) for each in range(size)])
-            local = count_per_second([lambda writer=writer: writer.write(1) for writer in local_writers])
-            is_fast &= clustered >= MIN_SHARE * bare
-            print_line(f"  {size:7} {bare:11,.0f} {clustered:9,.0f} {clustered / bare:7.2f} {local:16,.0f}")
+        print_line("  clients each   tenants   bare etcd   cluster   share   single machine")
+        for clients, size in product((1, 8), (1, 4, 8)):
+            names = [f"t{clients}-{size}-{each}" for each in range(size)]
+            writers = [Writer.open(node, name, folder / name) for name in names]
+            local_writers = [open_local_writer(folder / f"local-{name}") for name in names]
+            writers[0].write(1)
+            assert isinstance(writers[0].log, ClusterLog)
+            transactions = [create_transaction(client, bytes(writers[0].log.tail.byte_count)) for _ in names * clients]
+            writes = ([partial(it.write, 1) for it in each] * clients for each in (writers, local_writers))
+            kinds = transactions, *writes
+            rounds = [[count_per_second(actions) for actions in kinds] for _ in range(ROUNDS)]
+            bare, clustered, local = map(statistics.median, zip(*rounds, strict=True))
+            share = statistics.median(rates[1] / rates[0] for rates in rounds)
+            is_fast &= share >= MIN_SHARE
+            print_line(f"  {clients:12} {size:9} {bare:11,.0f} {clustered:9,.0f} {share:7.2f} {local:16,.0f}")
             for writer in (*writers, *local_writers):
                 writer.log.close()
             node.update()
