@@ -366,14 +366,14 @@ class TenantRegistry:
     def _make_room(self, name: str) -> list[str] | Refusal:
         """Add an entry for a tenant that is to be opened. Return the idle tenants that must be closed before, which new
         users can't acquire any more."""
-        surplus = len(self._entries) + 1 - self._environment.limits.open_tenants
+        maximum = self._environment.limits.open_tenants
+        surplus = sum(not entry.is_closing for entry in self._entries.values()) + 1 - maximum
         idle = sorted(
             (entry.last_use, other)
             for other, entry in self._entries.items()
             if entry.available_tenant and not entry.leases
         )
         if len(idle) < surplus:
-            maximum = self._environment.limits.open_tenants
             return over_limit("open_tenants", maximum, maximum + 1, "tenant")
         names = [other for _, other in idle[: max(surplus, 0)]]
         for other in names:

@@ -8,6 +8,7 @@ import sys
 import threading
 import time
 from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
 from functools import partial
 from pathlib import Path
 
@@ -97,6 +98,22 @@ def test_tenant_that_can_not_be_closed_blocks_no_other(tmp_path: Path, monkeypat
     for name in "ab":
         with tenants.use(name) as tenant:
             assert isinstance(tenant, Tenant)
+    tenants.close()
+
+
+def test_each_tenant_of_a_burst_closes_only_one_other(tmp_path: Path) -> None:
+    """Those that are still being closed don't count against the limit again."""
+    tenants = create_registry(tmp_path, open_tenants=8)
+    for number in range(8):
+        with tenants.use(f"old{number}") as tenant:
+            assert isinstance(tenant, Tenant)
+            assert isinstance(tenant.write_sync(event_command("something to seal"), ME), Receipt)
+    names = [f"new{number}" for number in range(6)]
+    with ThreadPoolExecutor(len(names)) as executor:
+        assert all(isinstance(tenant, Tenant) for tenant in executor.map(tenants.acquire, names))
+    assert tenants.open_names() == [*names, "old6", "old7"]
+    for name in names:
+        tenants.release(name)
     tenants.close()
 
 
