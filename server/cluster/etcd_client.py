@@ -107,23 +107,15 @@ class _Member:
         self.revoke = self._method("Lease/LeaseRevoke", "LeaseRequest", "Empty")
         self.read_status = self._method("Maintenance/Status", "Empty", "StatusResponse")
         self.compact = self._method("KV/Compact", "CompactionRequest", "Empty")
-        self._renew = self._method("Lease/LeaseKeepAlive", "LeaseRequest", "LeaseResponse", kind="stream_stream")
+        # A stream with one message in each direction is the same as a plain call, which needs no further threads.
+        self.renew = self._method("Lease/LeaseKeepAlive", "LeaseRequest", "LeaseResponse")
 
-    def _method(self, name: str, request: str, response: str, kind: str = "unary_unary") -> Any:
-        return getattr(self.channel, kind)(
+    def _method(self, name: str, request: str, response: str) -> Any:
+        return self.channel.unary_unary(
             f"/etcdserverpb.{name}",
             request_serializer=_TYPES[request].SerializeToString,
             response_deserializer=_TYPES[response].FromString,
         )
-
-    def renew(self, request: Any, timeout: float) -> Any:
-        call = self._renew(iter([request]), timeout=timeout)
-        try:
-            return next(call)
-        except StopIteration:
-            raise EtcdError("the stream ended without a response") from None
-        finally:
-            call.cancel()
 
 
 class EtcdClient:
@@ -184,10 +176,10 @@ class EtcdClient:
             member = self._members[0]
             try:
                 return getattr(member, method)(request, timeout=self._timeout_seconds)
-            except (grpc.RpcError, EtcdError) as error:
+            except grpc.RpcError as error:
                 self._skip(member)
                 if is_last:
-                    raise _convert_error(error) from None
+                    raise EtcdError(str(error.code())) from None
         raise AssertionError
 
     def _skip(self, member: _Member) -> None:
@@ -203,12 +195,17 @@ class EtcdClient:
         with suppress(grpc.RpcError):
             return member.transact(request, timeout=seconds)  # A future would cost another thread.
         calls, responses = [], SimpleQueue[Any]()
+
+        def collect(call: Any) -> None:
+            if call.code() is grpc.StatusCode.OK:
+                responses.put(call)
+
         try:
             for _ in range(_HEDGES):
                 self._skip(member)
                 member = self._members[0]
                 calls.append(member.transact.future(request, timeout=self._timeout_seconds))
-                calls[-1].add_done_callback(lambda call: call.code() is grpc.StatusCode.OK and responses.put(call))
+                calls[-1].add_done_callback(collect)
                 with suppress(Empty):
                     return responses.get(timeout=seconds).result()
         finally:
@@ -245,10 +242,6 @@ def _read_member(address: str, call: Any) -> EtcdMember:
     return EtcdMember(
         address, status.server_version.decode(), is_leader, status.dbSizeInUse, status.dbSizeQuota or None
     )
-
-
-def _convert_error(error: Any) -> EtcdError:
-    return error if isinstance(error, EtcdError) else EtcdError(str(error.code()))
 
 
 def _encode_transaction(transaction: Transaction) -> Any:

@@ -114,7 +114,7 @@ class ClusterNode:
         self._copies = copies = OpenCopies(self.tenants, registry)
         for name, seconds, action in (
             # This thread does nothing else, so that nothing delays it.
-            ("lease", self._settings.cluster.lease_seconds / 4, self._membership.renew),
+            ("lease", _POLL_SECONDS, self._renew),
             ("shards", _MIN_UPDATE_SECONDS, self._update),
             ("handover", 0.25, registry.close_fenced),
             ("open", 0.1, TenantHandover(self.tenants, registry, copies).open),
@@ -146,6 +146,12 @@ class ClusterNode:
                     log.warning("the node can't follow its cluster", **details)
                 is_failing = True
             self._is_closing.wait(seconds)
+
+    def _renew(self) -> None:
+        """Renew the lease four times in its duration, however long that takes. A failure is repeated at once."""
+        next_time = self._clock.monotonic() + self._settings.cluster.lease_seconds / 4 - _POLL_SECONDS
+        self._membership.renew()
+        self._is_closing.wait(next_time - self._clock.monotonic())
 
     def _update(self) -> None:
         self._is_update_requested.wait(self._membership.update_seconds - _MIN_UPDATE_SECONDS)
