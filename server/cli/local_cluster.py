@@ -31,8 +31,7 @@ ETCD_MISSING = Problem(
     "PROGRAM_MISSING",
     "a cluster needs etcd 3.4.22 or later, and there is no `etcd` on PATH",
     "",
-    "install it: apt-get install etcd-server (Debian, Ubuntu), micromamba install -c conda-forge etcd, or "
-    "https://etcd.io/docs/latest/install/",
+    "install it: apt-get install etcd-server (Debian, Ubuntu), or see https://etcd.io/docs/latest/install/",
 )
 MEMBERS = 3
 HOST = "127.0.0.1"
