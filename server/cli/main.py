@@ -111,7 +111,7 @@ GROUPS = {
     "embedder": "Install, check and try the embedding model.",
     "model": "Try the language model that finds facts.",
     "tenants": "List, create and delete tenants.",
-    "cluster": "Try and maintain a cluster: several servers with the same tenants. This is experimental.",
+    "cluster": "Try and maintain a cluster: several servers with the same tenants.",
 }
 
 

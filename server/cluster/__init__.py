@@ -1,1 +1,1 @@
-"""Several nodes with one memory, coordinated by etcd. Experimental."""
+"""Several nodes with one memory, coordinated by etcd."""

@@ -11,31 +11,31 @@ class ClusterSettings(BaseModel):
     model_config = ConfigDict(frozen=True, extra="forbid")
 
     etcd: str = ""
-    """Experimental: do not use it for data that you need. Members of the etcd that coordinates the cluster, separated
-    by commas, such as 10.0.0.1:2379, or https://10.0.0.1:2379 with TLS. With none, this server is alone."""
+    """Members of the etcd that coordinates the cluster, separated by commas, such as 10.0.0.1:2379, or
+    https://10.0.0.1:2379 with TLS. With none, this server is alone."""
     name: str = Field("default", pattern=r"^[a-z0-9][a-z0-9_-]{0,62}$")
-    """Experimental. Name of the cluster. Several clusters can use the same etcd."""
+    """Name of the cluster. Several clusters can use the same etcd."""
     node: str = Field("", pattern=r"^([a-z0-9][a-z0-9_-]{0,62})?$")
-    """Experimental. Name of this server in the cluster; no other may have it. Default: a random one."""
+    """Name of this server in the cluster; no other may have it. Default: a random one."""
     url: str = ""
-    """Experimental. URL at which clients of other servers reach this one. Default: its URL on this machine."""
+    """URL at which clients of other servers reach this one. Default: its URL on this machine."""
     certificate_authority: Path | None = None
-    """Experimental. PEM file with the authorities that have signed the certificates of etcd and of the other servers.
-    Default: those of the system."""
+    """PEM file with the authorities that have signed the certificates of etcd and of the other servers. Default: those
+    of the system."""
     certificate: Path | None = None
-    """Experimental. PEM file with the certificate by which this server authenticates to etcd."""
+    """PEM file with the certificate by which this server authenticates to etcd."""
     key: Path | None = None
-    """Experimental. PEM file with the private key of that certificate."""
+    """PEM file with the private key of that certificate."""
     archive: str = ""
-    """Experimental. Directory that all servers of the cluster share, or a bucket such as s3://bucket/folder, gs:// or
-    az://. It has the records of all tenants but the newest, which are in etcd, so it is as valuable as a database. A
-    cluster needs it."""
+    """Directory that all servers of the cluster share, or a bucket such as s3://bucket/folder, gs:// or az://. It has
+    the records of all tenants but the newest, which are in etcd, so it is as valuable as a database. A cluster needs
+    it."""
     archive_bytes: int = Field(8_388_608, ge=1)
-    """Experimental. Size of a tenant's records in etcd at which they are moved to the archive. etcd is slow with many
-    large values."""
+    """Size of a tenant's records in etcd at which they are moved to the archive. etcd is slow with many large
+    values."""
     archive_seconds: float = Field(300, gt=0)
-    """Experimental. Longest time that records stay in etcd before they are moved to the archive."""
+    """Longest time that records stay in etcd before they are moved to the archive."""
     etcd_quota_bytes: int = Field(2_147_483_648, ge=1)
-    """Experimental. Limit of etcd's database, its option --quota-backend-bytes. etcd 3.6 and later report it."""
+    """Limit of etcd's database, its option --quota-backend-bytes. etcd 3.6 and later report it."""
     lease_seconds: int = Field(5, ge=2, le=60)
-    """Experimental. Time after which the other servers take over the tenants of one that has stopped responding."""
+    """Time after which the other servers take over the tenants of one that has stopped responding."""

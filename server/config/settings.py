@@ -146,7 +146,7 @@ class Settings(BaseSettings):
     llm: LanguageModelSettings = LanguageModelSettings()
     """The language model that finds facts, and limits on its use."""
     cluster: ClusterSettings = ClusterSettings()
-    """Experimental. The cluster to which this server belongs."""
+    """The cluster to which this server belongs."""
     limits: Limits = Limits()
     """Limits on what a tenant, a command or a read may use."""
     requests: RequestLimits = RequestLimits()
