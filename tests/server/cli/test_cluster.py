@@ -17,8 +17,8 @@ def test_missing_etcd_is_reported_with_instructions(tmp_path: Path, monkeypatch:
     monkeypatch.setenv("PATH", str(tmp_path))
     result = CliRunner().invoke(app, ["cluster", "start", "--data", str(tmp_path)])
     assert result.exit_code == ExitCode.FAILED
-    for package in ("apt-get install etcd-server", "micromamba install -c conda-forge etcd"):
-        assert package in result.stderr
+    for instruction in ("apt-get install etcd-server", "https://etcd.io/docs/latest/install/"):
+        assert instruction in result.stderr
 
 
 def test_processes_end_with_the_command_that_started_them(tmp_path: Path) -> None:
