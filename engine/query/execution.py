@@ -12,10 +12,16 @@ from typing import Any, TypeVar
 import numpy as np
 
 from engine.projections.columns.properties import PropertyColumn
-from engine.projections.columns.visibility import Mask, Numbers
+from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.query.batch import Batch, Column, Nodes, PropertyValues, RelationChains, Relations, Values, count_characters
 from engine.query.columns.column_filters import ColumnarCondition, ConditionContext, compile_condition
-from engine.query.columns.column_values import ColumnarValue, ColumnSources, compile_value
+from engine.query.columns.column_values import (
+    ColumnarComparison,
+    ColumnarValue,
+    ColumnSources,
+    compile_comparison,
+    compile_value,
+)
 from engine.query.columns.distinct_inputs import LONG_VALUE_SIZE, DistinctInputs, find_distinct_inputs, fold_constants
 from engine.query.columns.identities import identity_mask
 from engine.query.columns.stream_conditions import streams_of
@@ -292,6 +298,10 @@ class PreparedExpression:
         return compile_value(self._execution.column_sources, self._expression)
 
     @cached_property
+    def _comparison(self) -> ColumnarComparison | None:
+        return compile_comparison(self._execution.column_sources, self._expression)
+
+    @cached_property
     def _folded_expression(self) -> Expression:
         return fold_constants(self._execution.column_sources, self._expression)
 
@@ -347,8 +357,8 @@ class PreparedExpression:
     def mask(self, batch: Batch) -> Mask:
         """Return the rows for which the condition is true."""
         if self._kind_codes is not None and isinstance(column := batch.columns[self._variables[0]], Nodes):
-            kinds = self._columns.column("kind")[column.numbers]
-            return np.isin(kinds, self._kind_codes) & (column.numbers > 0)
+            kinds = self._columns.column("kind").take(column.numbers)
+            return isin_codes(kinds, self._kind_codes) & (column.numbers > 0)
         if self._stream_condition and isinstance(column := batch.columns[self._variables[0]], Nodes):
             streams = streams_of(self._graph, column)
             numbers, rows = np.unique(streams.numbers, return_inverse=True)
@@ -369,6 +379,8 @@ class PreparedExpression:
         return self._evaluate_rows(batch)
 
     def _evaluate_rows(self, batch: Batch) -> Mask:
+        if self._comparison and (result := self._comparison(batch)):
+            return result.matches & ~result.is_null
         if match := self._find_inputs(batch):
             inputs, remainder = match
             mask = remainder._interpret_condition(inputs.batch)
@@ -394,4 +406,4 @@ def kind_mask(execution: QueryExecution, dense_ids: Numbers, kinds: frozenset[st
         return np.ones(len(dense_ids), np.bool_)
     columns = execution.view.scope.columns
     codes = [columns.codes[kind] for kind in kinds if kind in columns.codes]
-    return np.isin(columns.column("kind")[dense_ids], codes)
+    return isin_codes(columns.column("kind").take(dense_ids), codes)

@@ -46,7 +46,7 @@ def read_relation_property(graph: LazyGraph, relations: Relations, name: str) ->
     view, is_null = graph.view, relations.numbers == 0
     if name not in ("weight", "kind", "valid_from", "valid_to"):
         return None
-    values = view.adjacency.column(name)[relations.numbers]
+    values = view.adjacency.column(name).take(relations.numbers)
     if name == "kind":
         return _decode_names(values, is_null, view.scope.columns.names.__getitem__)
     return Floats(values, is_null) if name == "weight" else _decode_times(values, is_null)

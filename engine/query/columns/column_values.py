@@ -8,7 +8,7 @@ each row is evaluated individually.
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from functools import partial
-from typing import Any, TypeAlias
+from typing import Any, NamedTuple, TypeAlias
 
 import numpy as np
 
@@ -23,7 +23,7 @@ from engine.projections.columns.properties import (
     NOT_STORED,
     PropertyColumn,
 )
-from engine.projections.columns.visibility import isin_codes
+from engine.projections.columns.visibility import Mask, isin_codes
 from engine.query.batch import Batch, Column, Floats, Nodes, PropertyValues, Relations, as_floats
 from engine.query.columns.built_in_properties import (
     create_values,
@@ -42,6 +42,17 @@ from memql.types.graph_values import NODE_PROPERTIES, Datum
 
 ColumnarValue: TypeAlias = Callable[[Batch], Column | None]
 """Computes the column of an expression; None if this batch must be evaluated row by row."""
+
+
+class ComparisonResult(NamedTuple):
+    """Where a comparison holds, and where a side is null. There, `matches` has no meaning."""
+
+    matches: Mask
+    is_null: Mask
+
+
+ColumnarComparison: TypeAlias = Callable[[Batch], ComparisonResult | None]
+"""Compares two columns; None if this batch must be evaluated row by row."""
 
 _ARITHMETIC: dict[str, Callable[[Any, Any], Any]] = {"+": np.add, "-": np.subtract, "*": np.multiply, "/": np.divide}
 
@@ -72,11 +83,8 @@ def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarVal
             return lambda batch: _label_column(sources, batch.columns[variable], partial(matches_labels, labels))
         case ir.StateValue(operand=ir.Local(variable=variable), name=name):
             return lambda batch: _state_column(sources, batch.columns[variable], name)
-        case ir.Comparison(operator=operator, left=left, right=right):
-            left_side, right_side = _comparison_operand(sources, left), _comparison_operand(sources, right)
-            if left_side is None or right_side is None:
-                return None
-            return partial(_compare, sources, operator, left_side, right_side)
+        case ir.Comparison() if comparison := compile_comparison(sources, expression):
+            return partial(_comparison_column, comparison)
         case ir.Call(function="+" | "-" | "*" | "/" as operator, arguments=(left, right)):
             left_operand, right_operand = _operand(sources, left), _operand(sources, right)
             if (
@@ -170,6 +178,21 @@ def _as_floats(operand: ColumnarValue | float, batch: Batch) -> Floats | None:
     return None if column is None else as_floats(column)
 
 
+def compile_comparison(sources: ColumnSources, expression: Expression) -> ColumnarComparison | None:
+    """Compile a comparison of numbers or of times; None if the expression is not of a supported form."""
+    if not isinstance(expression, ir.Comparison):
+        return None
+    left_side, right_side = (_comparison_operand(sources, side) for side in (expression.left, expression.right))
+    if left_side is None or right_side is None:
+        return None
+    return partial(_compare, sources, expression.operator, left_side, right_side)
+
+
+def _comparison_column(comparison: ColumnarComparison, batch: Batch) -> Column | None:
+    result = comparison(batch)
+    return None if result is None else create_values(BOOLEAN, result.matches, result.is_null)
+
+
 def _comparison_operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | None:
     """Compile one side of a comparison. The column of a constant has a single row."""
     match expression:
@@ -183,15 +206,15 @@ def _comparison_operand(sources: ColumnSources, expression: Expression) -> Colum
 
 def _compare(
     sources: ColumnSources, operator: str, left_side: ColumnarValue, right_side: ColumnarValue, batch: Batch
-) -> Column | None:
+) -> ComparisonResult | None:
     """Compare two columns if both have numbers, or both times."""
     if batch.size < sources.min_rows:
         return None
     left, right = left_side(batch), right_side(batch)
     for type_codes in ((FLOAT, INTEGER), (DATETIME,)):
         if (first := as_numbers(left, type_codes)) and (second := as_numbers(right, type_codes)):
-            is_null = np.broadcast_to(first.absent | second.absent, batch.size)
-            return create_values(BOOLEAN, COMPARISONS[operator](first.numbers, second.numbers), is_null)
+            matches, is_null = COMPARISONS[operator](first.numbers, second.numbers), first.absent | second.absent
+            return ComparisonResult(matches, np.broadcast_to(is_null, batch.size))
     return None
 
 

@@ -31,7 +31,7 @@ def partial_sums(
     present = np.flatnonzero(np.bincount(groups, minlength=group_count)) if group_count > 1 else _FIRST_GROUP
     sums: list[NDArray[np.float64]] = []
     remainder, part = numbers, np.empty_like(numbers)
-    while not sums or remainder.any():
+    while not sums or (remainder != 0).any():
         exponent -= part_bits
         # Adding this number leaves no bits below 2 ** exponent.
         rounding = 1.5 * 2.0 ** (exponent + _FLOAT_BITS - 1)

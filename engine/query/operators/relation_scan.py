@@ -32,7 +32,7 @@ def scan_relations(execution: QueryExecution, operator: Expand, batches: Iterato
     for block in range(-(-adjacency.count // BLOCK_ROWS)):
         rows = adjacency.current_rows(scope, block, kinds)
         near, far = adjacency.column(near_end)[rows], adjacency.column(far_end)[rows]
-        near_versions, far_versions = visible_origins[near], visible_ends[far]
+        near_versions, far_versions = visible_origins.take(near), visible_ends.take(far)
         if lasting_codes:
             # Provenance also leads from and to items that are retired or no longer valid.
             lasting = np.flatnonzero(isin_codes(adjacency.column("kind")[rows], lasting_codes))

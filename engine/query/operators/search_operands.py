@@ -81,7 +81,7 @@ class SignalOperands:
                 vector = self._searches.query_vectors.vector_of_version(value.state.dense)
                 text = self._execution.view.catalog.text_of(value.kind, value.properties)
                 return vector if vector is not None else text if text.strip() else None
-            case list() if all(isinstance(number, int | float) and not isinstance(number, bool) for number in value):
+            case list() if set(map(type, value)) <= {int, float}:
                 vector = np.array(value, np.float64).astype(np.float32)
                 if mismatch := self._searches.query_vectors.find_mismatch(vector):
                     raise _invalid_operand(
