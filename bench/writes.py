@@ -44,8 +44,9 @@ from server.auth.identity import LOCAL
 from server.config.log_format import configure_logging
 from server.config.settings import Settings
 from server.graphql.connections.ranking_cache import RankingCache
-from server.graphql.context import Context, TenantAccess
+from server.graphql.context import Context
 from server.graphql.schema import make_schema
+from server.graphql.tenant_access import TenantAccess
 from server.http.app import make_app_from_settings
 
 REMEMBER = """mutation ($text: String!) {

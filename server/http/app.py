@@ -39,8 +39,8 @@ from server.config.embedder_choice import end_requests
 from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.listener import accepted_hosts, is_host_accepted, is_local, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
-from server.graphql.context import TenantAccess
 from server.graphql.schema import INTERNAL_ERROR, Schema
+from server.graphql.tenant_access import TenantAccess
 from server.http.console import PAGE, Console
 from server.http.forwarding import STALENESS_HEADER, TENANT_HEADER
 from server.http.graphql_http import Endpoint

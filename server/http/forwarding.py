@@ -23,9 +23,9 @@ from engine.clock import Clock
 from engine.tenant.tenant import Tenant
 from server.auth.end_users import PRINCIPAL_HEADER
 from server.auth.identity import Identity
-from server.graphql.context import TenantAccess
 from server.graphql.execution.documents import DocumentRegistry
 from server.graphql.subscriptions.operation_stream import Caller, Operation, OwnerLostError, StreamMessage
+from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_sse import EVENT_STREAM, MOVING, POSITION
 from server.http.responses import InvalidRequestError, error_response
 

@@ -33,7 +33,7 @@ from server.auth.identity import FORBIDDEN, AuthenticationFunction, Identity
 from server.config.request_limits import RequestLimits
 from server.graphql.admission import is_rate_limited
 from server.graphql.connections.ranking_cache import RankingCache
-from server.graphql.context import Context, TenantAccess
+from server.graphql.context import Context
 from server.graphql.execution.documents import resolve_document_id
 from server.graphql.policy.cost_rates import WINDOW_SECONDS
 from server.graphql.schema import NO_SUCH_OPERATION, Schema, format_errors, make_schema
@@ -45,6 +45,7 @@ from server.graphql.subscriptions.operation_stream import (
     OwnerLostError,
     StreamMessage,
 )
+from server.graphql.tenant_access import TenantAccess
 from server.http.forwarding import AFTER_HEADER, NODE_HEADER, TENANT_HEADER, RequestForwarder, read_messages
 from server.http.graphql_sse import EventStream, accepts_events, wait_for_disconnect
 from server.http.graphql_ws import Connection

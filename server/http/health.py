@@ -20,7 +20,7 @@ from server import __version__
 from server.auth.identity import Identity, Scope
 from server.config.embedder_choice import embedder_status
 from server.config.settings import Settings
-from server.graphql.context import TenantAccess
+from server.graphql.tenant_access import TenantAccess
 from server.http.responses import json_response
 
 

@@ -16,8 +16,8 @@ from starlette.responses import Response
 
 from engine.worker import WorkerPhase
 from memql.errors import Refusal
-from server.graphql.context import TenantAccess
 from server.graphql.subscriptions.operation_stream import OperationStreams
+from server.graphql.tenant_access import TenantAccess
 from server.http.responses import refusal_response
 
 if TYPE_CHECKING:

@@ -35,9 +35,9 @@ from server.auth.api_keys import KeyStore
 from server.auth.identity import AuthenticationFunction, Identity, Scope
 from server.config.request_limits import RequestLimits
 from server.config.settings import Settings
-from server.graphql.context import TenantAccess
 from server.graphql.schema import Schema
 from server.graphql.subscriptions.operation_stream import OperationStreams
+from server.graphql.tenant_access import TenantAccess
 from server.http.app import RequestMiddleware, make_app
 from server.http.graphql_http import Endpoint
 from server.http.http_protocol import WebSocketProtocol

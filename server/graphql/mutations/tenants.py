@@ -12,8 +12,9 @@ from engine.projections.stores import STORES
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_tenant_name
 from memql.errors import Refusal, invalid, suggest_name
-from server.graphql.context import ResolverInfo, TenantAccess
+from server.graphql.context import ResolverInfo
 from server.graphql.mutations.field import create_mutation
+from server.graphql.tenant_access import TenantAccess
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.scalars import Position
 

@@ -22,7 +22,8 @@ from server import __version__
 from server.config.embedder_choice import embedder_status
 from server.config.setting_descriptions import setting_descriptions
 from server.config.settings import LoadedSettings, setting_fields, setting_value, variable_name
-from server.graphql.context import Context, ResolverInfo, TenantAccess
+from server.graphql.context import Context, ResolverInfo
+from server.graphql.tenant_access import TenantAccess
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.scalars import Position, Timestamp, member

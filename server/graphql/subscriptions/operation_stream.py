@@ -27,7 +27,7 @@ from memql.errors import Refusal
 from server.auth.identity import Identity
 from server.config.request_limits import RequestLimits
 from server.graphql.connections.ranking_cache import RankingCache
-from server.graphql.context import SESSION_POSITION, Context, TenantAccess
+from server.graphql.context import SESSION_POSITION, Context
 from server.graphql.execution.document_cache import variables_in
 from server.graphql.subscriptions.channels import (
     END_OFFSET,
@@ -38,6 +38,7 @@ from server.graphql.subscriptions.channels import (
     Offset,
     StreamPosition,
 )
+from server.graphql.tenant_access import TenantAccess
 
 log = structlog.get_logger(__name__)
 

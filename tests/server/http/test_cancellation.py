@@ -17,7 +17,7 @@ from engine.tenant.tenant import Tenant
 from server.auth.identity import Identity, Scope
 from server.config.request_limits import RequestLimits
 from server.graphql.connections.response_builder import ResponseBuilder
-from server.graphql.context import TenantAccess
+from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_http import Endpoint
 from tests.server.conftest import fixed_identity
 

@@ -15,10 +15,10 @@ from engine.clock import SystemClock
 from engine.model.commands import Principal
 from server.auth.identity import LOCAL, Identity, Scope
 from server.config.request_limits import RequestLimits
-from server.graphql.context import TenantAccess
 from server.graphql.policy import cost_rates as rates
 from server.graphql.policy.cost_rates import RateLimiter
 from server.graphql.schema import make_schema
+from server.graphql.tenant_access import TenantAccess
 from server.http.app import RequestMiddleware
 from server.http.graphql_http import Endpoint
 from tests.server.conftest import fixed_identity

@@ -10,9 +10,9 @@ import pytest
 from memql.types.values import iso
 from server.auth.identity import LOCAL
 from server.config.request_limits import RequestLimits
-from server.graphql.context import TenantAccess
 from server.graphql.subscriptions.operation_stream import Caller as StreamCaller
 from server.graphql.subscriptions.operation_stream import Operation as StreamOperation
+from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_http import Endpoint
 from tests.harness.worlds.live_tenant import ManualClock
 from tests.server.conftest import Caller, fixed_identity

@@ -41,8 +41,8 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Reason, Refusal
 from server.auth.identity import Identity, Scope
 from server.config.request_limits import RequestLimits
-from server.graphql.context import TenantAccess
 from server.graphql.subscriptions.operation_stream import OperationStreams
+from server.graphql.tenant_access import TenantAccess
 from server.http.app import RequestMiddleware
 from server.http.graphql_http import Endpoint
 from server.http.http_protocol import WebSocketProtocol

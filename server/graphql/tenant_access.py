@@ -1,0 +1,135 @@
+"""What all requests of a server share: its tenants, its API keys, and its cluster or its other processes."""
+
+import asyncio
+from collections import Counter
+from collections.abc import Callable
+from functools import partial
+from typing import Any, TypeAlias, TypeVar
+
+from engine.tenant.registry import TenantRegistry
+from engine.tenant.tenant import Tenant
+from engine.tenant.tenant_source import check_tenant_name
+from memql.errors import Problem, Reason, Refusal, suggest_name, unavailable
+from server.auth.api_keys import KeyStore
+from server.auth.identity import Identity
+from server.cluster.contract import Cluster
+from server.config.settings import LoadedSettings, Settings
+from server.processes.server_process import ProcessEndedError, ServerProcess
+
+T = TypeVar("T")
+
+_MAX_LISTED_TENANTS = 20
+"""Tenants that an error lists."""
+
+
+class TenantAccess:
+    """The tenants, as requests open and release them.
+
+    `open_failures` holds the refusals of the tenants that could not be opened. `keys` is None if this server issues no
+    API keys. The tenant `default` always exists; others must be created, unless a write may do it (`create_tenants`).
+    """
+
+    def __init__(
+        self,
+        registry: TenantRegistry,
+        keys: KeyStore | None = None,
+        *,
+        default: str = "default",
+        create_tenants: bool = False,
+    ) -> None:
+        self.registry = registry
+        self.keys = keys
+        self.open_failures: dict[str, Refusal] = {}
+        self.settings = LoadedSettings(Settings(), {})
+        """The settings of the process."""
+        self.cluster: Cluster | None = None
+        """The cluster to which this server belongs."""
+        self.process: ServerProcess | None = None
+        """This process, if the server has several."""
+        self.count_subscriptions: Callable[[str], Counter[tuple[str, str | None]]] = lambda tenant: Counter()
+        """Returns the number of running subscriptions of a tenant by principal and name."""
+        self._default = default
+        self._create_tenants = create_tenants
+
+    def acquire_if_open(self, name: str) -> Tenant | None:
+        """Return the tenant if it is open already. It stays open until `release`."""
+        tenant = self.registry.acquire_if_open(name)
+        if tenant is not None:
+            self.open_failures.pop(name, None)
+        return tenant
+
+    async def acquire(self, name: str, *, for_write: bool) -> Tenant | Refusal:
+        """Return the tenant, which stays open until `release`. Opening it takes up to seconds and runs in a thread."""
+        create = name == self._default or (for_write and self._create_tenants)
+        tenant = await asyncio.to_thread(self.registry.acquire, name, create=create)
+        if isinstance(tenant, Tenant):
+            self.open_failures.pop(name, None)
+        elif tenant.reason is Reason.UNAVAILABLE and not tenant.is_temporary:
+            self.open_failures[name] = tenant
+        return tenant
+
+    def acquire_copy(self, name: str, max_staleness: float) -> Tenant | None:
+        """Return this node's copy of a tenant that another one owns, if it is at most that many seconds behind. It
+        stays open until `release`."""
+        if self.cluster is None or self.registry.is_owned(name):
+            return None
+        return self.cluster.acquire_copy(name, max_staleness)
+
+    async def find_owner(self, name: str) -> str | None:
+        """Return the URL of the node of the cluster that has the tenant, if it is another one. Empty if none has it
+        now."""
+        return None if self.registry.is_owned(name) else await asyncio.to_thread(self.registry.find_owner, name)
+
+    def refresh_owners(self) -> None:
+        """Let `find_owner` soon have newer data, since a request has found it outdated."""
+        if self.cluster:
+            self.cluster.refresh_owners()
+
+    async def release(self, tenant: Tenant) -> None:
+        if tenant.needs_repair:  # its last user closes it, which takes time
+            await asyncio.to_thread(self.registry.release, tenant.name)
+        else:
+            self.registry.release(tenant.name)
+
+    def exists(self, name: str) -> bool:
+        return name == self._default or self.registry.exists(name)
+
+    def delete(self, name: str) -> Refusal | None:
+        """Delete a tenant and its API keys. The keys come first: none may give access to a later tenant of this name,
+        even after a crash."""
+        if self.keys and self.exists(name) and (refusal := self.keys.delete_tenant_keys(name)):
+            return refusal
+        return self.registry.delete(name)
+
+    def maintain(self, name: str, work: "MaintenanceWork[T]") -> T | Refusal:
+        """Run `work`, which may close the tenant `name`, in the process of this server that has the tenant."""
+        if self.process and not check_tenant_name(name) and (owner := self.process.tenants.assign_owner(name)):
+            try:
+                return self.process.call(owner, partial(_maintain, name, work))
+            except ProcessEndedError:
+                message = "the process with this tenant has ended"
+                return unavailable("OUTCOME_UNKNOWN", message, "see whether it was done, then retry", is_temporary=True)
+        result = work(self)
+        if not isinstance(result, Refusal):
+            self.open_failures.pop(name, None)
+        return result
+
+    def unknown_tenant(self, name: str, identity: Identity) -> Refusal:
+        """Return the refusal for a tenant that does not exist. Callers with access to all tenants learn which do."""
+        if identity.tenant is None:
+            names = self.registry.names()
+            existing = f"the tenants are {', '.join(names[:_MAX_LISTED_TENANTS])}." if names else "there is none yet."
+            hint = f"{suggest_name(name, names) or existing} To create it: memql tenants create {name}"
+        else:
+            hint = "ask an administrator of the server to create it"
+        return Refusal(Reason.NOT_FOUND, (Problem("NOT_FOUND", f"there is no tenant `{name}`", "tenant", hint),))
+
+
+MaintenanceWork: TypeAlias = Callable[[TenantAccess], T | Refusal]
+"""Maintains a tenant. It can be pickled, because another process may have the tenant."""
+
+
+def _maintain(name: str, work: MaintenanceWork[T], state: Any) -> T | Refusal:
+    """Run `work` in this process, for another one. `state` is that of the application."""
+    tenants: TenantAccess = state.tenants
+    return tenants.maintain(name, work)
