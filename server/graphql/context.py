@@ -73,7 +73,8 @@ class Context:
         """The highest position that the response shows."""
         self.is_misplaced = False
         """Whether the operation must be repeated by the owner of the tenant: another node of the cluster got the tenant
-        just now, or the copy of this one does not suffice."""
+        just now, or the copy of this one does not suffice. From then on it is refused here, even if the tenant comes
+        back: its later mutations would be carried out twice."""
         self._has_effects = self._is_writer = False
         self._tenant = copy
         self._open_lock = asyncio.Lock()
@@ -101,9 +102,11 @@ class Context:
         if isinstance(tenant, Refusal):
             return tenant
         self._mark_writer(tenant)
+        had_effects, self._has_effects = self._has_effects, True
         result = await self._run_to_end(tenant.write(command, self.principal, idempotency_key))
-        if not self._notice_move(result):
-            self._has_effects = True
+        if result is NOT_OWNER:
+            self._has_effects = had_effects
+            self._notice_move(result)
         return result
 
     def _mark_writer(self, tenant: Tenant) -> None:
@@ -122,15 +125,13 @@ class Context:
             self.is_misplaced = not is_read_only or self.session_position > self._tenant.position
         return self.is_misplaced
 
-    def _notice_move(self, result: object) -> bool:
-        """Return whether nothing was done because another node has the tenant. A copy that can't respond, such as one
-        whose stores are behind, leaves that to the owner."""
+    def _notice_move(self, result: object) -> None:
+        """Set `is_misplaced` if nothing was done because another node has the tenant. A copy that can't respond, such
+        as one whose stores are behind, leaves that to the owner."""
         is_unavailable = isinstance(result, Refusal) and result.reason is Reason.UNAVAILABLE
         is_insufficient = self._reads_copy and is_unavailable and not current_cancellation().is_cancelled
-        if result is not NOT_OWNER and not is_insufficient:
-            return False
-        self.is_misplaced = self._can_move and not self._has_effects
-        return True
+        if result is NOT_OWNER or is_insufficient:
+            self.is_misplaced |= self._can_move and not self._has_effects
 
     def show_position(self, position: int) -> None:
         """Note that the response shows the state at this position."""
@@ -226,6 +227,8 @@ class Context:
         """Run `work` on the API keys in a thread of its own."""
         if self.tenants.keys is None:
             return unavailable("NO_KEYS", "this server issues no API keys", "ask its operator for access")
+        if self.is_misplaced:
+            return NOT_OWNER
         self._has_effects = True
         return await self._run_to_end(start_in_thread(partial(work, self.tenants.keys)))
 
@@ -234,6 +237,8 @@ class Context:
         do this."""
         if refusal := self.identity.check_server_administrator():
             return refusal
+        if self.is_misplaced:
+            return NOT_OWNER
         self._has_effects = True
         await self.close()  # The tenant can't be closed while this request uses it.
         return await self._run_to_end(start_in_thread(partial(self.tenants.maintain, name, work)))
@@ -254,6 +259,8 @@ class Context:
         return ResponseBuilder(view, self.limits, FIELD_LOADERS)
 
     async def _get_tenant(self, *, for_write: bool = False) -> Tenant | Refusal:
+        if self.is_misplaced:
+            return NOT_OWNER
         if tenant := self._find_open_tenant():
             return tenant
         async with self._open_lock:

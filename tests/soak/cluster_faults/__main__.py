@@ -83,7 +83,9 @@ async def find_violations(clients: Clients) -> bool:
         await clients.wait_for_subscriptions(tenant, texts)
         acknowledged += len(history.acknowledged)
         results["lost"] += len(history.acknowledged - texts.keys())
-        results["doubled"] += sum(count > 1 for count in texts.values())
+        for text in (text for text, count in texts.items() if count > 1):
+            results["doubled"] += 1
+            print(f"{text} of {tenant} was written {texts[text]} times", file=sys.stderr)
         results["refused, but written"] += len(history.refused & texts.keys())
         results["missing in subscriptions"] += len(texts.keys() - history.received.keys())
         results["doubled in subscriptions"] += sum(count > 1 for count in history.received.values())

@@ -128,7 +128,8 @@ class Clients:
         for count in itertools.count():
             if self._is_ended:
                 return
-            await self._write(tenant, f"{number}-{count}", has_keys=self._random.random() < 0.67)
+            has_keys = self._random.random() < 0.67
+            await self._write(tenant, f"{number}-{count}{'' if has_keys else '-keyless'}", has_keys=has_keys)
             await asyncio.sleep(SECONDS_BETWEEN_WRITES)
 
     async def _write(self, tenant: str, name: str, *, has_keys: bool = True) -> None:
