@@ -26,6 +26,7 @@ from tests.soak.cluster_faults.proxied_cluster import LEASE_SECONDS, ProxiedClus
 
 REVEALING_FAULTS = {"fence": "node paused", "guard": "node cut off from etcd"}
 """The faults after which a node without that rule breaks a promise."""
+MAX_FAULT_SECONDS = 2 * LEASE_SECONDS
 FINAL_SECONDS = 60
 """Time after the last fault in which all clients must finish."""
 
@@ -40,7 +41,7 @@ class FaultStatistics:
 
 
 async def cause_faults(
-    cluster: ProxiedCluster, clients: Clients, names: list[str], seconds: float
+    cluster: ProxiedCluster, clients: Clients, names: list[str], seconds: float, min_fault_seconds: float
 ) -> Mapping[str, FaultStatistics]:
     """Cause one fault after another, all of them equally often."""
     statistics, end = defaultdict[str, FaultStatistics](FaultStatistics), time.monotonic() + seconds
@@ -51,7 +52,7 @@ async def cause_faults(
         name = remaining_names.pop()
         codes, started_at = Counter(clients.codes), time.monotonic()
         async with FAULTS[name](cluster):
-            await asyncio.sleep(cluster.random.uniform(0.5, 2) * LEASE_SECONDS)
+            await asyncio.sleep(cluster.random.uniform(min_fault_seconds, MAX_FAULT_SECONDS))
         await asyncio.sleep(2)
         statistics[name].pauses.append(max(clients.find_pause(tenant, started_at) for tenant in TENANTS))
         statistics[name].codes += clients.codes - codes
@@ -99,21 +100,25 @@ async def find_violations(clients: Clients) -> bool:
 
 
 async def run(options: argparse.Namespace) -> int:
-    chance = random.Random(options.seed)
-    async with run_cluster(chance) as cluster:
+    names = options.only or list(FAULTS)
+    # A broken rule shows only after another node has taken over.
+    min_fault_seconds = MAX_FAULT_SECONDS if options.broken_rule else LEASE_SECONDS / 2
+    async with run_cluster(random.Random(options.seed)) as cluster:
         clients = Clients(cluster.choose_url, random.Random(options.seed))
         await clients.start()
         try:
-            print_statistics(await cause_faults(cluster, clients, options.only or list(FAULTS), options.seconds))
+            print_statistics(await cause_faults(cluster, clients, names, options.seconds, min_fault_seconds))
             async with asyncio.timeout(FINAL_SECONDS):
                 await clients.stop()
                 is_broken = await find_violations(clients)
         except TimeoutError:
             print("the clients can't finish")
-            return 1
+            is_broken = True
         finally:
-            await clients.close()
-    return int(is_broken)
+            failures = await clients.close()
+    for failure in failures:
+        print(f"a client has failed: {failure!r}")
+    return int(is_broken or bool(failures))
 
 
 def main() -> int:

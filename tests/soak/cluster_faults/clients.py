@@ -31,7 +31,7 @@ READ_TIMEOUT_SECONDS = 20.0
 MAX_STALENESS = 2.0
 """Age of the data that half of the reads accept, in seconds."""
 
-MEMORIES = 3
+MEMORIES = 5
 """Memories that a request writes, one after another."""
 REMEMBER = f"""mutation ({", ".join(f"$text{n}: String!, $key{n}: String" for n in range(MEMORIES))}) {{ {
     " ".join(
@@ -210,16 +210,14 @@ class Clients:
             last_count = received.total()
             await asyncio.sleep(0.1)
 
-    async def close(self) -> None:
-        """End all clients. Raises the exception of one that has failed."""
+    async def close(self) -> list[Exception]:
+        """End all clients. Return the exceptions of those that have failed."""
         tasks = [*self._subscriptions, *self._tasks]
         for task in tasks:
             task.cancel()
         results = await asyncio.gather(*tasks, return_exceptions=True)
         await self._http.aclose()
-        for result in results:
-            if isinstance(result, Exception):
-                raise result
+        return [result for result in results if isinstance(result, Exception)]
 
 
 REFUSALS = frozenset(

@@ -92,6 +92,7 @@ class ProxiedCluster:
         self.nodes: list[ProxiedNode] = []
         self.guest: ProxiedNode
         """A node that joins now and then."""
+        self._remaining_nodes: list[ProxiedNode] = []
 
     async def create_node(self, name: str) -> ProxiedNode:
         """Return a new node, which is not started yet."""
@@ -111,7 +112,9 @@ class ProxiedCluster:
         return ProxiedNode(server, etcd_links, inbound_link)
 
     def choose_node(self) -> ProxiedNode:
-        return self.random.choice(self.nodes)
+        """Return a node, all of them equally often. So a short run also meets those that have tenants."""
+        self._remaining_nodes = self._remaining_nodes or self.random.sample(self.nodes, len(self.nodes))
+        return self._remaining_nodes.pop()
 
     def choose_url(self) -> str:
         """Return the URL of a node that clients should use."""
