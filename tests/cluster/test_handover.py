@@ -83,7 +83,7 @@ def test_next_owner_continues_where_the_last_one_stopped(create_node: Callable[[
 def test_shards_move_to_a_new_node(create_node: Callable[[str], ManualNode]) -> None:
     """Half of the tenants are closed, and opened by the new node."""
     first = create_node("a")
-    names = [f"t{number}" for number in range(8)]
+    names = [f"t{number}" for number in range(20)]  # Their shards are random: all stay in one of a million runs.
     for name in names:
         assert isinstance(first.registry.acquire(name), Tenant)
         first.registry.release(name)
