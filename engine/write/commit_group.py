@@ -34,8 +34,8 @@ from memql.errors import Problem, Reason, Refusal, conflict, invalid
 MAX_KEY_CHARACTERS = 200
 """Maximum length of an idempotency key. Keys are hashed, so the limit only catches mistakes."""
 
-_MAX_IDS_PER_DRAW = 256
-"""Ids for which random bytes are drawn at once, after the first few. Each time, another thread may run first."""
+_FIRST_DRAW_BYTES, _LATER_DRAW_BYTES = 256, 4_096
+"""Random bytes that are drawn at once, for ids and salts. Each time, another thread may run first."""
 
 
 @dataclass(slots=True)
@@ -58,8 +58,8 @@ class CommitGroup:
     batch: list[StoredRecord] = field(default_factory=list)
     byte_size: int = 0
     entropy: bytes = b""
-    """Random bytes for new ids, drawn for several ids at once."""
-    ids_per_draw: int = 32
+    """Random bytes that were drawn, and are not used yet."""
+    draw_bytes: int = _FIRST_DRAW_BYTES
     vectors: RecordedVectors = field(init=False)
     relation_changes: RelationChanges = field(default_factory=RelationChanges)
     """The changes of the first `compared_count` records. See `_find_relation_changes`."""
@@ -78,11 +78,13 @@ class CommitGroup:
         return self.batch[-1].recorded_at if self.batch else self.journal.last_recorded_at
 
     def generate_id(self, prefix: str) -> str:
-        if not self.entropy:
-            self.entropy = self.clock.entropy(ULID_ENTROPY_BYTES * self.ids_per_draw)
-            self.ids_per_draw = _MAX_IDS_PER_DRAW
-        id_entropy, self.entropy = self.entropy[:ULID_ENTROPY_BYTES], self.entropy[ULID_ENTROPY_BYTES:]
-        return generate_id(prefix, self.recorded_at, id_entropy)
+        return generate_id(prefix, self.recorded_at, self._take_entropy(ULID_ENTROPY_BYTES))
+
+    def _take_entropy(self, count: int) -> bytes:
+        if len(self.entropy) < count:
+            self.entropy, self.draw_bytes = self.clock.entropy(max(count, self.draw_bytes)), _LATER_DRAW_BYTES
+        entropy, self.entropy = self.entropy[:count], self.entropy[count:]
+        return entropy
 
     def item(self, id_: str) -> ItemState | None:
         return self.link_targets.get(id_) or self.index.item(id_)
@@ -177,7 +179,7 @@ class CommitGroup:
             decision.events, decision.ids, key, digest,
         )  # fmt: skip
         stored_record = encode_record(
-            record, self.batch[-1].hash if self.batch else self.journal.last_hash, self.clock.entropy
+            record, self.batch[-1].hash if self.batch else self.journal.last_hash, self._take_entropy
         )
         size = len(stored_record.header) + len(stored_record.frames)
         if size > self.log.record_bytes:

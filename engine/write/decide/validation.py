@@ -4,6 +4,7 @@ A `Validator` collects all problems of a command, each with its place, so that a
 """
 
 import math
+from array import array
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 
@@ -174,13 +175,12 @@ class Validator:
         if len(numbers) % (4 * count if isinstance(numbers, bytes) else count):
             self.add_problem("BAD_VECTOR", "the length must be a multiple of 4 bytes (float32)", f"{place}.vector")
             return None
-        vectors = (np.frombuffer(numbers, "<f4") if isinstance(numbers, bytes) else np.array(numbers)).astype(float)
+        # `array` and `vdot` return infinity for numbers that are too large; other functions of numpy also warn.
+        data = numbers if isinstance(numbers, bytes) else np.array(array("f", numbers), "<f4").tobytes()
+        vectors = np.frombuffer(data, "<f4")
         if not self.check_limit("embedding_width", len(vectors) // count, f"{place}.vector"):
             return None
-        vectors = vectors.reshape(count, -1)
-        with np.errstate(over="ignore", invalid="ignore"):
-            squares = np.einsum("ij,ij->i", vectors, vectors)
-        if not ((squares > 1e-30) & (squares < 1e30)).all():
+        if not all(1e-30 < float(np.vdot(vector, vector)) < 1e30 for vector in vectors.reshape(count, -1)):
             self.add_problem("BAD_VECTOR", "a vector must be finite and not zero", f"{place}.vector")
             return None
-        return Vector(embedding.model, vectors.astype("<f4").tobytes(), passages)
+        return Vector(embedding.model, data, passages)

@@ -473,6 +473,10 @@ INVALID_COMMANDS: list[tuple[Command, list[tuple[str, str]]]] = [
     (Remember(text="x", tags=("", "ok")), [("EMPTY", "tags[0]")]),
     (Remember(text="x", valid_from=NOON, valid_to=NOON), [("BAD_TIME", "valid_to")]),
     (Remember(text="x", embedding=Embedding(model="m", vector=(0.0, 0.0))), [("BAD_VECTOR", "embedding.vector")]),
+    (Remember(text="x", embedding=Embedding(model="m", vector=(1e30, 1))), [("BAD_VECTOR", "embedding.vector")]),
+    (Remember(text="x", embedding=Embedding(model="m", vector=(1e300, 1))), [("BAD_VECTOR", "embedding.vector")]),
+    (Remember(text="x", embedding=Embedding(model="m", vector=b"\xff" * 8)), [("BAD_VECTOR", "embedding.vector")]),
+    (Remember(text="x", embedding=Embedding(model="m", vector=b"")), [("BAD_VECTOR", "embedding.vector")]),
     (Remember(text="x", embedding=Embedding(model="m", vector=b"abc")), [("BAD_VECTOR", "embedding.vector")]),
     (
         Remember(text="x", embedding=Embedding(model="m", vector=(1.0,) * 8_193)),
