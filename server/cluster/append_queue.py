@@ -76,6 +76,8 @@ class AppendQueue:
 def _select_group(appends: Sequence[_Append]) -> list[_Append]:
     """Return the first appends, as many as fit in a request. etcd tests all conditions before it writes anything, so
     none may use a key that an earlier one writes."""
+    if len(appends) == 1:
+        return list(appends)
     group, written_keys, size = list[_Append](), set[bytes](), 0
     for append in appends[:_MAX_GROUP_APPENDS]:
         size += count_bytes(append.transaction)

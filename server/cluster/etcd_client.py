@@ -154,6 +154,9 @@ class EtcdClient:
 
     def _send_appends(self, transactions: Sequence[Transaction]) -> list[TransactionResult]:
         """Run transactions as the operations of one. Each succeeds or fails by itself."""
+        if len(transactions) == 1:
+            response = self._call_hedged(_encode_transaction(transactions[0]))
+            return [_decode_result(response, response.header.revision)]
         operations = (_TYPES["RequestOp"](transaction=_encode_transaction(each)) for each in transactions)
         response = self._call_hedged(_TYPES["TxnRequest"](success=operations))
         return [_decode_result(each.transaction, response.header.revision) for each in response.responses]
