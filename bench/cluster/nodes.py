@@ -28,6 +28,8 @@ CREATE_KEY = (
 )
 REVOKE_KEY = "mutation ($id: ID!) { revokeKey(input: {id: $id}) { __typename } }"
 DRAINS = 20
+ELECTIONS = 9
+"""The members of etcd wait for a random time of 1 to 2 s before they elect another leader."""
 REQUESTS = 300
 
 
@@ -134,13 +136,16 @@ async def measure_failures(requests: Requests, servers: list[ServerProcess], etc
 
 
 async def measure_etcd(requests: Requests, servers: list[ServerProcess], etcd: EtcdCluster) -> None:
-    leader = find_leader(etcd)
-    async with requests.writing(servers):
-        etcd.kill(leader)
-        await asyncio.sleep(4)
-    print_pauses("leader of etcd killed", [max(requests.durations)], 2)
-    etcd.restart(leader)
-    await asyncio.sleep(2)
+    pauses = []
+    for _ in range(ELECTIONS):
+        leader = find_leader(etcd)
+        async with requests.writing(servers):
+            etcd.kill(leader)
+            await asyncio.sleep(4)
+        pauses.append(max(requests.durations))
+        etcd.restart(leader)
+        await asyncio.sleep(2)
+    print_pauses(f"leader of etcd killed {ELECTIONS} times", pauses, 2)
     leader = find_leader(etcd)
     async with requests.writing(servers):
         os.kill(etcd.processes[leader].pid, signal.SIGSTOP)
