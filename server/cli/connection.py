@@ -257,7 +257,7 @@ async def _create_http_client(stack: AsyncExitStack, url: str, headers: Mapping[
         return invalid("BAD_URL", f"`{url}` is not the address of a server", "--url", "such as http://127.0.0.1:8484")
     http = httpx.AsyncClient(
         base_url=base,
-        headers=headers,
+        headers=httpx.Headers(headers, "utf-8"),
         timeout=httpx.Timeout(RESPONSE_SECONDS, connect=CONNECT_SECONDS),
         # A proxy can't reach this machine's own addresses. Certificates are checked against the system's authorities.
         trust_env=parsed.host not in ("localhost", "127.0.0.1", "::1"),
@@ -275,7 +275,8 @@ async def _start_in_process(stack: AsyncExitStack, settings: Settings, headers: 
     application = app.make_app_from_settings(settings, clock, create_embedder(settings, clock), in_process=True)
     await stack.enter_async_context(application.router.lifespan_context(application))
     transport = httpx.ASGITransport(application, raise_app_exceptions=False)
-    http = httpx.AsyncClient(transport=transport, base_url=IN_PROCESS_URL, headers=headers, timeout=None)
+    encoded_headers = httpx.Headers(headers, "utf-8")
+    http = httpx.AsyncClient(transport=transport, base_url=IN_PROCESS_URL, headers=encoded_headers, timeout=None)
     return Client(await stack.enter_async_context(http), is_in_process=True)
 
 

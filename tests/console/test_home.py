@@ -22,9 +22,9 @@ def test_administrators_see_what_a_user_sees(page: Page) -> None:
     """Without the right to change it, since that would be recorded under the name of the user."""
     page.goto("/items?tenant=demo")
     page.get_by_role("button", name="Account").click()
-    page.get_by_label("See as a user").fill("eve")
+    page.get_by_label("See as a user").fill("eve 李")
     page.keyboard.press("Enter")
-    expect(page.get_by_text("This is what eve may see.")).to_be_visible()
+    expect(page.get_by_text("This is what eve 李 may see.")).to_be_visible()
     expect(page.get_by_role("link", name="Operate")).to_have_count(0)
     page.get_by_role("link", name="Home").click()
     expect(page).to_have_url(re.compile("as=eve"))

@@ -90,7 +90,7 @@ async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None
         assert [item["id"] for item in restatements] == [hit_id]
         await check_errors(second)
 
-        async with start_application(tmp_path, "--as", "eve") as other:
+        async with start_application(tmp_path, "--as", "ève") as other:
             assert message["content"] not in await other.call_for_text("search", text="what does Ada drink?")
     lock = DirectoryLock.acquire(tmp_path, "test")
     assert not isinstance(lock, DirectoryInUse), "the server has ended"

@@ -114,6 +114,10 @@ async def run_async(url: str, proxy_url: str, memory_id: str) -> None:
             pass
         else:
             raise AssertionError("a mutation without an idempotency key was sent again")
+        user = client.acting_for("Zoë 李")
+        await user.note(text="I keep bees")
+        hits = (await user.recall(text="bees", where=ItemFilter(owner=StringFilter(eq="Zoë 李")))).search.edges
+        assert len(hits) == 1
         memories = (await client.since(start=datetime(2020, 1, 1, tzinfo=UTC))).memories.nodes
         assert sorted(each.text or "" for each in memories if (each.text or "").startswith("cut")) == [
             "cut-once: Ada rides", "cut-once: Ada sings", "cut-once: Ada sings", "cut-once: Ada swims"

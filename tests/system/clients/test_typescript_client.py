@@ -111,6 +111,10 @@ assertEqual(((await errorOf(client.recall({ text: "parrot" }))) as Error).messag
 client.maxStaleness = 2500;
 assertEqual((await client.recall({ text: "parrot" })).search.edges.length > 0, true);
 
+const user = client.actingFor("Zoë 王");
+await user.note({ text: "I keep bees" });
+assertEqual((await user.recall({ text: "bees", where: { owner: { eq: "Zoë 王" } } })).search.edges.length, 1);
+
 const dog = { text: "Ada has a dog", importance: null, tags: undefined, idempotencyKey: "dog" };
 const { remember: first } = await client.remember({ input: dog });
 const { remember: second } = await client.remember({ input: dog });

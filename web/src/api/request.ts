@@ -62,10 +62,15 @@ function send<Result, Variables>(
     accept,
     ...authorizationHeaders(),
     ...(tenant && { "x-memql-tenant": tenant }),
-    ...(viewedPrincipal && { "x-memql-principal": viewedPrincipal }),
+    ...(viewedPrincipal && { "x-memql-principal": encodeHeader(viewedPrincipal) }),
   };
   const body = JSON.stringify({ query: operation.text, operationName: operation.name, variables });
   return fetchResponse(GRAPHQL_URL, { method: "POST", headers, body, signal });
+}
+
+/** Returns a character for each byte of the text in UTF-8, since `fetch` sends a byte for each character. */
+function encodeHeader(text: string): string {
+  return String.fromCharCode(...new TextEncoder().encode(text));
 }
 
 function dataOf<Result>({ data, errors }: GraphqlResponse<Result>): Result {

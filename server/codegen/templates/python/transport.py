@@ -145,7 +145,7 @@ class Transport:
         self.position = max(self.position, shown_position(body))
         return read_data(body, status, retry_after)
 
-    async def _headers(self, accept: str) -> dict[str, str]:
+    async def _headers(self, accept: str) -> httpx.Headers:
         if self._token is None and self._token_source is not None:
             token = self._token_source()
             if isinstance(token, Awaitable):  # async only
@@ -154,7 +154,7 @@ class Transport:
         authorization = {"authorization": f"Bearer {self._token}"} if self._token else {}
         staleness = {"x-memql-max-staleness": str(self.max_staleness)} if self.max_staleness else {}
         own_headers = self._identity_headers | authorization | staleness
-        return {"content-type": "application/json", "accept": accept, **own_headers}
+        return httpx.Headers({"content-type": "application/json", "accept": accept, **own_headers}, "utf-8")
 
     async def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:
         """Wait until the next attempt, which uses another server than `url`. Raise the error if there must not be

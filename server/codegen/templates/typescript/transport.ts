@@ -94,7 +94,10 @@ export class Transport {
   /** Returns a client with the rights of `principal` alone, one of the users for whom the token acts. */
   actingFor(principal: string): this {
     const client = Object.assign(Object.create(Object.getPrototypeOf(this) as object) as this, this);
-    client.options = { ...this.options, headers: { ...this.options.headers, "x-memql-principal": principal } };
+    // `fetch` sends a byte for each character, and removes spaces at the ends, which could give another user's name.
+    if (principal !== principal.trim()) throw new TypeError("the name of a principal has no spaces at its ends");
+    const bytes = String.fromCharCode(...new TextEncoder().encode(principal));
+    client.options = { ...this.options, headers: { ...this.options.headers, "x-memql-principal": bytes } };
     return client;
   }
 
