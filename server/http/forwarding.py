@@ -7,7 +7,6 @@ no node can have executed it, or if it only reads.
 
 import asyncio
 import math
-import ssl
 from collections.abc import AsyncGenerator, Mapping
 from contextlib import aclosing
 from typing import TYPE_CHECKING, NamedTuple
@@ -21,7 +20,7 @@ from starlette.responses import Response
 from engine.cancellation import current_cancellation
 from engine.clock import Clock
 from engine.tenant.tenant import Tenant
-from server.auth.end_users import PRINCIPAL_HEADER
+from server.auth.end_users import PRINCIPAL_HEADER, read_principal
 from server.auth.identity import Identity
 from server.graphql.execution.documents import DocumentRegistry
 from server.graphql.subscriptions.operation_stream import Caller, Operation, OwnerLostError, StreamMessage
@@ -30,9 +29,9 @@ from server.http.graphql_sse import EVENT_STREAM, MOVING, POSITION
 from server.http.responses import InvalidRequestError, error_response
 
 if TYPE_CHECKING:
-    import httpx  # Imported where it is used: a server without a cluster needs no client.
-
     from server.http.http_protocol import HttpProtocol
+    from server.http.node_client import NodeResponse
+
 log = structlog.get_logger("memql")
 
 TENANT_HEADER = "X-MemQL-Tenant"
@@ -44,7 +43,7 @@ STALENESS_HEADER = "X-MemQL-Max-Staleness"
 itself; otherwise, and without the header, the node that has the tenant does."""
 AFTER_HEADER = "X-MemQL-After"
 """The cursor from which a forwarded subscription resumes."""
-_REQUEST_HEADERS = ("accept", "authorization", "content-type", "if-none-match", PRINCIPAL_HEADER.lower())
+_REQUEST_HEADERS = ("accept", "content-type", "if-none-match")
 _RESPONSE_HEADERS = (
     "accept-encoding", "allow", "cache-control", "content-type", "etag", "ratelimit", "ratelimit-policy", "retry-after",
     "vary", "www-authenticate", "x-accel-buffering",
@@ -72,7 +71,11 @@ class RequestForwarder:
         self._tenants = tenants
         self._documents = documents
         self._clock = clock
-        self._http: httpx.AsyncHTTPTransport | None = None
+        self._client = None
+        if tenants.cluster or tenants.process:
+            from server.http.node_client import NodeClient  # A server that is alone needs no aiohttp.
+
+            self._client = NodeClient(tenants.settings.settings.cluster.certificate_authority)
 
     async def pass_connection(self, request: Request, tenant: str) -> bool:
         """Pass the connection of a request to the process of this server that has the tenant. Return False if that is
@@ -105,7 +108,9 @@ class RequestForwarder:
             self._tenants.refresh_owners()  # The other node may know more than this one.
             return error_response(421, "NOT_OWNER", "the tenant is on another node", request_id)
         headers = {name: request.headers[name] for name in _REQUEST_HEADERS if name in request.headers}
-        headers |= _credential_headers(identity)
+        headers |= create_caller_headers(
+            identity, request.headers.get("authorization"), read_principal(request.headers)
+        )
         headers["x-request-id"] = request_id
         forwarded = _ForwardedRequest(request.method, headers, request.scope["query_string"], await request.body())
         try:
@@ -117,7 +122,7 @@ class RequestForwarder:
             return error_response(503, "OUTCOME_UNKNOWN", message, request_id)
         return None if response is None else _create_response(response)
 
-    async def open_stream(self, operation: Operation, caller: Caller, after: str | None) -> "httpx.Response | None":
+    async def open_stream(self, operation: Operation, caller: Caller, after: str | None) -> "NodeResponse | None":
         """Run an operation with many messages on the node that has its tenant; None if it is this one. With `after`, it
         resumes there. Raises `OwnerLostError`."""
         if (owner := await self._tenants.find_owner(caller.tenant)) is None:
@@ -129,46 +134,29 @@ class RequestForwarder:
             "extensions": operation.extensions,
         }
         headers = {"accept": EVENT_STREAM, "content-type": "application/json", "x-request-id": caller.request_id}
-        headers |= {**caller.headers, **_credential_headers(caller.identity)} | ({AFTER_HEADER: after} if after else {})
+        headers |= dict(caller.headers) | ({AFTER_HEADER: after} if after else {})
         content = orjson.dumps({name: value for name, value in body.items() if value is not None})
         try:
             return await self._request_owner(caller.tenant, owner, _ForwardedRequest("POST", headers, b"", content))
         except TimeoutError:
             raise OwnerLostError from None
 
-    async def _request_owner(
-        self, tenant: str, owner: str | None, request: _ForwardedRequest
-    ) -> "httpx.Response | None":
+    async def _request_owner(self, tenant: str, owner: str | None, request: _ForwardedRequest) -> "NodeResponse | None":
         """Send a request to the node that has the tenant, and repeat it if another one has it meanwhile. Return the
         response, completely unless it is an event stream; None if this node has the tenant. Raises `TimeoutError` if
         there is no owner, and `OwnerLostError` if a request that may write could have been executed."""
-        import httpx
-
-        method, headers, query, content = request
-        own_headers = {TENANT_HEADER: tenant, NODE_HEADER: "owner"}
-        raw_headers = [(name.encode(), value.encode("latin-1")) for name, value in {**headers, **own_headers}.items()]
+        request = request._replace(headers={**request.headers, TENANT_HEADER: tenant, NODE_HEADER: "owner"})
         deadline, delay, problem = self._clock.monotonic() + _MAX_SECONDS, _MIN_RETRY_SECONDS, ""
         while owner is not None:
             if owner:
                 try:
-                    response = await self._send(
-                        httpx.Request(
-                            method,
-                            httpx.URL(f"{owner}/graphql", query=query or None),
-                            headers=raw_headers,
-                            content=content,
-                            extensions={"timeout": {"connect": 1}},
-                        ),
-                        tenant,
-                        owner,
-                    )
-                    if response.status_code != 421:
+                    response = await self._send(request, tenant, owner)
+                    if response.status != 421:
                         return response
-                    await response.aclose()
-                except (httpx.ConnectError, httpx.ConnectTimeout) as error:
+                except ConnectionRefusedError as error:
                     problem = str(error)
-                except httpx.TransportError:
-                    if method != "GET" and not reads_only(content, self._documents):
+                except ConnectionResetError:
+                    if request.method != "GET" and not reads_only(request.content, self._documents):
                         raise OwnerLostError from None
             if self._clock.monotonic() > deadline:
                 log.warning("no node responds for a tenant", tenant=tenant, owner=owner, problem=problem)
@@ -178,41 +166,24 @@ class RequestForwarder:
             delay, owner = min(1.5 * delay, _MAX_RETRY_SECONDS), await self._tenants.find_owner(tenant)
         return None
 
-    async def _send(self, request: "httpx.Request", tenant: str, owner: str) -> "httpx.Response":
-        """Return the response of the owner. Raise an exception if the tenant gets another owner before that."""
-        import httpx
-
-        task = asyncio.create_task(self._exchange(request))
+    async def _send(self, request: _ForwardedRequest, tenant: str, owner: str) -> "NodeResponse":
+        """Return the response of the owner. Raises what `NodeClient.send` does, also if the tenant gets another owner
+        before that."""
+        assert self._client, "only then do tenants have other owners"
+        task = asyncio.create_task(self._client.send(f"{owner}/graphql", *request))
         try:
             while not (await asyncio.wait([task], timeout=_CHECK_SECONDS))[0]:
                 if current_cancellation().is_cancelled:
                     raise OwnerLostError  # The client has disconnected, so nobody waits for the response.
                 if await self._tenants.find_owner(tenant) != owner:
-                    raise httpx.ReadTimeout("the tenant has another owner")
+                    raise ConnectionResetError("the tenant has another owner")
             return task.result()
         finally:
             task.cancel()
 
-    async def _exchange(self, request: "httpx.Request") -> "httpx.Response":
-        import httpx
-
-        if self._http is None:
-            # Servers close idle connections after 5 seconds, and a request could meet that.
-            limits = httpx.Limits(max_connections=None, max_keepalive_connections=100, keepalive_expiry=3)
-            authority = self._tenants.settings.settings.cluster.certificate_authority
-            context = ssl.create_default_context(cafile=authority)
-            self._http = httpx.AsyncHTTPTransport(verify=context, limits=limits, trust_env=False)
-        response = await self._http.handle_async_request(request)
-        if not _is_event_stream(response):
-            try:
-                await response.aread()
-            finally:
-                await response.aclose()
-        return response
-
     async def close(self) -> None:
-        if self._http:
-            await self._http.aclose()
+        if self._client:
+            await self._client.close()
 
 
 def reads_only(content: bytes, documents: DocumentRegistry) -> bool:
@@ -227,23 +198,23 @@ def reads_only(content: bytes, documents: DocumentRegistry) -> bool:
         return False  # It is invalid.
 
 
-def _credential_headers(identity: Identity) -> dict[str, str]:
-    """Return the header that replaces a session, since its cookie is valid for the name and port of this node only."""
-    return {"authorization": f"Bearer {identity.credentials}"} if identity.credentials else {}
+def create_caller_headers(identity: Identity, authorization: str | None, principal: str | None) -> dict[str, str]:
+    """Return the headers by which another node finds the identity that these values have given here. A session is
+    replaced by its key or token, since its cookie is valid for the name and port of this node only."""
+    if identity.credentials:
+        authorization = f"Bearer {identity.credentials}"
+    # The payload of a WebSocket may have line breaks where a header has spaces.
+    headers = {"authorization": authorization and " ".join(authorization.split()), PRINCIPAL_HEADER: principal}
+    return {name: value for name, value in headers.items() if value is not None}
 
 
-def _is_event_stream(response: "httpx.Response") -> bool:
-    media_type: str = response.headers.get("content-type", "")
-    return media_type.startswith(EVENT_STREAM)
-
-
-def _create_response(response: "httpx.Response") -> Response:
+def _create_response(response: "NodeResponse") -> Response:
     """Return the response for the client."""
     headers = {name: response.headers[name] for name in _RESPONSE_HEADERS if name in response.headers}
-    return Response(response.content, response.status_code, headers)
+    return Response(response.content, response.status, headers)
 
 
-async def read_messages(response: "httpx.Response", closing: asyncio.Event) -> AsyncGenerator[StreamMessage, None]:
+async def read_messages(response: "NodeResponse", closing: asyncio.Event) -> AsyncGenerator[StreamMessage, None]:
     """Yield the messages of an operation that runs on another node, until this one is `closing`. Raises
     `OwnerLostError` if the connection is lost."""
     async with aclosing(_parse_messages(response)) as messages:
@@ -264,15 +235,13 @@ async def _read_message(messages: AsyncGenerator[StreamMessage, None], closing: 
         await asyncio.gather(message_task, closing_task, return_exceptions=True)
 
 
-async def _parse_messages(response: "httpx.Response") -> AsyncGenerator[StreamMessage, None]:
-    if not _is_event_stream(response):
+async def _parse_messages(response: "NodeResponse") -> AsyncGenerator[StreamMessage, None]:
+    if response.chunks is None:
         yield _create_message(response.content)
         return
-    import httpx
-
     buffer = b""
-    try:
-        async for chunk in response.aiter_bytes():
+    async with aclosing(response.chunks) as chunks:
+        async for chunk in chunks:
             *events, buffer = (buffer + chunk).split(b"\n\n")
             for event in events:
                 fields = dict(line.split(b": ", 1) for line in event.split(b"\n") if b": " in line)
@@ -284,10 +253,6 @@ async def _parse_messages(response: "httpx.Response") -> AsyncGenerator[StreamMe
                         return
                     case kind if kind in (POSITION, MOVING):
                         yield StreamMessage("", cursor=cursor, is_moving=kind == MOVING)
-    except httpx.TransportError:
-        pass
-    finally:
-        await response.aclose()
     raise OwnerLostError
 
 

@@ -28,7 +28,7 @@ from strawberry.types.execution import PreExecutionError
 from engine.cancellation import Cancellation, current_cancellation
 from memql.errors import Problem, Reason, Refusal
 from server.auth.credential_expiry import CredentialMonitor, EndReason
-from server.auth.end_users import PRINCIPAL_HEADER, act_as
+from server.auth.end_users import PRINCIPAL_HEADER, act_as, read_principal
 from server.auth.identity import FORBIDDEN, AuthenticationFunction, Identity
 from server.config.request_limits import RequestLimits
 from server.graphql.admission import is_rate_limited
@@ -46,7 +46,14 @@ from server.graphql.subscriptions.operation_stream import (
     StreamMessage,
 )
 from server.graphql.tenant_access import TenantAccess
-from server.http.forwarding import AFTER_HEADER, NODE_HEADER, TENANT_HEADER, RequestForwarder, read_messages
+from server.http.forwarding import (
+    AFTER_HEADER,
+    NODE_HEADER,
+    TENANT_HEADER,
+    RequestForwarder,
+    create_caller_headers,
+    read_messages,
+)
 from server.http.graphql_sse import EventStream, accepts_events, wait_for_disconnect
 from server.http.graphql_ws import Connection
 from server.http.request_body import BodyLimiter, BodyLimitError, RequestBody
@@ -116,7 +123,7 @@ class Endpoint(GraphQL[Context, None]):
     async def _respond(self, request: Request) -> Response:
         identity = await self._authenticate(request, None)
         if isinstance(identity, Identity):
-            identity = act_as(identity, request.headers.get(PRINCIPAL_HEADER))
+            identity = act_as(identity, read_principal(request.headers))
         if isinstance(identity, Refusal):
             return refusal_response(identity, request.state.request_id)
         tenant = self._resolve_tenant(identity, request.headers.get(TENANT_HEADER))
@@ -166,8 +173,7 @@ class Endpoint(GraphQL[Context, None]):
             # A page of another site can open an event stream by GET without a CORS preflight.
             raise HTTPException(405, "event streams are requested by POST")
         operation, is_node = await self._parse_operation(request), NODE_HEADER in request.headers
-        names = "authorization", PRINCIPAL_HEADER.lower()
-        headers = {name: request.headers[name] for name in names if name in request.headers}
+        headers = create_caller_headers(identity, request.headers.get("authorization"), read_principal(request.headers))
         caller = Caller(identity, tenant, request.state.request_id, headers, is_node)
         after = request.headers.get(AFTER_HEADER) if is_node else None
         messages = self.streams.run(operation, caller, after) if is_node else self.run_operation(operation, caller)
@@ -201,9 +207,10 @@ class Endpoint(GraphQL[Context, None]):
         the HTTP headers.
         """
         credentials = {str(name).lower(): value for name, value in payload.items() if isinstance(value, str)}
+        principal = credentials.get("principal", read_principal(socket.headers))
         identity = await self._authenticate(socket, credentials.get("authorization"))
         if isinstance(identity, Identity):
-            identity = act_as(identity, credentials.get("principal", socket.headers.get(PRINCIPAL_HEADER)))
+            identity = act_as(identity, principal)
         if isinstance(identity, Refusal):
             return identity
         tenant = self._resolve_tenant(
@@ -211,12 +218,9 @@ class Endpoint(GraphQL[Context, None]):
         )
         if isinstance(tenant, Refusal):
             return tenant
-        headers = {
-            "authorization": credentials.get("authorization", socket.headers.get("authorization")),
-            PRINCIPAL_HEADER.lower(): credentials.get("principal", socket.headers.get(PRINCIPAL_HEADER)),
-        }
-        sent_headers = {name: value for name, value in headers.items() if value is not None}
-        return Caller(identity, tenant, socket.state.request_id, sent_headers)
+        authorization = credentials.get("authorization", socket.headers.get("authorization"))
+        headers = create_caller_headers(identity, authorization, principal)
+        return Caller(identity, tenant, socket.state.request_id, headers)
 
     async def run_operation(self, operation: Operation, caller: Caller) -> AsyncGenerator[StreamMessage, None]:
         """Yield the messages of an operation from the node that has its tenant. If another node takes over, a

@@ -388,7 +388,7 @@ def test_node_needs_a_directory_of_its_own(tmp_path: Path) -> None:
 
 
 def test_server_without_a_cluster_imports_no_client_of_etcd(tmp_path: Path) -> None:
-    """Nor that of object stores."""
+    """Nor those of object stores and of other nodes."""
     program = """if True:
         import sys, pathlib
         from engine.clock import SystemClock
@@ -396,7 +396,7 @@ def test_server_without_a_cluster_imports_no_client_of_etcd(tmp_path: Path) -> N
         from server.http.app import make_app_from_settings
         app = make_app_from_settings(Settings(data=pathlib.Path(sys.argv[1])), SystemClock(), None)
         tenant = app.state.tenants.registry.acquire("t")
-        print(sorted({"grpc", "obstore", "server.cluster.membership"} & sys.modules.keys()))
+        print(sorted({"aiohttp", "grpc", "obstore", "server.cluster.membership"} & sys.modules.keys()))
         app.state.tenants.registry.release("t")
         app.state.tenants.registry.close()
     """

@@ -252,6 +252,19 @@ def test_key_is_valid_and_revoked_on_all_nodes(servers: list[ServerProcess]) -> 
         sent_at = time.monotonic()
 
 
+async def test_all_nodes_act_for_the_same_user(servers: list[ServerProcess]) -> None:
+    """Also if the name is not ASCII, and whether it comes in a header or in the payload of a WebSocket."""
+    name, query = "Zoë 李", "{ me { principal } }"
+    for server in servers:
+        for accept in ("application/json", "text/event-stream"):
+            headers = httpx.Headers({"x-memql-principal": name, "accept": accept}, "utf-8")
+            response = await asyncio.to_thread(httpx.post, server.url, json={"query": query}, headers=headers)
+            assert f'"principal":"{name}"' in response.text
+        async with connect_websocket(server.url, {"principal": name}) as socket:
+            await socket.subscribe(query)
+            assert await socket.data() == {"principal": name}
+
+
 def test_moved_tenant_returns_to_its_node(servers: list[ServerProcess]) -> None:
     """Another node has it while its own is stopped."""
     execute(servers[0], REMEMBER, text="before the move")

@@ -44,6 +44,15 @@ async def test_service_acts_only_for_its_own_users(caller: Any, principal: str) 
     assert response.json()["errors"][0]["extensions"]["code"] == "WRONG_PRINCIPAL"
 
 
+async def test_name_is_read_as_utf8(caller: Any) -> None:
+    """Other bytes are refused, since they would stand for another user."""
+    body = {"query": "{ me { principal } }"}
+    response = await caller.http.post("/graphql", json=body, headers={HEADER: "Zoë 李".encode()})
+    assert response.json()["data"]["me"] == {"principal": "Zoë 李"}
+    response = await caller.http.post("/graphql", json=body, headers={HEADER: "Zoë".encode("latin-1")})
+    assert response.json()["errors"][0]["extensions"]["code"] == "WRONG_PRINCIPAL"
+
+
 async def test_internal_principals_cannot_be_used(caller: Any) -> None:
     """Not even by an administrator, who can otherwise act for everyone."""
     for principal, status in (("anyone", 200), ("memql:consolidation", 403)):
