@@ -52,7 +52,7 @@ _RESPONSE_HEADERS = (
 _MAX_SECONDS = 15
 """Longest time that a request waits for an owner of its tenant: some leases."""
 _MIN_RETRY_SECONDS, _MAX_RETRY_SECONDS = 0.01, 0.1
-"""Time between two attempts to reach the owner. It grows with the time that the request has waited."""
+"""Time between two attempts to reach the owner. It grows by a tenth of the time that the request has waited."""
 _CHECK_SECONDS = 1.0
 """Time between two checks whether the node that has a request still owns the tenant."""
 
@@ -163,7 +163,7 @@ class RequestForwarder:
                 raise TimeoutError
             self._tenants.refresh_owners()
             await asyncio.sleep(delay)
-            delay, owner = min(1.5 * delay, _MAX_RETRY_SECONDS), await self._tenants.find_owner(tenant)
+            delay, owner = min(1.1 * delay, _MAX_RETRY_SECONDS), await self._tenants.find_owner(tenant)
         return None
 
     async def _send(self, request: _ForwardedRequest, tenant: str, owner: str) -> "NodeResponse":
