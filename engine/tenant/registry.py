@@ -71,23 +71,19 @@ class TenantRegistry:
         self._use_count = 0
         self._root = data_directory / "tenants"
         self._root.mkdir(parents=True, exist_ok=True)
-        self._source = source or LocalTenants(self._root)
+        self.source = source or LocalTenants(self._root)
         if not is_shared:
             finish_maintenance(data_directory)
 
     def names(self) -> list[str]:
-        return self._source.names()
-
-    def find_owner(self, name: str) -> str | None:
-        """Return the URL of the process that owns the tenant, if it is another one. Empty if none owns it now."""
-        return self._source.find_owner(name)
+        return self.source.names()
 
     def cluster_status(self) -> Mapping[str, object] | None:
         """Return the state of this process in its cluster, for operators; None without a cluster."""
-        return self._source.status()
+        return self.source.status()
 
     def exists(self, name: str) -> bool:
-        return self._source.check_exists(name) is None
+        return self.source.check_exists(name) is None
 
     def directory(self, name: str) -> Path:
         return self._root / name
@@ -114,7 +110,7 @@ class TenantRegistry:
     def is_owned(self, name: str) -> bool:
         """Return whether the tenant is open, and certain to belong to this process, which keeps it."""
         tenant = entry.tenant if (entry := self._entries.get(name)) else None
-        return tenant is not None and tenant.log.is_current() and self.find_owner(name) is None
+        return tenant is not None and tenant.log.is_current() and self.source.find_owner(name) is None
 
     @contextmanager
     def use(self, name: str, *, create: bool = True) -> Iterator[Tenant | Refusal]:
@@ -135,14 +131,14 @@ class TenantRegistry:
             entry = self._wait_until_settled(name)
             if entry and entry.is_in_maintenance:
                 return _in_maintenance(name)
-            if not create and (refusal := self._source.check_exists(name)):
+            if not create and (refusal := self.source.check_exists(name)):
                 return refusal
             if entry and entry.tenant:
                 return self._lend(entry, entry.tenant) if self.is_owned(name) else NOT_OWNER
             tenants_to_close = self._make_room(name)
             if isinstance(tenants_to_close, Refusal):
                 return tenants_to_close
-        return self._open(name, partial(self._source.open_log, name), tenants_to_close)
+        return self._open(name, partial(self.source.open_log, name), tenants_to_close)
 
     def acquire_if_open(self, name: str, *, is_copy: bool = False) -> Tenant | None:
         """Return the tenant only if it is already open, otherwise None. Like `acquire`, but never waits. With
@@ -264,7 +260,7 @@ class TenantRegistry:
         Return its entry. The caller holds the condition."""
         while (entry := self._entries.get(name)) and not entry.is_in_maintenance:
             tenant = entry.available_tenant
-            if tenant and not (tenant.log.is_follower and self.find_owner(name) is None):
+            if tenant and not (tenant.log.is_follower and self.source.find_owner(name) is None):
                 break
             self._condition.wait()
         return entry
@@ -275,11 +271,11 @@ class TenantRegistry:
         """Create an empty tenant. Return False if it exists already."""
         if refusal := check_tenant_name(name):
             return refusal
-        return self._source.create(name)
+        return self.source.create(name)
 
     def delete(self, name: str) -> Refusal | None:
         """Delete the tenant, in a cluster on all nodes."""
-        return check_tenant_name(name) or self._source.delete(name, self._delete_files)
+        return check_tenant_name(name) or self.source.delete(name, self._delete_files)
 
     def _delete_files(self, name: str) -> Refusal | None:
         with self.maintain(name) as refusal:
@@ -308,7 +304,7 @@ class TenantRegistry:
     def restore(self, name: str, source: str, actor: str, *, replace: bool) -> Refusal | None:
         """Put the tenant that was restored in its workspace into service. Without `replace`, there must be no data of
         that name. Content that was erased in it, or in the tenant `source` of the backup, is erased again."""
-        if refusal := self._source.refuse_replacement():
+        if refusal := self.source.refuse_replacement():
             return refusal
         workspace = RestoreWorkspace(self.data_directory, name)
         with self.maintain(name) as refusal:
@@ -325,7 +321,7 @@ class TenantRegistry:
 
     def recover(self, name: str, actor: str) -> LossRecovery | Refusal:
         """Continue with a damaged journal, without its unreadable records. `actor` accepts the loss."""
-        if refusal := self._source.refuse_replacement():
+        if refusal := self.source.refuse_replacement():
             return refusal
         with self.maintain(name) as refusal:
             if refusal:

@@ -35,6 +35,10 @@ class TenantSource(Protocol):
         """Return the URL of the process that owns the tenant, if it is another one. Empty if none owns it now."""
         ...
 
+    def is_owner_known(self, name: str) -> bool:
+        """Return whether `find_owner` need not ask another process now."""
+        ...
+
     def open_log(self, name: str, directory: Path, clock: Clock) -> OpenedLog:
         """Open the log of a tenant, which is created if it does not exist. Its journal is in `directory`."""
         ...
@@ -74,6 +78,9 @@ class LocalTenants:
 
     def find_owner(self, name: str) -> None:
         return None
+
+    def is_owner_known(self, name: str) -> bool:
+        return True
 
     def open_log(self, name: str, directory: Path, clock: Clock) -> OpenedLog:
         return open_journal(directory, clock)

@@ -104,6 +104,10 @@ class ClusterTenants:
             return ""
         return self.membership.find_other_owner(self.keys.shard_of(uid)) if uid else None
 
+    def is_owner_known(self, name: str) -> bool:
+        _, valid_until = self._uids.get(name, (b"", 0))
+        return self.clock.monotonic() + _UID_SECONDS / 10 < valid_until  # It must not expire before `find_owner`.
+
     def status(self) -> dict[str, object]:
         return self.membership.status() | {
             "archive": str(self.archive),

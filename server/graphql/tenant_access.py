@@ -78,7 +78,10 @@ class TenantAccess:
     async def find_owner(self, name: str) -> str | None:
         """Return the URL of the node of the cluster that has the tenant, if it is another one. Empty if none has it
         now."""
-        return None if self.registry.is_owned(name) else await asyncio.to_thread(self.registry.find_owner, name)
+        source = self.registry.source
+        if source.is_owner_known(name):  # A thread would cost more, and have to wait for running reads.
+            return source.find_owner(name)
+        return None if self.registry.is_owned(name) else await asyncio.to_thread(source.find_owner, name)
 
     def refresh_owners(self) -> None:
         """Let `find_owner` soon have newer data, since a request has found it outdated."""

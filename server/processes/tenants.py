@@ -23,6 +23,9 @@ class ProcessTenants(LocalTenants):
         # A name gets a process when a tenant has it: otherwise requests could fill the memory with names.
         return self.assign_owner(name) if TENANT_NAME.match(name) and self.check_exists(name) is None else None
 
+    def is_owner_known(self, name: str) -> bool:
+        return name in self._owners
+
     def assign_owner(self, name: str) -> str | None:
         """Return the owner of a tenant that may not exist yet."""
         if name not in self._owners:

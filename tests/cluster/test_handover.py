@@ -58,7 +58,7 @@ def test_next_owner_continues_where_the_last_one_stopped(create_node: Callable[[
     assert isinstance(tenant.write_sync(Remember(text="one"), ME, "k"), Receipt)
     assert code_of(second.registry.acquire("t")) == "NOT_OWNER"
     second.update()
-    assert second.registry.find_owner("t") == "http://a"
+    assert second.tenants.find_owner("t") == "http://a"
 
     first.membership.leave()
     assert code_of(tenant.write_sync(Remember(text="two"), ME)) == "NOT_OWNER"
