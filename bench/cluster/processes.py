@@ -4,8 +4,11 @@ The requests of each tenant come over connections of their own.
 """
 
 import asyncio
+import os
+import time
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack
+from pathlib import Path
 
 import numpy as np
 
@@ -17,6 +20,9 @@ from tests.harness.servers.server_process import ServerProcess
 TENANTS, MEMORIES, CONNECTIONS = ("a", "b"), 3_000, 8
 MIN_FACTOR = 1.5
 """Least factor by which two processes must be faster."""
+TURNS = 3
+_IDLE_CORES, _MAX_IDLE_SECONDS = 0.15, 10
+"""Load of a machine on which the servers have finished their background work, and how long to wait for that."""
 REMEMBER = "mutation ($text: String!) { remember(input: {text: $text}) { __typename } }"
 REMEMBER_MANY = "mutation ($writes: [WriteInput!]!) { writeBatch(input: {writes: $writes}) { __typename } }"
 READ = "{ memories(first: 20) { nodes { id text author importance } } }"
@@ -54,7 +60,23 @@ async def fill_tenants(server: ServerProcess, rng: np.random.Generator, tenants:
         client.close()
 
 
-def measure_processes(count: int, seconds: float = 3.0) -> bool:
+def read_busy_seconds() -> float:
+    """Return the CPU time of all processes of this machine so far."""
+    user, nice, system, _, _, irq, soft_irq = map(int, Path("/proc/stat").read_text("ascii").split()[1:8])
+    return (user + nice + system + irq + soft_irq) / os.sysconf("SC_CLK_TCK")
+
+
+def wait_until_idle() -> None:
+    """Wait until the stores of a server have what it has written. Their work would slow down the other server."""
+    deadline = time.monotonic() + _MAX_IDLE_SECONDS
+    while time.monotonic() < deadline:
+        busy_seconds = read_busy_seconds()
+        time.sleep(0.5)
+        if read_busy_seconds() - busy_seconds < _IDLE_CORES * 0.5:
+            return
+
+
+def measure_processes(count: int, seconds: float = 6.0) -> bool:
     """Print the throughput of both servers, and return whether that of the one with `count` processes is as high as it
     has to be."""
     rng, is_sufficient = np.random.default_rng(7), True
@@ -70,13 +92,17 @@ def measure_processes(count: int, seconds: float = 3.0) -> bool:
         print_line(f"requests per second of two busy tenants, with 1 process and with {count}:")
         for name, requests in create_requests(rng).items():
             # Both servers take turns, so that other work on the machine affects both.
-            totals = [0, 0]
-            for _ in range(2):
+            totals, cores = [0, 0], [0.0, 0.0]
+            for _ in range(TURNS):
                 for index, server in enumerate(servers):
-                    totals[index] += measure_throughput([server.port], requests, CONNECTIONS, seconds / 2).total()
+                    wait_until_idle()
+                    busy_seconds = read_busy_seconds()
+                    totals[index] += measure_throughput([server.port], requests, CONNECTIONS, seconds / TURNS).total()
+                    cores[index] += (read_busy_seconds() - busy_seconds) / seconds
             factor = totals[1] / totals[0]
             is_sufficient &= factor >= MIN_FACTOR
             status = "ok" if factor >= MIN_FACTOR else "UNDER"
             rates = " and ".join(f"{total / seconds:,.0f}" for total in totals)
-            print_line(f"  {name}: {rates} = {factor:.2f}x (at least {MIN_FACTOR}x) {status}")
+            load = "busy cores: {:.1f} and {:.1f}".format(*cores)
+            print_line(f"  {name}: {rates} = {factor:.2f}x (at least {MIN_FACTOR}x) {status}; {load}")
     return is_sufficient
