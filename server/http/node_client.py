@@ -57,9 +57,13 @@ class NodeClient:
             raise ConnectionResetError(str(error)) from None
 
     def _create_session(self) -> aiohttp.ClientSession:
-        """Return a session, which needs a running event loop. It keeps no cookies: they would go to other callers."""
+        """Return a session, which needs a running event loop. It keeps no cookies, which would be sent for other
+        callers, and no addresses, since a node may have another one after a restart."""
+        connector = aiohttp.TCPConnector(
+            ssl=self._context, limit=0, keepalive_timeout=_IDLE_SECONDS, use_dns_cache=False
+        )
         return aiohttp.ClientSession(
-            connector=aiohttp.TCPConnector(ssl=self._context, limit=0, keepalive_timeout=_IDLE_SECONDS),
+            connector=connector,
             timeout=aiohttp.ClientTimeout(connect=_CONNECT_SECONDS),
             cookie_jar=aiohttp.DummyCookieJar(),
             skip_auto_headers=("accept", "accept-encoding", "content-type", "user-agent"),
