@@ -23,7 +23,9 @@ from tests.harness.manual_node import KEYS, ManualNode
 from tests.harness.servers.etcd_process import run_etcd
 
 SECONDS = 0.7
-ROUNDS = 5
+ROUNDS = 11
+WARM_UP_WRITES = 250
+"""Writes to each tenant before it is measured. The write-ahead log of a new journal grows for that long."""
 MIN_SHARE = 0.7
 CLOCK = SystemClock()
 
@@ -85,16 +87,20 @@ def measure_writes() -> bool:
             writers[0].write(1)
             assert isinstance(writers[0].log, ClusterLog)
             transactions = [create_transaction(client, bytes(writers[0].log.tail.byte_count)) for _ in names * clients]
+            for writer, _ in product((*writers, *local_writers), range(WARM_UP_WRITES)):
+                writer.write(1)
             writes = ([partial(it.write, 1) for it in each] * clients for each in (writers, local_writers))
             kinds = transactions, *writes
-            rounds = [[count_per_second(actions) for actions in kinds] for _ in range(ROUNDS)]
+            rounds = []
+            for _ in range(ROUNDS):
+                node.update()
+                rounds.append([count_per_second(actions) for actions in kinds])
             bare, clustered, local = map(statistics.median, zip(*rounds, strict=True))
             share = statistics.median(rates[1] / rates[0] for rates in rounds)
             is_fast &= share >= MIN_SHARE
             print_line(f"  {clients:12} {size:9} {bare:11,.0f} {clustered:9,.0f} {share:7.2f} {local:16,.0f}")
             for writer in (*writers, *local_writers):
                 writer.log.close()
-            node.update()
         client.close()
     print_line(f"  at least {MIN_SHARE} of bare etcd: {'ok' if is_fast else 'NO'}")
     return is_fast
