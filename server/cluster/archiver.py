@@ -33,10 +33,10 @@ class Archiver:
         problem: Exception | None = None
         for uid in sorted(uids):
             try:
-                if tail := self._tenants.open_tail(uid):
-                    archive_tail(tail)
-                if uid in tails:
-                    tails[uid].byte_count = 0
+                with self._tenants.archive.reserve(uid) as is_reserved:
+                    if is_reserved and (tail := self._tenants.open_tail(uid)):
+                        archive_tail(tail, self._tenants.membership.node)
+                        tails.get(uid, tail).byte_count = 0
             except TailChangedError:
                 pass
             except (RefusedError, LogMismatchError) as error:
@@ -63,10 +63,12 @@ class Archiver:
         return [uid for uid, (_, since) in first_batches.items() if now - since >= seconds]
 
 
-def archive_tail(tail: LogTail, *, renews_key: bool = False) -> None:
+def archive_tail(tail: LogTail, node: str, *, renews_key: bool = False) -> None:
     """Move the records of a tail to the archive, up to the size of one file. With `renews_key`, the key of later
-    records is replaced even if there are none."""
+    records is replaced even if there are none. `node` is this one, which must have reserved the tenant's archive."""
     tail.refresh()
+    # If another node takes over meanwhile, and erases something, it waits for this one.
+    tail.add_copy(node, tail.manifest.tenant)
     records, size, is_complete = list[StoredRecord](), 0, True
     for batch in tail.read_batches(tail.mark.position, tail.mark.hash):
         if size >= SEGMENT_BYTES:

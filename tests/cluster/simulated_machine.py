@@ -55,6 +55,8 @@ class Network:
         """Share of the messages that take up to a second and a half."""
         self.response_seconds = 0.0
         """Time by which all responses are late."""
+        self.stalled_share = 0.0
+        """Share of the requests to the archive that are sent only after some seconds."""
 
     def transact(
         self,
@@ -79,6 +81,8 @@ class Network:
 
     def call_storage(self, request: Callable[[], T]) -> T:
         """Send a request to the archive."""
+        if self._draw() < self.stalled_share:
+            self._scheduler.sleep(self._random.uniform(0.5, 4))
         try:
             result: T = self._call(request, is_repeatable=False)
         except EtcdError:
@@ -123,7 +127,8 @@ class Network:
 class StorageTwin:
     """The files of the archive in memory. It is a `BackupStorage`."""
 
-    def __init__(self) -> None:
+    def __init__(self, on_create: Callable[[], None]) -> None:
+        self._on_create = on_create
         self.files: dict[str, bytes] = {}
         self.writes: dict[str, bytes] = {}
         """Everything that was ever written."""
@@ -136,6 +141,7 @@ class StorageTwin:
 
     def create(self, name: str, data: bytes) -> bool:
         self.files[name] = self.writes[name] = data
+        self._on_create()
         return True
 
     def delete(self, name: str) -> None:

@@ -1,7 +1,8 @@
 """A simulated cluster with faults, and checks of what its clients have seen.
 
 A seed determines everything that happens. Three nodes run the real code on a twin of etcd, while processes are paused
-and killed, disks are lost, clocks jump, operators move the tenant, and messages are delayed, lost and repeated.
+and killed, disks are lost, clocks jump, operators move the tenant, the archive is slow, and messages are
+delayed, lost and repeated.
 """
 
 import itertools
@@ -22,7 +23,7 @@ from unittest.mock import patch
 import orjson
 import pyarrow
 
-from engine.backup.manifest import SUFFIX
+from engine.backup.manifest import SUFFIX, tenant_folder
 from engine.journal.journal import read_last_record
 from engine.journal.salvage import JOURNAL_FILE, check_records
 from engine.model.commands import EraseItem, Remember
@@ -51,6 +52,11 @@ class Violation(AssertionError):
     """The cluster broke a promise."""
 
 
+def _read_tail_keys(manifest: bytes) -> list[tuple[int, int, str]]:
+    """Return the number, the start and the secret of each key in the file of a manifest."""
+    return [tuple(key) for key in orjson.loads(manifest.partition(b"\n")[2])["keys"]]
+
+
 class Client:
     """Writes tasks, one after another, and remembers what it was told."""
 
@@ -62,8 +68,8 @@ class Client:
         self._node = nodes[0]
         self.acknowledged: dict[str, tuple[float, int]] = {}
         """Time and position of each acknowledged write, by title."""
-        self.erasures: list[int] = []
-        """Positions of the acknowledged erasures."""
+        self.erasures: dict[int, str] = {}
+        """Titles of the items whose erasure was acknowledged, by its position."""
         self.unknown: set[str] = set()
         self.refused: set[str] = set()
         self.is_finished = False
@@ -88,7 +94,7 @@ class Client:
                 self.acknowledged[title] = self._scheduler.time, result.position
                 if self._random.random() < 0.05:
                     erasure = self._node.request(EraseItem(id=result.ids[0]), f"erase {title}")
-                    self.erasures += [erasure.position] if isinstance(erasure, Receipt) else []
+                    self.erasures |= {erasure.position: title} if isinstance(erasure, Receipt) else {}
                 return
             assert result is None or isinstance(result, Refusal)
             if result in (None, OUTCOME_UNKNOWN):
@@ -107,7 +113,7 @@ class Simulation:
         self.random = Random(seed)
         self.scheduler = Scheduler()
         self.twin = EtcdTwin(lambda: self.scheduler.time)
-        self.storage = StorageTwin()
+        self.storage = StorageTwin(self._check_purged_archive)
         self.nodes = [
             SimulatedNode(
                 f"n{number}", directory / f"n{number}", self.scheduler, self.twin, self.storage,
@@ -120,6 +126,8 @@ class Simulation:
         """Start and position of each read."""
         self.copy_reads: list[tuple[float, int]] = []
         """The same for reads of copies. The start is earlier by the staleness that they accept."""
+        self._checked_files: set[tuple[str, int]] = set()
+        """Files of the archive, with the number of erasures that were complete when they were checked."""
         process = Process()
         for client in self.clients:
             self.scheduler.spawn(process, client.run)
@@ -156,6 +164,7 @@ class Simulation:
             if isinstance(position, int):
                 self.reads.append((started_at, position))
             self._read_copy(node)
+            self._check_purged_archive()
             self.scheduler.sleep(0.15)
 
     def _read_copy(self, node: SimulatedNode) -> None:
@@ -169,12 +178,31 @@ class Simulation:
             if erasures and position < max(erasures) and not self._read_keys(KEYS.purges):
                 raise Violation(f"a copy at position {position} has what was erased at {max(erasures)}")
 
+    def _check_purged_archive(self) -> None:
+        """Once an erasure is complete, the archive must never have its content, or the key of earlier records."""
+        erasures = {position: title for client in self.clients for position, title in client.erasures.items()}
+        if not erasures or self._read_keys(KEYS.purges):
+            return
+        (tenant,) = self._read_keys(KEYS.tenants)
+        files = {(name, len(erasures)) for name in self.storage.list_files(tenant_folder(tenant.value.hex()))}
+        for name, _ in sorted(files - self._checked_files):
+            data = self._read_file(name)
+            has_old_key = name.endswith(SUFFIX) and any(start < max(erasures) for _, start, _ in _read_tail_keys(data))
+            if has_old_key or any(b'"%b"' % title.encode() in data for title in erasures.values()):
+                raise Violation(f"{name} has what was erased up to position {max(erasures)}")
+        self._checked_files = files
+
+    def _read_file(self, name: str) -> bytes:
+        """Return a file of the archive, decompressed."""
+        data = self.storage.files[name]
+        return pyarrow.input_stream(pyarrow.py_buffer(data), "zstd").read() if name.endswith(".records") else data
+
     def _cause_fault(self) -> None:
         node, random = self.random.choice(self.nodes), self.random
         if owner := next((each for each in self.nodes if each.tenant and each.tenant.log.is_current()), None):
             node = random.choice([node, owner])
         seconds = random.uniform(0, 3 * LEASE_SECONDS)
-        match random.randrange(7):
+        match random.randrange(8):
             case 0:
                 node.process.paused_until = self.scheduler.time + seconds
             case 1 if not node.process.is_killed:
@@ -195,6 +223,9 @@ class Simulation:
             case 6:
                 pin = Put(KEYS.pins + encode_number(0), random.choice(self.nodes).name.encode())
                 self.twin.transact((), (pin,))
+            case 7:
+                node.network.stalled_share = 0.2
+                self.scheduler.call_after(seconds, partial(self._restore, node))
 
     def _disturb(self, nodes: list[SimulatedNode], seconds: float) -> None:
         """Delay the messages between nodes and etcd, then lose all of them."""
@@ -211,7 +242,7 @@ class Simulation:
         """Restore the connections of a node, which are reliable after the faults."""
         is_reliable = self.scheduler.time >= FAULT_SECONDS
         node.network.lost_share, node.network.slow_share = (0, 0) if is_reliable else (0.02, 0.03)
-        node.network.response_seconds = 0
+        node.network.response_seconds = node.network.stalled_share = 0
 
     # Checks
 
@@ -262,7 +293,7 @@ class Simulation:
         key."""
         parts = sorted({put.key: put.value for put in self.twin.writes if b"/part/" in put.key}.items())
         manifests = [data for name, data in files.items() if name.endswith(SUFFIX)]
-        keys = {tuple(key) for data in manifests for key in orjson.loads(data.partition(b"\n")[2])["keys"]}
+        keys = {key for data in manifests for key in _read_tail_keys(data)}
         secrets = [TailKey(number, start, bytes.fromhex(secret)) for number, start, secret in keys]
         contents = list[tuple[int, bytes, bytes]]()
         for key, stored_value in batches:
@@ -298,12 +329,7 @@ class Simulation:
         places = {
             str(path): path.read_bytes() for node in self.nodes for path in node.directory.rglob("*") if path.is_file()
         }
-        for name, data in self.storage.files.items():
-            places[name] = (
-                pyarrow.input_stream(pyarrow.py_buffer(data), compression="zstd").read()
-                if name.endswith(".records")
-                else data
-            )
+        places |= {name: self._read_file(name) for name in self.storage.files}
         batches = [(put.key, put.value) for put in self.twin.writes if b"/log/" in put.key]
         places["etcd"] = b"".join(content or b"" for _, content, _ in self._decrypt(batches, self.storage.files))
         for place, data in places.items():

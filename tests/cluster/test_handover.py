@@ -181,7 +181,9 @@ def test_repeated_request_deletes_no_archived_record(
         monkeypatch.undo()
         assert trim(tail, *arguments)
         tenant.write_sync(Remember(text="two"), ME)
-        node.archiver.run()
+        next_tail = node.tenants.open_tail(tail.uid)
+        assert next_tail
+        archive_tail(next_tail, "a")  # as the next owner would
         return trim(tail, *arguments)
 
     monkeypatch.setattr(LogTail, "trim", trim_twice)
@@ -275,7 +277,7 @@ def test_paused_owner_writes_nothing_to_the_archive(
         clock.skipped_seconds += 60
 
     with patch.object(tail, "read_batches", read_slowly), pytest.raises(TailChangedError):
-        archive_tail(tail)
+        archive_tail(tail, "a")
     assert list((tmp_path / "archive").rglob("*")) == files
 
 

@@ -8,12 +8,7 @@ from tests.cluster.controls import CONTROLS
 from tests.cluster.simulation import simulate
 
 SEEDS = 2_000
-NOTICING_SEEDS = {
-    "guard-from-response": 76,
-    "no-read-guard": 15,
-    "owner-reads-after-handover": 18,
-    "retry-at-new-position": 30,
-}
+NOTICING_SEEDS = {"guard-from-response": 123}
 """Seeds to try first, where many others notice nothing."""
 
 

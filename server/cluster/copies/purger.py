@@ -6,6 +6,8 @@ by the owner of the tenant when nothing is left:
 - The owner archives the records up to the erasure. The archive then has neither files with the content, nor the keys of
   the records that etcd had until then.
 - Other nodes that have a copy of the tenant delete it. They get another one if they own the tenant again.
+- A former owner may still be archiving older records. It counts as a node with a copy, which it deletes only when it
+  has finished. So the owner deletes the unused files of the archive again when no copy is left.
 """
 
 from engine.journal.salvage import find_uid
@@ -40,7 +42,8 @@ class Purger:
         self._completed &= {(uid, purge.changed) for uid, purge in purges.items()}
         for uid, purge in purges.items():
             try:
-                places |= self._purge(uid, purge)
+                with tenants.archive.reserve(uid) as is_reserved:
+                    places |= self._purge(uid, purge) if is_reserved else {}
             except TailChangedError:
                 pass
             except (RefusedError, LogMismatchError) as error:
@@ -53,25 +56,27 @@ class Purger:
         """Do what this node can do for one tenant. If it is the owner, return the name of the tenant with the places
         that are left."""
         tenants, prefix = self._tenants, self._tenants.keys.copies(uid)
+        # First the ownership: a previous owner could add its copy until it has ended.
+        is_deleted, tail = purge.value == DELETED, tenants.open_tail(uid)
         copies = {
             pair.key.removeprefix(prefix).decode(): pair
             for pair in tenants.etcd.transact((), (Get(prefix, prefix_end(prefix)),)).responses[0]
         }
         own_copy = copies.pop(tenants.membership.node, None)
-        is_deleted, tail = purge.value == DELETED, tenants.open_tail(uid)
         if own_copy and (is_deleted or self._has_other_owner(uid)) and not self._delete_copy(uid, own_copy, is_deleted):
             return {}
         if tail is None:
             return {}
         name = own_copy.value.decode() if own_copy else uid.hex()
-        if (uid, purge.changed) not in self._completed:
+        is_completed = (uid, purge.changed) in self._completed
+        if not is_completed or not copies:
             if is_deleted:
                 logs = tenants.keys.log(uid), tenants.keys.log_parts(uid)
                 tenants.etcd.transact((), tuple(Delete(each, prefix_end(each)) for each in logs))
                 tenants.archive.delete(uid)
             else:
-                _purge_archive(tail, int(purge.value, 16))
-                if own_copy and not self._registry.purge_files(name):
+                _purge_archive(tail, tenants.membership.node, int(purge.value, 16))
+                if own_copy and not is_completed and not self._registry.purge_files(name):
                     return {name: (tenants.membership.node, *copies)}
             self._completed.add((uid, purge.changed))
         if copies:
@@ -100,10 +105,10 @@ class Purger:
         return True
 
 
-def _purge_archive(tail: LogTail, position: int) -> None:
+def _purge_archive(tail: LogTail, node: str, position: int) -> None:
     """Archive a log until neither the archive nor etcd has what the record at that position erased."""
     tail.refresh()
     while not tail.manifest.has_purged(position):
-        archive_tail(tail, renews_key=True)
+        archive_tail(tail, node, renews_key=True)
         tail.refresh()
     tail.archive.delete_replaced_files(tail.uid, tail.mark.manifest)

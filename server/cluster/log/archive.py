@@ -7,6 +7,7 @@ after, and at most some files too many, which the next manifest removes.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence, Set
+from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field
 from threading import Lock
 from typing import TypeAlias
@@ -83,12 +84,26 @@ class ClusterArchive:
         self._storage = storage
         self._clock = clock
         self._manifests: LRUCache[str, ArchiveManifest] = LRUCache(_CACHED_MANIFESTS)
+        self._reserved_uids: set[bytes] = set()
         self._lock = Lock()
         self.id = ""
         """The name of a file that only this archive has."""
 
     def __str__(self) -> str:
         return str(self._storage)
+
+    @contextmanager
+    def reserve(self, uid: bytes) -> Iterator[bool]:
+        """Let no other thread of this node change the files of a tenant during the block. Provides False if one does
+        already. A slower thread could otherwise write files with content that the faster one has just removed."""
+        with self._lock:
+            is_free = uid not in self._reserved_uids
+            self._reserved_uids.add(uid)
+        try:
+            yield is_free
+        finally:
+            if is_free:
+                self._reserved_uids.remove(uid)
 
     def create_id(self) -> str:
         """Return a new id, for an archive that no cluster uses yet."""
