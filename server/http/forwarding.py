@@ -30,7 +30,7 @@ from server.http.responses import InvalidRequestError, error_response
 
 if TYPE_CHECKING:
     from server.http.http_protocol import HttpProtocol
-    from server.http.node_client import NodeResponse
+    from server.http.node_client import NodeClient, NodeResponse
 
 log = structlog.get_logger("memql")
 
@@ -71,11 +71,13 @@ class RequestForwarder:
         self._tenants = tenants
         self._documents = documents
         self._clock = clock
-        self._client = None
-        if tenants.cluster or tenants.process:
-            from server.http.node_client import NodeClient  # A server that is alone needs no aiohttp.
+        # The first forwarded request should not have to wait for the imports.
+        self._client = self._create_client() if tenants.cluster else None
 
-            self._client = NodeClient(tenants.settings.settings.cluster.certificate_authority)
+    def _create_client(self) -> "NodeClient":
+        from server.http.node_client import NodeClient  # A server that is alone needs no aiohttp.
+
+        return NodeClient(self._tenants.settings.settings.cluster.certificate_authority)
 
     async def pass_connection(self, request: Request, tenant: str) -> bool:
         """Pass the connection of a request to the process of this server that has the tenant. Return False if that is
@@ -169,7 +171,7 @@ class RequestForwarder:
     async def _send(self, request: _ForwardedRequest, tenant: str, owner: str) -> "NodeResponse":
         """Return the response of the owner. Raises what `NodeClient.send` does, also if the tenant gets another owner
         before that."""
-        assert self._client, "only then do tenants have other owners"
+        self._client = self._client or self._create_client()
         task = asyncio.create_task(self._client.send(f"{owner}/graphql", *request))
         try:
             while not (await asyncio.wait([task], timeout=_CHECK_SECONDS))[0]:
