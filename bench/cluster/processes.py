@@ -20,7 +20,7 @@ from tests.harness.servers.server_process import ServerProcess
 TENANTS, MEMORIES, CONNECTIONS = ("a", "b"), 3_000, 8
 MIN_FACTOR = 1.5
 """Least factor by which two processes must be faster."""
-TURNS = 3
+ROUNDS = 3
 _IDLE_CORES, _MAX_IDLE_SECONDS = 0.15, 10
 """Load of a machine on which the servers have finished their background work, and how long to wait for that."""
 REMEMBER = "mutation ($text: String!) { remember(input: {text: $text}) { __typename } }"
@@ -93,11 +93,11 @@ def measure_processes(count: int, seconds: float = 6.0) -> bool:
         for name, requests in create_requests(rng).items():
             # Both servers take turns, so that other work on the machine affects both.
             totals, cores = [0, 0], [0.0, 0.0]
-            for _ in range(TURNS):
+            for _ in range(ROUNDS):
                 for index, server in enumerate(servers):
                     wait_until_idle()
                     busy_seconds = read_busy_seconds()
-                    totals[index] += measure_throughput([server.port], requests, CONNECTIONS, seconds / TURNS).total()
+                    totals[index] += measure_throughput([server.port], requests, CONNECTIONS, seconds / ROUNDS).total()
                     cores[index] += (read_busy_seconds() - busy_seconds) / seconds
             factor = totals[1] / totals[0]
             is_sufficient &= factor >= MIN_FACTOR
