@@ -4,8 +4,8 @@ from itertools import chain
 
 import pytest
 
-from tests.cluster.controls import CONTROLS
-from tests.cluster.simulation import simulate
+from tests.cluster.simulator.controls import CONTROLS
+from tests.cluster.simulator.simulation import simulate
 
 SEEDS = 2_000
 NOTICING_SEEDS = {"guard-from-response": 123}

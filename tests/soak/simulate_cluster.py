@@ -12,8 +12,8 @@ from collections.abc import Iterator
 from concurrent.futures import ProcessPoolExecutor, as_completed
 from functools import partial
 
-from tests.cluster.controls import CONTROLS
-from tests.cluster.simulation import simulate
+from tests.cluster.simulator.controls import CONTROLS
+from tests.cluster.simulator.simulation import simulate
 
 SEEDS_TOGETHER = 50
 """Seeds that a process simulates before it reports."""

@@ -37,11 +37,11 @@ from server.cluster.keys import encode_number
 from server.cluster.log.archive import ClusterArchive, TailKey
 from server.cluster.log.tail import LogTail
 from server.cluster.membership import Ownership
-from tests.cluster.controls import CONTROLS
 from tests.cluster.etcd_twin import EtcdTwin
-from tests.cluster.scheduler import Process, Scheduler
-from tests.cluster.simulated_machine import StorageTwin
-from tests.cluster.simulated_node import KEYS, LEASE_SECONDS, SimulatedNode
+from tests.cluster.simulator.controls import CONTROLS
+from tests.cluster.simulator.scheduler import Process, Scheduler
+from tests.cluster.simulator.simulated_machine import StorageTwin
+from tests.cluster.simulator.simulated_node import KEYS, LEASE_SECONDS, SimulatedNode
 
 FAULT_SECONDS = 10
 """Time with faults. After it, every client must be able to write."""

@@ -18,8 +18,8 @@ from server.cluster.log.archive import ArchiveManifest, ClusterArchive
 from server.cluster.log.cluster_log import ClusterLog
 from server.cluster.log.tail import LogTail, PendingBatch
 from server.cluster.membership import Lease, Ownership
-from tests.cluster.simulated_machine import SimulatedClock
-from tests.cluster.simulated_node import SimulatedNode
+from tests.cluster.simulator.simulated_machine import SimulatedClock
+from tests.cluster.simulator.simulated_node import SimulatedNode
 
 _conditions = LogTail._conditions
 _append_conditions = LogTail._append_conditions

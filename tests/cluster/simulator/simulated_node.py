@@ -37,8 +37,8 @@ from server.cluster.membership import Membership
 from server.cluster.tenants import ClusterTenants
 from server.config.cluster_settings import ClusterSettings
 from tests.cluster.etcd_twin import EtcdTwin
-from tests.cluster.scheduler import Process, Reply, Scheduler
-from tests.cluster.simulated_machine import Network, SimulatedClock, StorageConnection, StorageTwin
+from tests.cluster.simulator.scheduler import Process, Reply, Scheduler
+from tests.cluster.simulator.simulated_machine import Network, SimulatedClock, StorageConnection, StorageTwin
 from tests.harness.ledger import ME
 
 KEYS = ClusterKeys("sim", shard_count=1)

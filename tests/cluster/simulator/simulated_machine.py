@@ -10,7 +10,7 @@ from engine.backup.storage import StorageError
 from memql.errors import unavailable
 from server.cluster.etcd import Condition, DatabaseUsage, EtcdError, Operation, Transaction, TransactionResult
 from tests.cluster.etcd_twin import EtcdTwin
-from tests.cluster.scheduler import Process, Reply, Scheduler
+from tests.cluster.simulator.scheduler import Process, Reply, Scheduler
 
 _ETCD_TIMEOUT_SECONDS = 1.5
 
