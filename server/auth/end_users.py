@@ -23,7 +23,7 @@ def act_as(identity: Identity, principal: str | None) -> Identity | Refusal:
         return identity
     caller = identity.principal
     if not is_principal_name(principal) or principal != principal.strip():  # Headers lose spaces at their ends.
-        message, hint = "this is not the name of a principal", "send it as UTF-8, without spaces at its ends"
+        message, hint = "invalid principal name", "send it as UTF-8, without leading or trailing whitespace"
         return forbidden("WRONG_PRINCIPAL", message, PRINCIPAL_HEADER, hint)
     if not (caller.admin or caller.owns(principal)):
         message, hint = "these credentials do not act for this principal", "use one of the `owners` of the key or token"

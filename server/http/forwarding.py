@@ -201,8 +201,8 @@ def reads_only(content: bytes, documents: DocumentRegistry) -> bool:
 
 
 def create_caller_headers(identity: Identity, authorization: str | None, principal: str | None) -> dict[str, str]:
-    """Return the headers by which another node finds the identity that these values have given here. A session is
-    replaced by its key or token, since its cookie is valid for the name and port of this node only."""
+    """Return the headers that authenticate the same caller at another node. A session is replaced by its key or token,
+    since its cookie is valid for the name and port of this node only."""
     if identity.credentials:
         authorization = f"Bearer {identity.credentials}"
     # The payload of a WebSocket may have line breaks where a header has spaces.

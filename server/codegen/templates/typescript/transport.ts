@@ -95,7 +95,7 @@ export class Transport {
   actingFor(principal: string): this {
     const client = Object.assign(Object.create(Object.getPrototypeOf(this) as object) as this, this);
     // `fetch` sends a byte for each character, and removes spaces at the ends, which could give another user's name.
-    if (principal !== principal.trim()) throw new TypeError("the name of a principal has no spaces at its ends");
+    if (principal !== principal.trim()) throw new TypeError("a principal must not start or end with whitespace");
     const bytes = String.fromCharCode(...new TextEncoder().encode(principal));
     client.options = { ...this.options, headers: { ...this.options.headers, "x-memql-principal": bytes } };
     return client;
