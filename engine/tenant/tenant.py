@@ -1,9 +1,7 @@
 """One tenant: its journal, its projections, and the async API to them. This module connects the parts of the engine."""
 
 import asyncio
-import threading
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 from typing import Self, TypeVar
@@ -45,12 +43,12 @@ from engine.tenant.readiness import Readiness
 from engine.tenant.tenant_source import OpenedLog
 from engine.worker import WorkerStatus
 from engine.write.command_embedding import embed_command, needs_embedding
+from engine.write.commit_thread import CommitThread
 from engine.write.committer import Committer
 from engine.write.decide.decision import Decision
 from engine.write.erasure.plan import ErasurePlan
 from engine.write.erasure.planner import plan_erasure
 from engine.write.erasure.stored_items import StoredItems
-from engine.write.pending_command import PendingCommand
 from memql.catalog.catalog import Catalog
 from memql.compiler import Store
 from memql.errors import Refusal, unavailable
@@ -96,9 +94,7 @@ class Tenant:
         }
         self._names: dict[int, str] = {}
         """Cache of the index's names by number, shared by all read views."""
-        self._writer = ThreadPoolExecutor(1, thread_name_prefix=f"commit-{name}")
-        self._is_draining = False
-        self._drain_lock = threading.Lock()
+        self._commit_thread = CommitThread(self.committer, name)
         self.writer_count = 0
         """Requests that have written something, and may still read it. Only the event loop's thread changes it."""
         self.needs_repair = False
@@ -257,16 +253,8 @@ class Tenant:
             full_command = await asyncio.to_thread(embed_command, command, self.catalog, self.embedder, self.limits)
         if isinstance(full_command, Refusal):
             return full_command
-        future: asyncio.Future[Receipt | Refusal] = asyncio.get_running_loop().create_future()
-        pending = self.committer.enqueue(PendingCommand(CommandRequest(full_command, principal, key), future=future))
-        if pending.result is not None:
-            return pending.result
-        with self._drain_lock:
-            if not self._is_draining:
-                self._is_draining = True
-                self._writer.submit(self._commit_pending)
         try:
-            return await future
+            return await self._commit_thread.write(CommandRequest(full_command, principal, key))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
 
@@ -277,16 +265,6 @@ class Tenant:
         log.error("journal cannot be read", tenant=self.name, problem=str(error), exc_info=error)
         message = "this tenant's journal is damaged; nothing was changed"
         return unavailable("JOURNAL_DAMAGED", message, f"retry; if that fails: memql verify --tenant {self.name}")
-
-    def _commit_pending(self) -> None:
-        """Commit groups until no command is pending."""
-        while True:
-            if self.committer.commit_group():
-                continue
-            with self._drain_lock:
-                if not self.committer.pending_count:
-                    self._is_draining = False
-                    return
 
     # Reading
 
@@ -413,7 +391,7 @@ class Tenant:
     def close(self) -> None:
         self.end_subscriptions()
         self._lifecycle.close()
-        self._writer.shutdown()
+        self._commit_thread.close()
         self._column_writer.close()
         for worker in self._workers.values():
             worker.close()
