@@ -15,6 +15,7 @@ from engine.model.commands import CommandRequest, Embedding, Remember
 from engine.model.record_format import Receipt
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.visibility import Columns
+from engine.write.commit_thread import CommitThread
 from engine.write.committer import Committer
 from memql.errors import Refusal
 from tests.harness.manual_node import ManualNode
@@ -36,6 +37,7 @@ class Writer:
         columns = Columns(index, log.journal.position)
         adjacency = Adjacency(index, columns, log.journal.position)
         self._committer = Committer(log, index, columns, adjacency, environment, lambda records: None)
+        self._commit_thread = CommitThread(self._committer, "bench")
         rng = np.random.default_rng(7)
         self._commands = cycle([_create_command(rng) for _ in range(DISTINCT_MEMORIES)])
 
@@ -51,3 +53,12 @@ class Writer:
         """Write so many memories together."""
         results = self._committer.write_batch(list(islice(self._commands, count)))
         assert all(isinstance(result, Receipt) for result in results), results[0]
+
+    async def write_async(self) -> None:
+        """Write one memory as the server does for a request."""
+        result = await self._commit_thread.write(next(self._commands))
+        assert isinstance(result, Receipt), result
+
+    def close(self) -> None:
+        self._commit_thread.close()
+        self.log.close()

@@ -1,13 +1,18 @@
 """Acknowledged writes per second to several tenants at once: through the log of a cluster, to the journals of a single
-machine, and bare transactions of etcd with the same conditions and as many bytes, one for each write."""
+machine, and bare transactions of etcd with the same conditions and as many bytes, one for each write.
 
+Clients of a tenant are tasks of one event loop, as the requests of a server are. Each waits for its last write.
+"""
+
+import asyncio
 import statistics
 import time
 from collections.abc import Callable, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from functools import partial
 from itertools import count, product
 from pathlib import Path
+
+import uvloop
 
 from bench.cluster.writer import Writer
 from bench.harness.measure import print_line, temporary_directory
@@ -30,19 +35,33 @@ MIN_SHARE = 0.7
 CLOCK = SystemClock()
 
 
-def count_per_second(actions: Sequence[Callable[[], object]]) -> float:
-    """Repeat each action in a thread of its own. Return how often all of them ran in a second."""
+def measure_transaction_rate(transactions: Sequence[Callable[[], object]]) -> float:
+    """Repeat each transaction in a thread of its own. Return how many ran in a second."""
     started_at = time.monotonic()
 
-    def repeat(action: Callable[[], object]) -> int:
+    def repeat(transaction: Callable[[], object]) -> int:
         runs = 0
         while time.monotonic() < started_at + SECONDS:
-            action()
+            transaction()
             runs += 1
         return runs
 
-    with ThreadPoolExecutor(len(actions)) as executor:
-        return sum(executor.map(repeat, actions)) / (time.monotonic() - started_at)
+    with ThreadPoolExecutor(len(transactions)) as executor:
+        return sum(executor.map(repeat, transactions)) / (time.monotonic() - started_at)
+
+
+async def measure_write_rate(writers: Sequence[Writer]) -> float:
+    """Write with each writer in a task of its own. Return how many writes were acknowledged in a second."""
+    started_at = time.monotonic()
+
+    async def repeat(writer: Writer) -> int:
+        runs = 0
+        while time.monotonic() < started_at + SECONDS:
+            await writer.write_async()
+            runs += 1
+        return runs
+
+    return sum(await asyncio.gather(*map(repeat, writers))) / (time.monotonic() - started_at)
 
 
 def open_local_writer(directory: Path) -> Writer:
@@ -89,18 +108,17 @@ def measure_writes() -> bool:
             transactions = [create_transaction(client, bytes(writers[0].log.tail.byte_count)) for _ in names * clients]
             for writer, _ in product((*writers, *local_writers), range(WARM_UP_WRITES)):
                 writer.write(1)
-            writes = ([partial(it.write, 1) for it in each] * clients for each in (writers, local_writers))
-            kinds = transactions, *writes
             rounds = []
             for _ in range(ROUNDS):
                 node.update()
-                rounds.append([count_per_second(actions) for actions in kinds])
+                write_rates = [uvloop.run(measure_write_rate(each * clients)) for each in (writers, local_writers)]
+                rounds.append((measure_transaction_rate(transactions), *write_rates))
             bare, clustered, local = map(statistics.median, zip(*rounds, strict=True))
             share = statistics.median(rates[1] / rates[0] for rates in rounds)
             is_fast &= share >= MIN_SHARE
             print_line(f"  {clients:12} {size:9} {bare:11,.0f} {clustered:9,.0f} {share:7.2f} {local:16,.0f}")
             for writer in (*writers, *local_writers):
-                writer.log.close()
+                writer.close()
         client.close()
     print_line(f"  at least {MIN_SHARE} of bare etcd: {'ok' if is_fast else 'NO'}")
     return is_fast
