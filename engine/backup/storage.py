@@ -10,8 +10,8 @@ from contextlib import AbstractContextManager, closing, contextmanager, nullcont
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
+from engine.durable_files import sync_directory
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
-from engine.journal.salvage import sync_directory
 from engine.refusals import RefusedError
 from memql.errors import conflict, invalid, unavailable
 

@@ -10,8 +10,8 @@ from collections.abc import Iterator
 from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 
+from engine.durable_files import sync_directory
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
-from engine.journal.salvage import sync_directory
 from engine.refusals import RefusedError
 from memql.errors import conflict
 

@@ -19,6 +19,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import IO, TypeAlias
 
+from engine.durable_files import sync_directory
 from engine.embedding.minilm import FILES, VOCABULARY, WEIGHTS, MiniLM, check_digest, check_files
 from memql.errors import Refusal, unavailable
 
@@ -65,7 +66,7 @@ def _install_from(source: Path | None, directory: Path, work: Path, on_progress:
         return refusal
     for name in (VOCABULARY, WEIGHTS):
         (work / name).replace(directory / name)
-    _sync_directory(directory)
+    sync_directory(directory)
     return None
 
 
@@ -168,12 +169,3 @@ def _write_refusal(directory: Path, error: OSError) -> Refusal:
 
 def _disk_full_refusal(directory: Path) -> Refusal:
     return unavailable("EMBEDDER_DISK_FULL", f"the disk of {directory} is full", "the installation needs 100 MB")
-
-
-def _sync_directory(directory: Path) -> None:
-    """Make the file names durable as well."""
-    handle = os.open(directory, os.O_RDONLY)
-    try:
-        os.fsync(handle)
-    finally:
-        os.close(handle)

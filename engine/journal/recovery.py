@@ -15,6 +15,7 @@ from itertools import chain
 from pathlib import Path
 
 from engine.clock import Clock
+from engine.durable_files import sync_directory
 from engine.journal import commit_witness
 from engine.journal.item_index import ItemIndex
 from engine.journal.journal import (
@@ -39,7 +40,6 @@ from engine.journal.salvage import (
     matches_records,
     read_uid,
     rebuild_journal,
-    sync_directory,
     walk_batches,
     walk_records,
 )

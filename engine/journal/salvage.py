@@ -3,7 +3,6 @@
 Existing files are only read: they stay as they are until the rebuilt file replaces them.
 """
 
-import os
 import sqlite3
 from collections.abc import Callable, Container, Generator, Iterable, Iterator, Mapping
 from contextlib import closing
@@ -11,6 +10,7 @@ from pathlib import Path
 
 import orjson
 
+from engine.durable_files import sync_directory
 from engine.journal import commit_witness
 from engine.journal.item_index import ItemIndex
 from engine.journal.journal import JOURNAL_READ_ERRORS, JournalError, create_journal, insert_records
@@ -272,15 +272,6 @@ def finish_replacement(directory: Path) -> None:
         (directory / REPLACEMENT_FILE).replace(directory / JOURNAL_FILE)
         (directory / REPAIR_MARKER).unlink(missing_ok=True)
         sync_directory(directory)
-
-
-def sync_directory(directory: Path) -> None:
-    """Sync a directory. Only then does a new or renamed file in it survive a power failure."""
-    handle = os.open(directory, os.O_RDONLY)
-    try:
-        os.fsync(handle)
-    finally:
-        os.close(handle)
 
 
 def _salvage_records(path: Path, accept_loss: bool) -> Iterator[tuple[StoredRecord, Record, bool]]:
