@@ -53,6 +53,13 @@ async def test_name_is_read_as_utf8(caller: Any) -> None:
     assert response.json()["errors"][0]["extensions"]["code"] == "WRONG_PRINCIPAL"
 
 
+async def test_name_with_whitespace_at_an_end_is_refused(caller: Any) -> None:
+    """A node that forwards the request could drop it, and the owner would act for another user."""
+    for principal in ("ann ", " ann", "ann\N{NO-BREAK SPACE}"):
+        response = await caller.http.post("/graphql", json={"query": ME_QUERY}, headers={HEADER: principal.encode()})
+        assert response.json()["errors"][0]["extensions"]["code"] == "WRONG_PRINCIPAL"
+
+
 async def test_internal_principals_cannot_be_used(caller: Any) -> None:
     """Not even by an administrator, who can otherwise act for everyone."""
     for principal, status in (("anyone", 200), ("memql:consolidation", 403)):
