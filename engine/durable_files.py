@@ -1,17 +1,70 @@
 """Make changes of files survive a power failure.
 
 The content of a file needs a sync of the file. A name that was created, changed or deleted needs a sync of its
-directory. Without that, deleted content can return.
+directory. Without that, new files can disappear, and deleted ones return. All functions may raise `OSError`.
 """
 
+import errno
 import os
+import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
+from typing import BinaryIO
 
 
-def sync_directory(directory: Path) -> None:
-    """Return when the names in a directory are on disk."""
-    handle = os.open(directory, os.O_RDONLY)
+def sync_file(path: Path) -> None:
+    """Return when the content and the size of a file are on disk. Never use this for an open database: closing a file
+    releases all POSIX locks that the process has on it."""
+    handle = os.open(path, os.O_RDONLY)
     try:
         os.fsync(handle)
     finally:
         os.close(handle)
+
+
+def sync_directory(directory: Path) -> None:
+    """Return when the names in a directory are on disk. Does nothing if the directory can't be read, or its file system
+    can't do that, like some network drives."""
+    try:
+        sync_file(directory)
+    except OSError as error:
+        if error.errno not in (errno.EACCES, errno.EINVAL):
+            raise
+
+
+def sync_directories(root: Path) -> None:
+    """Sync a directory and all below it. Other threads may delete some of them meanwhile."""
+    for directory, _, _ in os.walk(root):
+        with suppress(FileNotFoundError):
+            sync_directory(Path(directory))
+
+
+def create_directory(directory: Path) -> None:
+    """Create a directory and its parents, unless it exists."""
+    if not directory.is_dir():
+        create_directory(directory.parent)
+        directory.mkdir(exist_ok=True)
+        sync_directory(directory.parent)
+
+
+def delete_directory(directory: Path) -> None:
+    """Delete a directory with everything in it, if it exists."""
+    if directory.exists():
+        shutil.rmtree(directory)
+        sync_directory(directory.parent)
+
+
+@contextmanager
+def replace_file(path: Path) -> Iterator[BinaryIO]:
+    """Provide a new file, which gets this path after the block. If the block raises, nothing changes."""
+    draft = path.with_name(f".{path.name}.{os.getpid()}")
+    try:
+        with draft.open("wb") as file:
+            yield file
+            file.flush()
+            os.fsync(file.fileno())
+        draft.replace(path)
+    finally:
+        draft.unlink(missing_ok=True)
+    sync_directory(path.parent)

@@ -10,6 +10,7 @@ from pathlib import Path
 import orjson
 
 from engine.clock import Clock, create_ulid
+from engine.durable_files import replace_file
 from memql.errors import Problem
 from server.config.settings import Settings
 
@@ -31,19 +32,25 @@ class Member:
     id: str
 
 
-def find_member(data: Path) -> Member | None:
-    """Return the node whose data is in the directory; None if it does not belong to a cluster."""
+def find_member(data: Path) -> Member | Problem | None:
+    """Return the node whose data is in the directory, or the problem if its file is damaged; None if the directory does
+    not belong to a cluster."""
     try:
         content = orjson.loads((data / _FILE).read_bytes())
+        return Member(content["cluster"], content["node"], content.get("id", content["node"]))
     except FileNotFoundError:
         return None
-    return Member(content["cluster"], content["node"], content.get("id", content["node"]))
+    except (ValueError, KeyError, TypeError):
+        hint = "start the node with a new directory that has only keys.secret: it gets its data from the cluster"
+        return Problem("CLUSTER_FILE_DAMAGED", f"{data / _FILE} is damaged", "", hint)
 
 
 def join_cluster(settings: Settings, clock: Clock) -> Problem | None:
     """Create the file if this server joins a cluster. Return why it can't start: its directory has tenants that the
     cluster does not know, or belongs to a cluster that the settings don't name."""
     cluster, member = settings.cluster.name if settings.cluster.etcd else None, find_member(settings.data)
+    if isinstance(member, Problem):
+        return member
     if member:
         if member.cluster == cluster and settings.cluster.node in ("", member.node):
             return None if settings.cluster.archive else ARCHIVE_MISSING
@@ -61,5 +68,6 @@ def join_cluster(settings: Settings, clock: Clock) -> Problem | None:
         return Problem("CLUSTER_FOREIGN_DATA", message, "", "start the node with an empty directory")
     directory_id = create_ulid(clock).lower()
     node = settings.cluster.node or f"node-{directory_id}"
-    (settings.data / _FILE).write_bytes(orjson.dumps({"cluster": cluster, "node": node, "id": directory_id}))
+    with replace_file(settings.data / _FILE) as file:
+        file.write(orjson.dumps({"cluster": cluster, "node": node, "id": directory_id}))
     return None

@@ -28,7 +28,7 @@ from server.cluster.copies.usage_reports import UsageReports
 from server.cluster.credentials import SharedCredentials
 from server.cluster.etcd import EtcdError, Put
 from server.cluster.keys import ClusterKeys
-from server.cluster.member_file import find_member
+from server.cluster.member_file import Member, find_member
 from server.cluster.membership import STOP_SECONDS, Membership
 from server.cluster.operations.administration import EtcdAdministration
 from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
@@ -62,7 +62,7 @@ class ClusterNode:
     def __init__(self, settings: Settings, url: str, clock: ClusterClock, document_ids: Collection[str]) -> None:
         """`document_ids` are those of the trusted documents of this server."""
         options, member = settings.cluster, find_member(settings.data)
-        assert member, "the server has joined the cluster"
+        assert isinstance(member, Member), "the server has joined the cluster"
         self._settings = settings
         self._shared_settings = describe_shared_settings(settings, document_ids)
         self._member = member

@@ -387,6 +387,11 @@ def test_node_needs_a_directory_of_its_own(tmp_path: Path) -> None:
     problem = join_cluster(alone, CLOCK)
     assert problem
     assert problem.code == "CLUSTER_MEMBER"
+    for content in ("", "[]", "{}"):
+        (tmp_path / "cluster.json").write_text(content)
+        problem = join_cluster(member, CLOCK)
+        assert problem
+        assert problem.code == "CLUSTER_FILE_DAMAGED"
 
 
 def test_server_without_a_cluster_imports_no_client_of_etcd(tmp_path: Path) -> None:
