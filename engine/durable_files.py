@@ -6,7 +6,6 @@ directory. Without that, new files can disappear, and deleted ones return. All f
 
 import errno
 import os
-import shutil
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -42,17 +41,10 @@ def sync_directories(root: Path) -> None:
 
 def create_directory(directory: Path) -> None:
     """Create a directory and its parents, unless it exists."""
-    if not directory.is_dir():
-        create_directory(directory.parent)
-        directory.mkdir(exist_ok=True)
-        sync_directory(directory.parent)
-
-
-def delete_directory(directory: Path) -> None:
-    """Delete a directory with everything in it, if it exists."""
-    if directory.exists():
-        shutil.rmtree(directory)
-        sync_directory(directory.parent)
+    missing_directories = [each for each in (directory, *directory.parents) if not each.exists()]
+    directory.mkdir(parents=True, exist_ok=True)
+    for each in missing_directories:
+        sync_directory(each.parent)
 
 
 @contextmanager

@@ -6,11 +6,11 @@ to the same bucket notice each other.
 
 import os
 from collections.abc import Iterator
-from contextlib import AbstractContextManager, closing, contextmanager, nullcontext
+from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from engine.durable_files import sync_directory
+from engine.durable_files import create_directory, sync_directory
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
 from engine.refusals import RefusedError
 from memql.errors import conflict, invalid, unavailable
@@ -38,7 +38,9 @@ class BackupStorage(Protocol):
         """Create a file, and return when it is durable. Return False if it exists already."""
         ...
 
-    def delete(self, name: str) -> None: ...
+    def delete(self, name: str) -> None:
+        """Delete a file if it exists, and return when that is durable."""
+        ...
 
     def lock(self) -> AbstractContextManager[None]:
         """Keep other backups from writing to this place during the block."""
@@ -89,7 +91,7 @@ class DirectoryStorage:
         with self._translate_errors():
             if path.exists():
                 return False
-            path.parent.mkdir(parents=True, exist_ok=True)
+            create_directory(path.parent)
             # Backups have the content of all tenants: only their owner may read them.
             with os.fdopen(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
                 file.write(data)
@@ -100,8 +102,10 @@ class DirectoryStorage:
         return True
 
     def delete(self, name: str) -> None:
-        with self._translate_errors():
-            (self._directory / name).unlink(missing_ok=True)
+        path = self._directory / name
+        with self._translate_errors(), suppress(FileNotFoundError):
+            path.unlink()
+            sync_directory(path.parent)
 
     @contextmanager
     def lock(self) -> Iterator[None]:

@@ -67,6 +67,7 @@ class RestoreWorkspace:
                 self._replaced.rename(self._place)
         sync_directory(self._place.parent)
         shutil.rmtree(self._replaced, ignore_errors=True)
+        sync_directory(self.directory)
         return is_installed
 
     def clean_up(self) -> None:

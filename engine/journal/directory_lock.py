@@ -13,6 +13,8 @@ from typing import Self
 
 import orjson
 
+from engine.durable_files import create_directory
+
 
 @dataclass(frozen=True, slots=True)
 class DirectoryInUse:
@@ -38,7 +40,7 @@ class DirectoryLock:
 
     @classmethod
     def acquire(cls, directory: Path, command: str, url: str = "") -> Self | DirectoryInUse:
-        directory.mkdir(parents=True, exist_ok=True)
+        create_directory(directory)
         handle = os.open(directory / "lock", os.O_RDWR | os.O_CREAT, 0o600)
         try:
             fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)

@@ -14,6 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import Self
 
+from engine.durable_files import sync_file
 from engine.journal.commit_witness import CommitWitness
 from engine.model.record_format import GENESIS, StoredRecord
 
@@ -201,7 +202,8 @@ class Journal:
         False if a read that uses the log, or an error of the disk, prevents that for now."""
         try:
             (is_busy, _, _) = self.db.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()
-        except sqlite3.Error:
+            sync_file(self.path.with_name(f"{self.path.name}-wal"))  # SQLite doesn't sync the truncation.
+        except (sqlite3.Error, OSError):
             return False
         return not is_busy
 

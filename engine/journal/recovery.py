@@ -15,7 +15,7 @@ from itertools import chain
 from pathlib import Path
 
 from engine.clock import Clock
-from engine.durable_files import sync_directory
+from engine.durable_files import create_directory, sync_directory, sync_file
 from engine.journal import commit_witness
 from engine.journal.item_index import ItemIndex
 from engine.journal.journal import (
@@ -334,8 +334,10 @@ def set_aside_journal(directory: Path, clock: Clock) -> None:
 
 def _copy_evidence(directory: Path, clock: Clock) -> Path:
     evidence = directory / EVIDENCE / str(clock.now())
-    evidence.mkdir(parents=True)
+    create_directory(evidence)
     for name in (JOURNAL_FILE, f"{JOURNAL_FILE}-wal", WITNESS_FILE, *SEAL_FILES):
         if (directory / name).exists():
             shutil.copy2(directory / name, evidence / name)
+            sync_file(evidence / name)
+    sync_directory(evidence)
     return evidence

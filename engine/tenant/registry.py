@@ -14,6 +14,7 @@ from pathlib import Path
 from engine.backup.erasures import find_erased_items, repeat_erasures
 from engine.backup.workspace import RestoreWorkspace, clean_up_restores
 from engine.clock import Clock, create_ulid
+from engine.durable_files import create_directory, sync_directory
 from engine.environment import Environment
 from engine.journal.commit_witness import read_witness
 from engine.journal.record_log import NOT_OWNER
@@ -70,7 +71,7 @@ class TenantRegistry:
         self._condition = threading.Condition()
         self._use_count = 0
         self._root = data_directory / "tenants"
-        self._root.mkdir(parents=True, exist_ok=True)
+        create_directory(self._root)
         self.source = source or LocalTenants(self._root)
         if not is_shared:
             finish_maintenance(data_directory)
@@ -287,9 +288,11 @@ class TenantRegistry:
         if not self.directory(name).exists():
             return not_found("tenant", name, "tenant")
         trash = self.data_directory / "deleted" / f"{name}-{create_ulid(self.clock)}"
-        trash.parent.mkdir(exist_ok=True)
+        create_directory(trash.parent)
         self.directory(name).rename(trash)
+        sync_directory(self._root)
         shutil.rmtree(trash)
+        sync_directory(trash.parent)
         return None
 
     def purge_files(self, name: str) -> bool:

@@ -10,6 +10,7 @@ import structlog
 
 from engine.cancellation import current_cancellation, run_in_thread
 from engine.clock import Clock
+from engine.durable_files import create_directory, sync_directories
 from engine.environment import Environment
 from engine.graph_view.layout_cache import LayoutCache
 from engine.journal.feed import Feed
@@ -120,7 +121,7 @@ class Tenant:
     ) -> Self | JournalDamage | Refusal:
         """Open or create the tenant in that directory. Return the damage if its journal cannot be used, or the refusal
         of `open_log`."""
-        directory.mkdir(parents=True, exist_ok=True)
+        create_directory(directory)
         opened_log = open_log(directory, environment.clock)
         if isinstance(opened_log, JournalDamage | Refusal):
             return opened_log
@@ -216,6 +217,10 @@ class Tenant:
         """Wait until no file of this process holds content that was erased. Return where it may be left: in `files`,
         and in `evidence`, the copies of damaged files."""
         is_purged = self.wait_for_stores(self.limits.wait_ms / 1000) and self.committer.truncate_log()
+        try:
+            sync_directories(self.directory)  # The stores don't sync the deletion of their files.
+        except OSError:
+            is_purged = False
         return (*(() if is_purged else ("files",)), *(("evidence",) if (self.directory / EVIDENCE).exists() else ()))
 
     def find_previous(self, command: Command, principal: Principal, key: str) -> Record | Refusal | None:

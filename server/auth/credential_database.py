@@ -10,6 +10,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from engine.clock import Clock
+from engine.durable_files import sync_directory
 from memql.errors import Refusal, unavailable
 from server.auth import api_key_format
 
@@ -148,4 +149,5 @@ def create_private_file(path: Path, content: bytes) -> bool:
     finally:
         os.close(file)
         draft.unlink()
+    sync_directory(path.parent)
     return True

@@ -10,6 +10,7 @@ from collections.abc import Mapping
 from contextlib import closing
 from pathlib import Path
 
+from engine.durable_files import create_directory
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE, create_private_file
 
 
@@ -29,7 +30,7 @@ def restore_key_files(data: Path, files: Mapping[str, str]) -> bool:
     """Write the files of the key store. Return False, and change nothing, if the data directory has keys."""
     if not files or (data / KEYS_FILE).exists():
         return False
-    data.mkdir(parents=True, exist_ok=True)
+    create_directory(data)
     (data / SECRET_FILE).unlink(missing_ok=True)
     for name in (SECRET_FILE, KEYS_FILE):  # The keys come last: without them, an interrupted restore can be repeated.
         create_private_file(data / name, base64.b64decode(files[name]))

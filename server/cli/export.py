@@ -10,6 +10,7 @@ from typing import TYPE_CHECKING, Annotated, Any, BinaryIO
 import orjson
 import typer
 
+from engine.durable_files import replace_file
 from server.cli.data_directory import show_progress
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import abbreviate_home, print_note
@@ -92,14 +93,7 @@ def _open_output(file: str) -> Iterator[BinaryIO]:
             with path.open("wb") as output:
                 yield output
             return
-        draft = path.with_name(f".{path.name}.{os.getpid()}")
-        try:
-            with draft.open("wb") as output:
-                yield output
-                output.flush()
-                os.fsync(output.fileno())
-            draft.replace(path)
-        finally:
-            draft.unlink(missing_ok=True)
+        with replace_file(path) as output:
+            yield output
     except OSError as error:
         exit_with_problems([f"{file} can't be written: {os.strerror(error.errno or 0).lower()}"], ExitCode.FAILED)

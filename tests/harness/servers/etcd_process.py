@@ -48,11 +48,12 @@ class EtcdCluster:
             for number, (endpoint, (peer, own_peer)) in enumerate(zip(self.endpoints, peers, strict=True))
         ]  # fmt: skip
         self._nodes: list[ServerProcess] = []
-        self._log = (directory / "etcd.log").open("wb")
+        self._log_path = directory / "etcd.log"
         self.processes = [self._start(number) for number in range(size)]
 
     def _start(self, number: int) -> subprocess.Popen[bytes]:
-        return subprocess.Popen(self._commands[number], stdout=self._log, stderr=self._log)
+        with self._log_path.open("ab") as log:
+            return subprocess.Popen(self._commands[number], stdout=log, stderr=log)
 
     def kill(self, number: int) -> None:
         self.processes[number].send_signal(signal.SIGKILL)
@@ -68,7 +69,6 @@ class EtcdCluster:
         for number in range(len(self.processes)):
             with suppress(ProcessLookupError):
                 self.kill(number)
-        self._log.close()
 
     def create_nodes(self, directory: Path, count: int, **settings: object) -> list[ServerProcess]:
         """Return so many nodes of a cluster, which are not started yet."""
