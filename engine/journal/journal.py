@@ -202,7 +202,8 @@ class Journal:
         False if a read that uses the log, or an error of the disk, prevents that for now."""
         try:
             (is_busy, _, _) = self.db.execute("PRAGMA wal_checkpoint(TRUNCATE)").fetchone()
-            sync_file(self.path.with_name(f"{self.path.name}-wal"))  # SQLite doesn't sync the truncation.
+            if not is_busy:
+                sync_file(self.path.with_name(f"{self.path.name}-wal"))  # SQLite doesn't sync the truncation.
         except (sqlite3.Error, OSError):
             return False
         return not is_busy
