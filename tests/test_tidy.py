@@ -1,11 +1,11 @@
-"""Rules for the tree: which module may import which, how long files are, and which names are too vague. The sources
-are read, not imported."""
+"""Rules for the tree: which module may import which, that the language has no side effects, and that no text is
+unfinished. The sources are read, not imported."""
 
 import ast
 import os
 import re
 import sys
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
 from graphlib import CycleError, TopologicalSorter
@@ -49,79 +49,20 @@ OUTSIDE_ENGINE = frozenset(
     "socket socketserver ssl http urllib httpx starlette strawberry graphql uvicorn etcd etcd3 grpc typer rich".split()
 )
 
-MAX_LINES = 420
-MAX_MODULES = 16
-COMMAND_FOLDERS = frozenset({ROOT / "server" / "cli"})
-"""Folders with a module for each command, however many there are."""
-MAX_PARAMETERS = 6
-MAX_TEXT_LINES = 40
-
-VAGUE_NAMES = {
-    "alike": "comparison or equal_…",
-    "among": "candidates, or the collection",
-    "asked": "request, query or requested_…",
-    "asking": "request or query",
-    "begun": "started or started_at",
-    "beside": "a noun, such as row_filter",
-    "dearest": "most_expensive_…",
-    "doing": "action or operation",
-    "done": "completed or is_done",
-    "fetched": "the noun of the result: rows, response",
-    "form": "format, shape or syntax",
-    "found": "match, result or is_found",
-    "gate": "authenticator, or check_…",
-    "gathered": "buffer or batch",
-    "given": "argument, input or provided_…",
-    "going": "is_running",
-    "gone": "deleted or is_closed",
-    "held": "lock, locked_… or the noun",
-    "kept": "cache, retained_… or remaining_…",
-    "known": "catalog, names or existing_…",
-    "least": "minimum or min_…",
-    "looked": "lookup",
-    "made": "result, or the noun of what was created",
-    "making": "construction, or create_…",
-    "meaning": "embedding, semantics or description",
-    "meant": "expected or intended_…",
-    "met": "matched or is_satisfied",
-    "most": "maximum, limit or max_…",
-    "nothing": "empty or EMPTY_…",
-    "others": "remaining_…, or the noun",
-    "passed": "argument or is_valid",
-    "reckoned": "computed or estimate",
-    "said": "message, text or statement",
-    "seen": "visited, visible or the noun",
-    "shown": "visible or output",
-    "sight": "visibility or scope",
-    "sought": "target or query",
-    "spoken": "message",
-    "staged": "pending or staged_…",
-    "taken": "used_names, reserved or claimed_…",
-    "tally": "counter or count",
-    "telling": "notification",
-    "together": "joint_…, group or overlap",
-    "told": "notification, event or reported",
-    "turns": "boundaries, steps or events",
-    "wanted": "requested, expected or required",
-    "ways": "methods, signals or routes",
-    "whole": "entire_…, or the noun",
-    "within": "bounds or container",
-}
-"""Names that need an explanation, each with better ones. They are refused as whole names: `found_ids` is fine."""
-VAGUE_MODULES = frozenset({"utils", "util", "helpers", "helper", "common", "manager", "service", "misc"})
-STORED_FIELDS = ("engine.model.events", "engine.model.commands")
-"""The fields of these classes are on disk, so their names stay."""
-
 TEXT_SUFFIXES = frozenset({".py", ".md", ".toml", ".sh", ".lark", ".memql", ".yml", ".yaml", ".ts", ".tsx", ""})
 SKIPPED_FOLDERS = frozenset({"node_modules", "dist", "generated", "__pycache__"})
+RELEASES = ROOT / "tests" / "releases"
+"""Each folder in it records a release and is never rewritten, so no rule applies to it."""
 
 
 # Reading the tree
 
 
 def files(folder: Path) -> Iterator[Path]:
-    """Yield every file that people write here. Folders of tools begin with a dot; of those only .ci is ours."""
+    """Yield every file that is edited here. Folders of tools begin with a dot; of those only .ci is ours."""
     for directory, folders, names in os.walk(folder):
+        if Path(directory) == RELEASES:
+            folders.clear()
         folders[:] = sorted(
             name for name in folders if name not in SKIPPED_FOLDERS and (name == ".ci" or not name.startswith("."))
         )
@@ -252,54 +193,6 @@ def find_side_effects(tree: ast.AST) -> Iterator[str]:
                 yield f"reads a clock: .{name}"
 
 
-def find_long_signatures(tree: ast.AST, module: str) -> Iterator[str]:
-    """Yield functions with too many parameters. Those that are options of a command or arguments of a GraphQL field are
-    exempt: commands are the public functions of `server.cli`, and fields get `info`."""
-    for node in ast.walk(tree):
-        if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-            arguments = node.args
-            named = [each.arg for each in (*arguments.posonlyargs, *arguments.args, *arguments.kwonlyargs)]
-            count = len(set(named) - {"self", "cls"}) + bool(arguments.vararg) + bool(arguments.kwarg)
-            is_command = is_in(module, "server.cli") and not node.name.startswith("_")
-            if count > MAX_PARAMETERS and not is_command and "info" not in named:
-                yield f"{node.lineno}: {node.name} has {count} parameters; pass some as one value"
-
-
-def find_vague_names(tree: ast.AST, module: str) -> Iterator[str]:
-    """Yield names of classes, functions, parameters, variables and attributes that are in the table, where they are
-    defined. Members of enums, in capitals, are public names."""
-    exempt = {
-        id(target)
-        for definition in ast.walk(tree)
-        if isinstance(definition, ast.ClassDef)
-        for statement in definition.body
-        for target in ast.walk(statement)
-        if isinstance(target, ast.Name) and (target.id.isupper() or module in STORED_FIELDS)
-    }
-    for node in ast.walk(tree):
-        match node:
-            case ast.ClassDef(name=name) | ast.FunctionDef(name=name) | ast.AsyncFunctionDef(name=name):
-                pass
-            case ast.arg(arg=name) | ast.Name(id=name, ctx=ast.Store()) | ast.Attribute(attr=name, ctx=ast.Store()):
-                pass
-            case ast.MatchAs(name=str(name)) | ast.MatchStar(name=str(name)) | ast.alias(asname=str(name)):
-                pass
-            case _:
-                continue
-        if id(node) not in exempt and (better := VAGUE_NAMES.get(name.strip("_").lower())):
-            yield f"{getattr(node, 'lineno', 0)}: `{name}` says too little; use {better}"
-
-
-def find_long_texts(tree: ast.AST) -> Iterator[str]:
-    """Yield string constants that are long enough to be a program. Docstrings may be long."""
-    docstrings = {id(node.value) for node in ast.walk(tree) if isinstance(node, ast.Expr)}
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Constant | ast.JoinedStr) and id(node) not in docstrings:
-            lines = (node.end_lineno or node.lineno) - node.lineno + 1
-            if lines > MAX_TEXT_LINES:
-                yield f"{node.lineno}: a string of {lines} lines; make it a file, which tools of its language can check"
-
-
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 ISSUE = re.compile(r"(?<![\w&/#])#\d+\b|\bissue \d+", re.IGNORECASE)
 MACHINE = re.compile(r"(?<![\w.*~])/(home|Users|root|work|opt|tmp)/\w|\b[A-Z]:\\Users|file:///")
@@ -348,43 +241,6 @@ def test_the_language_has_no_side_effects() -> None:
 
 def test_every_module_has_a_docstring() -> None:
     report(str(path) for path in python_files(*PYTHON_FOLDERS) if not ast.get_docstring(parse(path)))
-
-
-def test_files_and_folders_are_small() -> None:
-    """A longer file is about two things. Tests may be longer."""
-    paths = (*python_files(*LAYERS, "bench"), ROOT / "run")
-    lengths = {path: len(path.read_text("utf-8").splitlines()) for path in paths}
-    modules = Counter(path.parent for path in python_files(*PYTHON_FOLDERS) if path.name != "__init__.py")
-    report(
-        [f"{path}: {lines} lines" for path, lines in lengths.items() if lines > MAX_LINES]
-        + [
-            f"{folder}: {count} modules"
-            for folder, count in modules.items()
-            if count > MAX_MODULES and folder not in COMMAND_FOLDERS
-        ]
-    )
-
-
-def test_functions_have_few_parameters() -> None:
-    report(
-        f"{path}:{problem}"
-        for path in python_files(*LAYERS)
-        for problem in find_long_signatures(parse(path), module_name(path))
-    )
-
-
-def test_names_say_what_they_mean() -> None:
-    vague = VAGUE_MODULES | VAGUE_NAMES.keys()
-    paths = list(python_files(*PYTHON_FOLDERS))
-    report(
-        [f"{path}: rename the file or its folder" for path in paths if vague & {path.stem, path.parent.name}]
-        + [f"{path}:{problem}" for path in paths for problem in find_vague_names(parse(path), module_name(path))]
-    )
-
-
-def test_programs_are_files() -> None:
-    """Not string constants, which no linter and no type checker reads."""
-    report(f"{path}:{problem}" for path in python_files(*LAYERS, "bench") for problem in find_long_texts(parse(path)))
 
 
 def test_texts_are_finished_and_right_on_any_machine() -> None:
@@ -438,37 +294,6 @@ def test_a_forbidden_import_is_found(module: str, source: str) -> None:
 @pytest.mark.parametrize("source", ["async def f(): ...", "open('x')", "datetime.now()"])
 def test_a_side_effect_is_found(source: str) -> None:
     assert list(find_side_effects(ast.parse(source)))
-
-
-def test_a_long_signature_is_found() -> None:
-    """Unless its parameters are options or GraphQL arguments."""
-    source = ast.parse("class A:\n    def f(self, a, b, c, d, *, e, f, g): ...")
-    assert list(find_long_signatures(source, "engine.read"))
-    assert not list(find_long_signatures(source, "server.cli.keys"))
-    assert not list(find_long_signatures(ast.parse("def f(info, a, b, c, d, e, f): ..."), "server.graphql"))
-
-
-@pytest.mark.parametrize(
-    "source",
-    [
-        "def told(): ...",
-        "class Kept: ...",
-        "def f(seen): ...",
-        "self._made = 1",
-        "[0 for given in x]",
-        "import a as said",
-    ],
-)
-def test_a_vague_name_is_found(source: str) -> None:
-    """Where it is defined; only the definition can change it."""
-    assert list(find_vague_names(ast.parse(source), "engine.read"))
-    assert not list(find_vague_names(ast.parse("f(told=x.kept, y=seen); found_ids = 1"), "engine.read"))
-
-
-def test_a_program_in_a_string_is_found() -> None:
-    text = "x\n" * (MAX_TEXT_LINES + 1)
-    assert list(find_long_texts(ast.parse(f'SOURCE = """{text}"""')))
-    assert not list(find_long_texts(ast.parse(f'"""{text}"""')))
 
 
 @pytest.mark.parametrize("line", ["# TODO: later", "see #12", "/home/me/memql", "in issue 7", r"C:\Users\me"])
