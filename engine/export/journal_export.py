@@ -14,6 +14,7 @@ from engine.export.change_format import END, FORMAT, IDEMPOTENCY, VERSION, Expor
 from engine.journal.item_index import ItemIndex
 from engine.journal.journal import JournalError
 from engine.journal.salvage import walk_records
+from engine.model.commands import RecordVectors
 from engine.model.events import (
     Event,
     ItemRecorded,
@@ -26,7 +27,6 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.record_format import GENESIS, Record, RecordDamage
-from engine.model.vector_commands import RecordVectors
 from engine.read.audit_log import is_visible
 from engine.read.read_view import ReadView
 from engine.write.recorded_vectors import VECTOR_POSITION

@@ -15,10 +15,9 @@ from engine.embedding.contract import Embedder
 from engine.embedding.passage_embedding import embed_texts
 from engine.lifecycle.batch import WORKER, PendingEvent, is_temporary
 from engine.lifecycle.similar_memories import relate_memories
-from engine.model.commands import Embedding
+from engine.model.commands import Embedding, RecordVectors, VectorInput
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.model.vector_commands import RecordVectors, VectorInput
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap

@@ -368,6 +368,24 @@ class Undo(Command):
     reason: str | None = None
 
 
+# Vectors
+
+
+class VectorInput(FrozenModel):
+    """The vector of the text that the version `dense` of an item has."""
+
+    id: str
+    dense: int
+    embedding: Embedding
+
+
+class RecordVectors(Command):
+    """Add vectors to current versions that were written without them, or with those of another model, in the order of
+    their dense ids. Those that were replaced meanwhile are left out."""
+
+    vectors: tuple[VectorInput, ...]
+
+
 # State
 
 

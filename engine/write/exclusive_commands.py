@@ -1,8 +1,7 @@
 """Commands that are decided on all committed data, and committed alone: erasures, undoing a record, and vectors that
 are added later."""
 
-from engine.model.commands import CommandRequest, EraseItem, Undo
-from engine.model.vector_commands import RecordVectors
+from engine.model.commands import CommandRequest, EraseItem, RecordVectors, Undo
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.erasure.decision import decide_erasure

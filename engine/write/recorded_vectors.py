@@ -7,10 +7,10 @@ before, so that an erasure finds all of them.
 from collections.abc import Callable, Iterator
 from typing import TypeAlias
 
+from engine.model.commands import RecordVectors
 from engine.model.events import Event, ItemRecorded, StateFolded, Vector, VectorRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.model.vector_commands import RecordVectors
 from engine.projections.columns.visibility import Columns
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.validation import Validator

@@ -6,9 +6,8 @@ import numpy as np
 import orjson
 
 from engine.limits import Limits
-from engine.model.commands import CONSOLIDATION_ID, FoldState, Principal, Undo
+from engine.model.commands import CONSOLIDATION_ID, FoldState, Principal, RecordVectors, Undo
 from engine.model.record_format import Record
-from engine.model.vector_commands import RecordVectors
 from engine.refusals import RefusedError
 from engine.write.erasure.stored_items import StoredItems
 from memql.catalog.catalog import RUN_KIND

@@ -21,9 +21,8 @@ from engine.journal.journal import Journal
 from engine.journal.recovery import JournalDamage, open_journal, verify_journal
 from engine.journal.replication import follow_log
 from engine.limits import Limits
-from engine.model.commands import CommandRequest, Embedding
+from engine.model.commands import CommandRequest, Embedding, RecordVectors, VectorInput
 from engine.model.record_format import Receipt, Record, decode_record
-from engine.model.vector_commands import RecordVectors, VectorInput
 from tests.harness.ledger import Ledger, SteppingClock
 from tests.harness.worlds.commands import ADMIN, STEPS, CommandGenerator, Step
 
