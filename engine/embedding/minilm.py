@@ -12,12 +12,14 @@ embedded: if ONNX Runtime, the tokenizer and this module no longer fit together,
 import hashlib
 import os
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
+from importlib import metadata
 from pathlib import Path
-from typing import TYPE_CHECKING, Final, Literal
+from typing import TYPE_CHECKING, Any, Final, Literal
 
 import numpy as np
+import orjson
 from numpy.typing import NDArray
 
 from engine.embedding import minilm_onnx
@@ -26,9 +28,9 @@ from memql.errors import Problem, Reason, Refusal, unavailable
 
 if TYPE_CHECKING:
     from onnxruntime import InferenceSession, SessionOptions
-    from tokenizers import Tokenizer
 
 Vectors = NDArray[np.float32]
+Tokenize = Callable[[str], list[int]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -148,9 +150,9 @@ class MiniLM:
 class _LoadedModel:
     """The model in memory. About 60 MB are private; the word embeddings are mapped from the file."""
 
-    def __init__(self, session: "InferenceSession", tokenizer: "Tokenizer") -> None:
+    def __init__(self, session: "InferenceSession", tokenize: Tokenize) -> None:
         self._session = session
-        self._tokenizer = tokenizer
+        self._tokenize_text = tokenize
 
     def count_tokens(self, texts: Sequence[str]) -> list[int]:
         return [len(ids) - 2 for ids in self._tokenize(texts)]
@@ -158,7 +160,7 @@ class _LoadedModel:
     def _tokenize(self, texts: Sequence[str]) -> list[list[int]]:
         """Return the tokens of each text, with one that marks its start and one that marks its end."""
         # One by one: the threads of the tokenizer don't help here, and don't survive a fork.
-        return [self._tokenizer.encode(_truncate(text)).ids for text in texts]
+        return [self._tokenize_text(_truncate(text)) for text in texts]
 
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
         tokens = [ids if len(ids) <= MAX_TOKENS else [*ids[: MAX_TOKENS - 1], ids[-1]] for ids in self._tokenize(texts)]
@@ -196,23 +198,28 @@ def _load_model(directory: Path, threads: int) -> "_LoadedModel | Refusal":
             return refusal
     try:
         import onnxruntime
-        import tokenizers
-    except ImportError:
-        what = "ONNX Runtime and tokenizers can't be loaded on this machine"
-        return unavailable("EMBEDDER_UNSUPPORTED", what, "set `embedder` to none, or to openai")
-    try:
-        tokenizer = tokenizers.Tokenizer.from_file(str(directory / VOCABULARY))
-        tokenizer.no_padding()
-        tokenizer.no_truncation()
+
+        tokenize = _load_tokenizer(directory / VOCABULARY)
         # ONNX Runtime doesn't follow links out of the given folder, and model hubs store files as links.
         weights = (directory / WEIGHTS).resolve()
         session = onnxruntime.InferenceSession(
             minilm_onnx.build_graph(weights), _options(weights.parent, threads), providers=["CPUExecutionProvider"]
         )
-    except Exception:  # neither package has a class for what it raises
-        return damaged_refusal("it can't be loaded")
-    loaded = _LoadedModel(session, tokenizer)
-    return _self_test(loaded) or loaded
+        loaded = _LoadedModel(session, tokenize)
+        return _self_test(loaded) or loaded
+    except Exception as error:  # neither package has a class for what it raises
+        return _unsupported_refusal(f"{type(error).__name__}: {' '.join(str(error).split())}")
+
+
+def _load_tokenizer(vocabulary: Path) -> Tokenize:
+    """Load the tokenizer, without the padding and truncation that its file asks for."""
+    import tokenizers
+
+    definition = orjson.loads(vocabulary.read_bytes()) | {"padding": None, "truncation": None}
+    tokenizer: Any = tokenizers.Tokenizer.from_str(orjson.dumps(definition).decode())
+    # From version 1.0 of the package, only a compiled tokenizer encodes.
+    encoder = tokenizer.compile() if hasattr(tokenizer, "compile") else tokenizer
+    return lambda text: encoder.encode(text).ids
 
 
 def _options(folder: Path, threads: int) -> "SessionOptions":
@@ -239,7 +246,9 @@ def _self_test(loaded: _LoadedModel) -> Refusal | None:
         np.abs(vectors @ vectors.T - np.array(TEST_COSINES)).max(),
     )
     # Written with `<=`, since the deviation may be NaN.
-    return None if deviation <= TOLERANCE else damaged_refusal("sentences with known vectors get different ones")
+    if deviation <= TOLERANCE:
+        return None
+    return _unsupported_refusal("sentences with known vectors get different ones")
 
 
 def check_files(directory: Path) -> Refusal | None:
@@ -266,6 +275,20 @@ def check_digest(file: Path, name: str) -> Refusal | None:
 
 def damaged_refusal(problem: str) -> Refusal:
     return unavailable("EMBEDDER_DAMAGED", f"the embedder is not usable: {problem}", REINSTALL_HINT)
+
+
+def _unsupported_refusal(cause: str) -> Refusal:
+    """The files are the published ones, so installing them again would not help: the cause is in the packages."""
+    versions = " and ".join(f"{package} {_find_version(package)}" for package in ("onnxruntime", "tokenizers"))
+    hint = "install other versions of these packages, or set `embedder` to none or to openai"
+    return unavailable("EMBEDDER_UNSUPPORTED", f"the model can't be loaded with {versions}: {cause}", hint)
+
+
+def _find_version(package: str) -> str:
+    try:
+        return metadata.version(package)
+    except metadata.PackageNotFoundError:
+        return "(not installed)"
 
 
 def _missing_refusal(directory: Path) -> Refusal:

@@ -111,6 +111,7 @@ def _download(work: Path, on_progress: ProgressCallback) -> Refusal | None:
             if isinstance(error, OSError) and error.errno in {errno.ENOSPC, errno.EDQUOT}:
                 raise
             what = f"{huggingface_hub.constants.ENDPOINT} can't be reached, or lacks {REPOSITORY}"
+            what += f" ({type(error.__cause__ or error).__name__})"
             return unavailable("EMBEDDER_UNREACHABLE", what, f"check the network and try again, {MANUAL_HINT}")
         if check_digest(Path(file), name):
             what = f"{huggingface_hub.constants.ENDPOINT} has another {name} than the published one; it is not used"

@@ -5,6 +5,7 @@ import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from importlib import metadata
 from pathlib import Path
 
 import numpy as np
@@ -184,7 +185,7 @@ def test_runtime_with_different_results_is_detected(
     rows[2][3] += deviation
     monkeypatch.setattr(minilm, table, rows)
     refusal = MiniLM(MODEL).warm()
-    assert error_code(refusal) == "EMBEDDER_DAMAGED"
+    assert error_code(refusal) == "EMBEDDER_UNSUPPORTED"
     assert "sentences with known vectors" in str(refusal)
 
 
@@ -192,6 +193,16 @@ def test_runtime_with_different_results_is_detected(
 def test_missing_runtime_is_reported(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setitem(sys.modules, "onnxruntime", None)
     assert error_code(MiniLM(MODEL).warm()) == "EMBEDDER_UNSUPPORTED"
+
+
+@needs_model
+def test_failure_of_a_package_is_reported_with_its_cause(monkeypatch: pytest.MonkeyPatch) -> None:
+    """The message doesn't advise installing the model again, whose files are right."""
+    monkeypatch.setattr("tokenizers.Tokenizer", object)
+    message = str(MiniLM(MODEL).warm())
+    assert "AttributeError: type object 'object' has no attribute 'from_str'" in message
+    assert f"tokenizers {metadata.version('tokenizers')}" in message
+    assert "embedder install" not in message
 
 
 def test_large_libraries_are_imported_only_when_needed() -> None:
