@@ -10,6 +10,7 @@ import os
 import re
 import sys
 from collections.abc import Mapping, Sequence
+from itertools import compress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Literal
 
@@ -20,6 +21,9 @@ if TYPE_CHECKING:
     from rich.progress import Progress, ProgressColumn
 
 _CONTROL_CHARACTERS = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
+
+SHORT_CELL = 24
+"""Characters up to which a cell is not wrapped, and the least width of a column that is."""
 
 OutputFormat = Literal["table", "json", "csv"]
 FormatOption = Annotated[
@@ -70,26 +74,42 @@ def _print_table(names: Sequence[str], cells: Sequence[Sequence[str]], rows: Seq
         _print_wrapped_table(names, cells, numbers)
         return
     for row in [names, *cells]:
-        padded_cells = (
-            cell.rjust(width) if number else cell.ljust(width)
-            for cell, width, number in zip(row, widths, numbers, strict=True)
-        )
-        typer.echo("  ".join(padded_cells).rstrip())
+        typer.echo("  ".join(_pad_cells(row, widths, numbers)).rstrip())
 
 
 def _print_wrapped_table(names: Sequence[str], cells: Sequence[Sequence[str]], numbers: Sequence[bool]) -> None:
     from rich.console import Console
+    from rich.padding import Padding
     from rich.table import Table
     from rich.text import Text
 
+    console = Console(highlight=False)
+    # Short cells are not wrapped: only texts are.
+    are_short = [max(map(len, column)) <= SHORT_CELL for column in zip(*cells, strict=True)]
+    widths = [max(map(len, column)) for column in zip(names, *cells, strict=True)]
+    free_width = console.width - sum(width + 2 for width in compress(widths, are_short))
+    if any(are_short) and 0 < free_width < SHORT_CELL * are_short.count(False):
+        # Beside the other columns, a text would get a word or two a line, so it goes below them.
+        for row in [names, *cells]:
+            padded_cells = compress(_pad_cells(row, widths, numbers), are_short)
+            console.print(Text("  ".join(padded_cells).rstrip(), style="bold" if row is names else ""))
+            for cell, is_short in zip(row, are_short, strict=True):
+                if not is_short and row is not names:
+                    console.print(Padding(Text(cell), (0, 0, 0, 4), expand=False))
+        return
     table = Table(box=None, pad_edge=False, header_style="bold", padding=(0, 2, 0, 0))
-    for index, (name, number) in enumerate(zip(names, numbers, strict=True)):
-        # Short cells are not wrapped: only texts are.
-        is_short = max((len(row[index]) for row in cells), default=0) <= 24
+    for name, number, is_short in zip(names, numbers, are_short, strict=True):
         table.add_column(name, justify="right" if number else "left", no_wrap=is_short, overflow="fold")
     for row in cells:
         table.add_row(*map(Text, row))
-    Console(highlight=False).print(table)
+    console.print(table)
+
+
+def _pad_cells(row: Sequence[str], widths: Sequence[int], numbers: Sequence[bool]) -> list[str]:
+    return [
+        cell.rjust(width) if number else cell.ljust(width)
+        for cell, width, number in zip(row, widths, numbers, strict=True)
+    ]
 
 
 def _is_number(value: object) -> bool:
