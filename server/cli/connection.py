@@ -23,6 +23,7 @@ from server.cluster.member_file import find_member
 from server.config.auth_settings import ADMIN_KEY
 from server.config.embedder_choice import create_embedder
 from server.config.settings import LoadedSettings, Settings
+from server.installation import find_missing_graph_engine
 
 CONNECT_SECONDS = 5.0
 """Timeout for connecting. A server accepts connections before it is ready to respond."""
@@ -206,7 +207,12 @@ async def connect(
             message = f"{settings.data} belongs to a node of a cluster, which is not running"
             yield unavailable("CLUSTER_MEMBER", message, "start it with `memql serve`")
         elif isinstance(lock, DirectoryLock):
-            yield await _start_in_process(stack, settings, headers)
+            problem = find_missing_graph_engine(settings.graph_engine)
+            yield (
+                Refusal(Reason.UNAVAILABLE, (problem,))
+                if problem
+                else await _start_in_process(stack, settings, headers)
+            )
         elif lock and not lock.url:
             yield _directory_in_use(lock)
         else:

@@ -29,6 +29,7 @@ from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.http.serving import RunningCheck
 from server.http.welcome import key_header_option
+from server.installation import program_name
 
 TENANT = "demo"
 COMMAND_SECONDS = 120.0
@@ -160,14 +161,6 @@ def _find_first_hit(question: str, url: str, key: str) -> str:
 def quote_word(word: str) -> str:
     """Quote a word for a shell: in double quotes if it contains single ones and nothing that a shell expands."""
     return f'"{word}"' if "'" in word and not set(word) & set('"$`!\\') else shlex.quote(word)
-
-
-def program_name() -> str:
-    """Return how to start `memql` from the current directory."""
-    if shutil.which("memql"):
-        return "memql"
-    run = Path(__file__).parents[2] / "run"
-    return "./run" if run.parent == Path.cwd() else shlex.quote(str(run))
 
 
 def _location_options(settings: Settings) -> list[str]:

@@ -21,10 +21,11 @@ import typer
 from engine.clock import SystemClock
 from memql.errors import Problem
 from server.auth.credential_database import SECRET_BYTES, SECRET_FILE, create_private_file
-from server.cli.demo import TENANT, DemoError, find_examples, import_examples, program_name
+from server.cli.demo import TENANT, DemoError, find_examples, import_examples
 from server.cli.options import DataOptions, exit_with_problems
 from server.cli.output import abbreviate_home, replace_control_characters
 from server.config.listener import open_listener
+from server.installation import program_name
 from server.processes import tied_process
 
 ETCD_MISSING = Problem(

@@ -13,6 +13,7 @@ from server.cli.options import ListenerOptions, exit_with_problems
 from server.cli.output import abbreviate_home
 
 if TYPE_CHECKING:
+    from server.config.settings import Settings
     from server.processes.server_process import ServerProcess
 
 
@@ -46,11 +47,14 @@ def serve(
     from memql.errors import Problem, Refusal
     from server.auth.startup import ensure_admin_key, open_key_store, requires_local_key, startup_problems
     from server.config.listener import local_url, open_listener
+    from server.installation import find_missing_graph_engine
     from server.processes.budgets import find_process_problems
 
     settings = options.settings
     if problems := startup_problems(settings) + find_process_problems(settings):
         exit_with_problems(problems)
+    if problem := find_missing_graph_engine(settings.graph_engine):
+        exit_with_problems([problem])
     listener = open_listener(settings.host, settings.port)
     if isinstance(listener, Problem):
         exit_with_problems([listener])
@@ -94,6 +98,7 @@ def serve(
                 f"data in {abbreviate_home(settings.data)}\n"
                 + (f"requests need a key; the administrator's is in {abbreviate_home(key)}\n" if needs_key else "")
                 + (f"open {url}/ in a browser for the web console\n" if app.has_console(settings) else "")
+                + _describe_missing_embedder(settings)
                 + f"try it:\n  {example_command(f'{url}/graphql', abbreviate_home(key) if needs_key else '')}\n"
                 "Ctrl-C stops it."
             )
@@ -117,3 +122,15 @@ def serve(
 
                 finish_maintenance(settings.data)
                 Supervisor(settings, SystemClock(), serve_in_process).run()
+
+
+def _describe_missing_embedder(settings: "Settings") -> str:
+    """Return a line that says how to install the embedding model, or nothing if it is installed or not used."""
+    from engine.embedding.minilm import MiniLM
+    from server.installation import program_name
+
+    if settings.embedder not in ("auto", "minilm") or MiniLM(settings.embedding.minilm_directory).has_weights:
+        return ""
+    consequence = "searches use words alone" if settings.embedder == "auto" else "texts can't be embedded"
+    remedy = f"run `{program_name()} embedder install` (91 MB), then start the server again"
+    return f"the embedding model is not installed, so {consequence}: {remedy}\n"

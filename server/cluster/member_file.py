@@ -3,7 +3,6 @@
 The journals in such a directory are copies. Nothing may write to them but the node.
 """
 
-import importlib.util
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -13,6 +12,7 @@ from engine.clock import Clock, create_ulid
 from engine.durable_files import replace_file
 from memql.errors import Problem
 from server.config.settings import Settings
+from server.installation import find_missing_extra
 
 _FILE = "cluster.json"
 ARCHIVE_MISSING = Problem(
@@ -51,6 +51,8 @@ def join_cluster(settings: Settings, clock: Clock) -> Problem | None:
     cluster, member = settings.cluster.name if settings.cluster.etcd else None, find_member(settings.data)
     if isinstance(member, Problem):
         return member
+    if cluster and (problem := find_missing_extra("cluster", "a cluster")):
+        return problem
     if member:
         if member.cluster == cluster and settings.cluster.node in ("", member.node):
             return None if settings.cluster.archive else ARCHIVE_MISSING
@@ -61,8 +63,6 @@ def join_cluster(settings: Settings, clock: Clock) -> Problem | None:
         return None
     if not settings.cluster.archive:
         return ARCHIVE_MISSING
-    if importlib.util.find_spec("grpc") is None:
-        return Problem("PACKAGE_MISSING", "a cluster needs the package grpcio", "", "pip install 'memql[cluster]'")
     if any((settings.data / "tenants").glob("*")):
         message = f"{settings.data} has tenants that are not in the cluster"
         return Problem("CLUSTER_FOREIGN_DATA", message, "", "start the node with an empty directory")

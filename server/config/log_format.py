@@ -73,6 +73,10 @@ def configure_logging(log_format: Literal["auto", "console", "json"], level: str
         # uvicorn would add its own handlers; ours is enough.
         logging.getLogger(name).handlers.clear()
         logging.getLogger(name).propagate = True
+    # Below WARNING, uvicorn only says that it starts and stops, between the lines in which `memql serve` says so.
+    logging.getLogger("uvicorn.error").setLevel(
+        logging.NOTSET if level == "debug" else max(root.level, logging.WARNING)
+    )
     for name in ("openai", "httpx", "httpx2", "httpcore", "httpcore2", "websockets"):
         # Below WARNING these log request contents, hence texts of users, or repeat our own line for each connection.
         logging.getLogger(name).setLevel(logging.WARNING)

@@ -19,10 +19,13 @@ from starlette.responses import HTMLResponse, Response
 
 from engine.clock import Clock
 from server.http.welcome import NONCE, welcome_page
+from server.installation import is_clone
 
 PAGE = "index.html"
 _BASE = re.compile(r'<base href="/" ?/?>')
 """The element of the built page that is replaced by one with the server's path. All addresses are relative to it."""
+_PROGRAM = "__MEMQL_PROGRAM__"
+"""The text in the built page that is replaced by the name of the command. Never a path: anybody may load the page."""
 HASHED_FILES = "assets/"
 """Path of the files whose names contain a digest of their content."""
 
@@ -74,7 +77,7 @@ class Console:
             paths = [path for path in directory.rglob("*") if path.is_file() and not path.name.startswith(".")]
             self._files = {path.relative_to(directory).as_posix(): _File(path, path.read_bytes()) for path in paths}
         page = self._files.pop(PAGE, None)
-        self._page = page.content.decode() if page else None
+        self._page = page.content.decode().replace(_PROGRAM, "./run" if is_clone() else "memql") if page else None
 
     async def respond(self, request: Request) -> Response | None:
         """Return the response to a request that no other part of the server answers; None if the path is unknown."""

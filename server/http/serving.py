@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable
 from typing import TYPE_CHECKING, TypeAlias
 
+import structlog
 import uvicorn
 
 from engine.clock import SystemClock
@@ -20,6 +21,7 @@ from server.http.http_protocol import ConnectionLimiter, HttpProtocol, WebSocket
 from server.processes.server_process import ServerProcess
 
 if TYPE_CHECKING:
+    from engine.embedding.contract import Embedder
     from server.cluster.node import ClusterNode
 
 SHUTDOWN_SECONDS = 10
@@ -68,6 +70,11 @@ class Server(uvicorn.Server):
         )
 
 
+def _load_embedder(embedder: "Embedder | None") -> None:
+    if refusal := warm_up(embedder):
+        structlog.get_logger(__name__).error("the embedding model can't be loaded", problem=str(refusal))
+
+
 def serve(
     loaded_settings: LoadedSettings,
     schema: Schema,
@@ -92,7 +99,7 @@ def serve(
 
     def on_listening(is_running: RunningCheck) -> None:
         # Load the model while the first requests are served: only a search has to wait for it.
-        threading.Thread(target=warm_up, args=(embedder,), name="embedder", daemon=True).start()
+        threading.Thread(target=_load_embedder, args=(embedder,), name="embedder", daemon=True).start()
         on_started(is_running)
 
     config = uvicorn.Config(

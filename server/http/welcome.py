@@ -6,6 +6,7 @@ import orjson
 from starlette.requests import Request
 
 from server import __version__
+from server.installation import is_clone
 
 NONCE = "__CSP_NONCE__"
 """The text in a page that is replaced by the nonce of the response."""
@@ -29,13 +30,16 @@ def key_header_option(key_file: str) -> str:
 def welcome_page(request: Request) -> str:
     """Return the page at `/` where no console is built."""
     url = f"{request.base_url}graphql"
+    if is_clone():
+        remedy = "To build it, run <code>./run console build</code>"
+    else:
+        remedy = "To get it, install MemQL without <code>MEMQL_CONSOLE=none</code>,"
     return (
         '<!doctype html><html lang="en"><meta charset="utf-8"><title>MemQL</title>'
         f'<style nonce="{NONCE}">'
         "body{font:1rem/1.5 system-ui;max-width:50rem;margin:4rem auto;padding:0 1rem}"
         "pre{white-space:pre-wrap;background:whitesmoke;color:black;padding:1rem}</style>"
-        f"<h1>MemQL {__version__}</h1><p>The web console is not built. To build it, run "
-        "<code>./run console build</code> and start the server again.</p>"
+        f"<h1>MemQL {__version__}</h1><p>The web console is not built. {remedy} and start the server again.</p>"
         f"<p>GraphQL is at <code>{escape(url)}</code>. A first request:</p>"
         f'<pre>{escape(example_command(url))}</pre><p>Status: <a href="readyz">readyz</a>.</p></html>'
     )

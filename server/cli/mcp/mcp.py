@@ -27,6 +27,10 @@ def serve_mcp(connection: ConnectionOptions) -> None:
     It uses the server of the data directory, or the one at --url. If none is running, it starts one, which ends with
     it.
     """
+    from server.installation import find_missing_extra
+
+    if problem := find_missing_extra("mcp", "`memql mcp`"):
+        exit_with_problems([problem])
     import anyio
 
     # The application ends this process by closing its input, or by a signal.

@@ -4,6 +4,8 @@ interface Target {
   tenant: string;
   /** Whether requests need an API key. */
   needsKey: boolean;
+  /** The name of MemQL's command, such as `memql` or `./run`. */
+  command: string;
 }
 
 const MUTATION =
@@ -16,7 +18,7 @@ export const LANGUAGES = { curl: "curl", python: "Python", typescript: "TypeScri
 export type Language = keyof typeof LANGUAGES;
 
 /** Return a program that records a first event in a tenant. The key is read from the environment. */
-export function firstEventProgram(language: Language, { url, tenant, needsKey }: Target): string {
+export function firstEventProgram(language: Language, { url, tenant, needsKey, command }: Target): string {
   const json = JSON.stringify(BODY, null, 2);
   switch (language) {
     case "curl":
@@ -60,7 +62,7 @@ export function firstEventProgram(language: Language, { url, tenant, needsKey }:
         "cat > talk.jsonl <<'END'",
         JSON.stringify({ stream: "tea", ...EVENT, occurredAt: "2026-03-14T09:26:53Z" }),
         "END",
-        `./run import talk.jsonl --tenant ${tenant} --url ${url}`,
+        `${command} import talk.jsonl --tenant ${tenant} --url ${url}`,
       ].join("\n");
   }
 }

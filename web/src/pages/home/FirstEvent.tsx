@@ -12,10 +12,12 @@ export function FirstEvent() {
   const tenant = useTenant() ?? "";
   const { authorization } = useSession();
   const [language, setLanguage] = useState<Language>("curl");
+  const command = readCommandName();
   const program = firstEventProgram(language, {
     url: new URL("graphql", document.baseURI).href,
     tenant,
     needsKey: authorization !== null,
+    command,
   });
   return (
     <div className={styles.first}>
@@ -25,9 +27,15 @@ export function FirstEvent() {
         <Program key={language} program={program} />
       </Tabs>
       <p>{text.example}</p>
-      <Program program={text.exampleCommand} />
+      <Program program={text.exampleCommand(command)} />
     </div>
   );
+}
+
+/** Return how MemQL is started where the server runs. The server writes that into the page, unlike Vite's. */
+function readCommandName(): string {
+  const name = document.querySelector('meta[name="memql-program"]')?.getAttribute("content");
+  return name === "memql" ? name : "./run";
 }
 
 function Program({ program }: { program: string }) {

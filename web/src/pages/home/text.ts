@@ -31,5 +31,5 @@ export const text = {
   copy: "Copy",
   copied: "Copied",
   example: "Or look around in example data, the records of a small railway:",
-  exampleCommand: "./run serve --demo",
+  exampleCommand: (command: string) => `${command} serve --demo`,
 } as const;

@@ -1,0 +1,61 @@
+"""How MemQL is installed here, so that its messages name commands that exist on this machine."""
+
+import importlib.util
+import shlex
+import shutil
+import sys
+from collections.abc import Mapping
+from pathlib import Path
+
+from memql.errors import Problem
+
+EXTRAS: Mapping[str, Mapping[str, str]] = {
+    "cluster": {"grpc": "grpcio", "google.protobuf": "protobuf"},
+    "ladybug": {"ladybug": "ladybug"},
+    "mcp": {"mcp": "mcp"},
+}
+"""The optional parts of the package: the modules that each needs, and the packages that have them."""
+
+_SOURCES = Path(__file__).parents[1]
+
+
+def is_clone() -> bool:
+    """Return whether the code runs in a clone of the repository, which has `./run`, and not from a package."""
+    return (_SOURCES / "run").is_file() and (_SOURCES / "pyproject.toml").is_file()
+
+
+def program_name() -> str:
+    """Return how to start this installation's `memql` from the current directory, quoted for a shell."""
+    script = Path(sys.executable).with_name("memql")
+    on_path = shutil.which("memql")
+    # pipx and uv put a link to the script on PATH. Any other `memql` there may be another version.
+    if on_path and Path(on_path).resolve() == script.resolve():
+        return "memql"
+    if is_clone():
+        return "./run" if Path.cwd() == _SOURCES else shlex.quote(str(_SOURCES / "run"))
+    return shlex.join([str(script)] if script.is_file() else [sys.executable, "-m", "server.cli"])
+
+
+def find_missing_extra(extra: str, feature: str) -> Problem | None:
+    """Return a problem if the packages of an extra are not installed. `feature` says what needs them."""
+    packages = [package for module, package in EXTRAS[extra].items() if not _has_module(module)]
+    if not packages:
+        return None
+    # Not `pip install 'memql[mcp]'`: the package of that name on PyPI is somebody else's.
+    if _has_module("pip"):
+        command = [sys.executable, "-m", "pip", "install", *packages]
+    else:  # environments that uv creates have no pip
+        command = ["uv", "pip", "install", "--python", sys.executable, *packages]
+    return Problem("PACKAGE_MISSING", f"{feature} needs the extra `{extra}`", "", f"run `{shlex.join(command)}`")
+
+
+def find_missing_graph_engine(engine: str) -> Problem | None:
+    """Return a problem if the graph engine of the settings is optional and not installed."""
+    return find_missing_extra(engine, f"`graph_engine = {engine}`") if engine in EXTRAS else None
+
+
+def _has_module(name: str) -> bool:
+    try:
+        return importlib.util.find_spec(name) is not None
+    except ModuleNotFoundError:  # the package that would contain it
+        return False

@@ -1,0 +1,162 @@
+"""Install MemQL as a user does, in a new environment outside the checkout and without the lock file, and use it.
+
+    python -m tests.soak.install            build the wheel of this checkout, and install that
+    python -m tests.soak.install SOURCE     install from anything that pip accepts, such as git+https://…
+
+It prints each command with its output, and exits with 1 at the first one that doesn't do what the README says. It
+needs the package index and Hugging Face.
+"""
+
+import argparse
+import os
+import re
+import shlex
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from pathlib import Path
+from urllib.request import ProxyHandler, build_opener
+
+from tests.harness.repository import ROOT
+
+QUESTION = "What is on the tank grille every morning, but not on Sundays?"
+COMMAND_SECONDS = 900
+
+
+def require(condition: object, expectation: str) -> None:
+    if not condition:
+        sys.exit(f"FAILED: expected {expectation}")
+
+
+class User:
+    """Somebody with an empty home directory and a new virtual environment that is not on PATH."""
+
+    def __init__(self, folder: Path) -> None:
+        self.folder = folder
+        self.python, self.memql = str(folder / "venv" / "bin" / "python"), str(folder / "venv" / "bin" / "memql")
+        inherited = {name: value for name, value in os.environ.items() if not name.startswith(("MEMQL_", "PYTHON"))}
+        self.environ = inherited | {
+            "MEMQL_DATA": str(folder / "data"),
+            "MEMQL_EMBEDDING__MINILM_DIRECTORY": str(folder / "model"),
+            "MEMQL_PORT": "0",
+            "HF_HUB_DISABLE_TELEMETRY": "1",
+        }
+
+    def run(self, *command: str, exit_code: int = 0) -> str:
+        print(f"$ {shlex.join(command)}", flush=True)
+        process = subprocess.run(
+            command,
+            cwd=self.folder,
+            env=self.environ,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+            timeout=COMMAND_SECONDS,
+            check=False,
+        )
+        print(process.stdout, end="", flush=True)
+        require(process.returncode == exit_code, f"exit code {exit_code}, not {process.returncode}")
+        return process.stdout
+
+    def pip(self, *arguments: str) -> None:
+        self.run(self.python, "-m", "pip", "-qq", "--disable-pip-version-check", *arguments)
+
+    @contextmanager
+    def serve(self, *options: str, last_line: str) -> Iterator[str]:
+        """Run a server, and yield what it has printed up to the line that contains `last_line`."""
+        print(f"$ {shlex.join([self.memql, 'serve', *options])}", flush=True)
+        with subprocess.Popen(
+            [self.memql, "serve", *options],
+            cwd=self.folder,
+            env=self.environ,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+            text=True,
+        ) as server:
+            watchdog = threading.Timer(COMMAND_SECONDS, server.kill)
+            watchdog.start()
+            try:
+                output = ""
+                for line in server.stdout:
+                    print(line, end="", flush=True)
+                    output += line
+                    if last_line in line or (line.startswith("demo: ") and "are in the tenant" not in line):
+                        break
+                require(last_line in output, f"the server to print `{last_line}`")
+                require(not re.search(r"^\{", output, re.MULTILINE), "no log lines at the start")
+                yield output
+            finally:
+                server.send_signal(signal.SIGINT)
+                server.communicate()
+                watchdog.cancel()
+
+
+def install(user: User, source: str | None) -> None:
+    user.run(os.path.realpath(sys.executable), "-m", "venv", "venv")
+    if source is None:
+        user.pip("wheel", "--no-deps", "--wheel-dir", "dist", str(ROOT))
+        source = str(next((user.folder / "dist").glob("memql-*.whl")))
+    user.pip("install", "--no-compile", source)
+    user.run(user.memql, "--version")
+
+
+def check_start_without_model(user: User) -> None:
+    with user.serve(last_line="Ctrl-C stops it.") as output:
+        require(f"`{user.memql} embedder install`" in output, "the command that installs the model")
+
+
+def check_demo(user: User) -> None:
+    user.run(user.memql, "embedder", "install")
+    with user.serve("--demo", last_line="x-memql-tenant: demo") as output:
+        hits = user.run(user.memql, "search", QUESTION, "--tenant", "demo", "--first", "1", "--explain")
+        require("it's the gull" in hits, "the README's search to find the gull")
+        hits = user.run(user.memql, "search", "seabird", "--tenant", "demo", "--first", "3")
+        require("gull" in hits, "a search by meaning to find the gull by a word that no text has")
+        printed_command = re.search(r"^  (\S+ show .*)", output, re.MULTILINE)
+        require(printed_command, "the demonstration to print a command")
+        user.run(*shlex.split(printed_command[1]))
+        check_console(re.search(r"serves (\S+)graphql", output)[1])
+
+
+def check_console(url: str) -> None:
+    opener = build_opener(ProxyHandler({}))
+    with opener.open(url, timeout=60) as response:
+        page = response.read().decode()
+    script = re.search(r'<script type="module"[^>]* src="\./([^"]+)"', page)
+    require(script, "the page of the web console")
+    require('name="memql-program" content="memql"' in page, "the console to name the installed command")
+    with opener.open(url + script[1], timeout=60) as response:
+        print(f"GET {url}: the web console, with a script of {len(response.read()):,} bytes", flush=True)
+
+
+def check_missing_extra(user: User) -> None:
+    """The message is one line, and the command in it helps."""
+    message = user.run(user.memql, "mcp", exit_code=1)
+    remedy = re.fullmatch(r"memql: PACKAGE_MISSING: .*\(run `(.*)`\)\n", message)
+    require(remedy, "one line that says how to install the extra")
+    user.run(*shlex.split(remedy[1]), "-qq", "--disable-pip-version-check", "--no-compile")
+    user.run(user.memql, "mcp")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser.add_argument("source", nargs="?", help="a git URL, a wheel or a directory; default: this checkout's wheel")
+    source = parser.parse_args().source
+    if source and Path(source).exists():
+        source = str(Path(source).resolve())
+    with tempfile.TemporaryDirectory(prefix="memql-install-") as folder:
+        user = User(Path(folder))
+        install(user, source)
+        check_start_without_model(user)
+        check_demo(user)
+        check_missing_extra(user)
+    print("The installed package works.")
+
+
+if __name__ == "__main__":
+    main()
