@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from typing import NamedTuple
 
 import numpy as np
-from numpy.typing import NDArray
 
 from engine.cancellation import current_cancellation
 from engine.embedding.contract import Embedder
@@ -28,14 +27,6 @@ from memql.errors import Problem, Reason, Refusal, over_limit
 
 _MIN_ARRAY_ITEMS = 8
 """Items from which it is faster to take their numbers from the columns in memory."""
-
-
-@dataclass(frozen=True, slots=True)
-class Hit:
-    """A version found by a search, and the raw score of the signal that found it."""
-
-    item: ItemState
-    score: float
 
 
 class Derivation(NamedTuple):
@@ -205,36 +196,8 @@ class ReadView:
             frontier = sorted(set(steps.ends.tolist()) - derivations.keys())
         return derivations
 
-    # Search
-
-    def search_text(self, text: str, kinds: Sequence[str] = (), limit: int = 10) -> list[Hit] | Refusal:
-        """Return the `limit` versions that match the words best, by BM25; fewer only if fewer match."""
-        if refusal := self._check_limit(limit):
-            return refusal
-        dense_ids, scores = self.stores.texts.search(text, mask=self._mask(kinds), limit=limit)
-        return self._hits(dense_ids, scores)
-
-    def search_vector(
-        self, model: str, vector: NDArray[np.float32], kinds: Sequence[str] = (), limit: int = 10
-    ) -> list[Hit] | Refusal:
-        """Return the `limit` versions nearest to the vector by cosine; fewer only if fewer qualify."""
-        if refusal := self._check_limit(limit):
-            return refusal
-        hits = self.stores.vectors.search(model, vector, mask=self._mask(kinds), limit=limit)
-        return hits if isinstance(hits, Refusal) else self._hits(*hits)
-
     def _mask(self, kinds: Sequence[str]) -> Mask:
         return self.scope.visible_of_kinds(*kinds) if kinds else self.scope.visible_mask
-
-    def _hits(self, dense_ids: Numbers, scores: NDArray[np.float32]) -> list[Hit] | Refusal:
-        if refusal := self.check_deadline():
-            return refusal
-        return [Hit(item, score) for item, score in zip(self.items(dense_ids), scores.tolist(), strict=True)]
-
-    def _check_limit(self, limit: int) -> Refusal | None:
-        if limit > self.limits.read_rows:
-            return over_limit("read_rows", self.limits.read_rows, limit, "first")
-        return self.check_deadline()
 
     def abort_refusal(self) -> Refusal:
         """Return why the read ends early: it was cancelled, or it exceeded its time limit."""

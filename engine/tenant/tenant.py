@@ -332,12 +332,6 @@ class Tenant:
         """Run `read_sync` in a thread. Cancelling the task cancels the read."""
         return await run_in_thread(lambda: self.read_sync(query, principal, options))
 
-    @property
-    def consolidated_position(self) -> int:
-        """Position up to which all events became memories or were flagged; 0 if consolidation is off."""
-        consolidation = self._lifecycle.consolidation
-        return consolidation.status().position if consolidation else 0
-
     def position_at(self, time: int) -> int:
         """Return the last position recorded at or before a time in microseconds. Raise `RefusedError` if this is a
         copy, and may not have all records of that time yet."""

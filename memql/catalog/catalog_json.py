@@ -1,5 +1,5 @@
-"""Conversion of a catalog to and from JSON. `memql catalog` writes this format, for commands that work without a
-server."""
+"""Read a catalog from JSON: the field `catalog` of GraphQL, which `memql catalog` writes to a file for commands that
+work without a server."""
 
 from collections.abc import Mapping
 from types import MappingProxyType
@@ -10,42 +10,8 @@ from memql.catalog.predicates import PREDICATES, Predicate
 from memql.errors import Refusal, invalid
 
 
-def catalog_to_json(catalog: Catalog) -> dict[str, Any]:
-    return {
-        "version": catalog.version,
-        "open": catalog.open,
-        "kinds": [
-            {
-                "name": kind.name, "prefix": kind.prefix, "layer": kind.layer, "text": kind.text,
-                "description": kind.description, "properties": _properties_to_json(kind.properties),
-            }
-            for kind in catalog.kinds.values()
-        ],
-        "labels": sorted(catalog.labels),
-        "relations": [
-            {
-                "name": kind.name, "description": kind.description, "acyclic": kind.acyclic, "lasting": kind.lasting,
-                "properties": _properties_to_json(kind.properties),
-            }
-            for kind in catalog.relations.values()
-        ],
-        "predicates": [
-            {
-                "name": each.name, "category": each.category, "functional": each.is_functional, "inverse": each.inverse,
-                "description": each.description,
-            }
-            for each in catalog.predicates.values()
-        ],
-    }  # fmt: skip
-
-
-def _properties_to_json(properties: Mapping[str, Property]) -> list[dict[str, str]]:
-    return [{"name": each.name, "type": each.type, "description": each.description} for each in properties.values()]
-
-
 def catalog_from_json(data: object) -> Catalog | Refusal:
-    """Create a catalog from the JSON of `catalog_to_json`; return a refusal if it is not one. Unknown keys are
-    ignored."""
+    """Create a catalog from its JSON; return a refusal if it is not one. Unknown keys are ignored."""
     try:
         return _parse_catalog(data)
     except (KeyError, TypeError, ValueError, AttributeError):

@@ -35,6 +35,7 @@ from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.ledger import SteppingClock
 from tests.harness.other_engine import run_tests_with_ladybug
+from tests.harness.store_searches import search_text, search_vector
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, WORDS, CommandGenerator, Step
 
 GRAPH_ENGINE: GraphEngine = "ladybug" if os.environ.get("MEMQL_TEST_GRAPH") == "ladybug" else "kuzu"
@@ -100,9 +101,9 @@ def read_everything(view: ReadView) -> dict[str, Any]:
     assert not isinstance(steps, Refusal)
     query = normalize(_query_vector())
     assert query is not None
-    vector_hits = view.search_vector("toy", query[0], limit=5)
+    vector_hits = search_vector(view, "toy", query[0], limit=5)
     assert isinstance(vector_hits, list)
-    text_hits = {word: view.search_text(word, limit=1_000) for word in WORDS[:3]}
+    text_hits = {word: search_text(view, word, limit=1_000) for word in WORDS[:3]}
     return {
         "items": items,
         "steps": list(zip(steps.rows.tolist(), steps.origins.tolist(), steps.ends.tolist(), strict=True)),

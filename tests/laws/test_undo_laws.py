@@ -10,6 +10,7 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
+from tests.harness.store_searches import search_text
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, WORDS, CommandGenerator, Step
 from tests.laws.test_tenant_laws import laws, open_tenant, write_step
 
@@ -22,7 +23,7 @@ def read_content(view: ReadView) -> dict[str, Any]:
     steps = view.expand(roots, "any")
     assert not isinstance(steps, Refusal)
     relations = {relation.id: relation for relation in view.relations(steps.rows)}
-    hits = {word: view.search_text(word, limit=1_000) for word in WORDS[:4]}
+    hits = {word: search_text(view, word, limit=1_000) for word in WORDS[:4]}
     return {
         "items": {
             item.id: (

@@ -55,6 +55,7 @@ from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.servers.forked_process import ForkedProcess, shared_fork_server
+from tests.harness.store_searches import search_text
 
 WRITERS = 8
 LIMITS = Limits(seal_records=40, text_commit_ms=20, graph_gather_ms=5, text_commit_documents=50, apply_records=64)
@@ -159,7 +160,7 @@ def read_stores(tenant: Tenant) -> dict[str, object]:
     }
     for word in WORDS[:4]:
         hits = tenant.read_sync(
-            lambda view, word=word: view.search_text(word, limit=20),  # type: ignore[misc]
+            lambda view, word=word: search_text(view, word, limit=20),  # type: ignore[misc]
             admin,
             ReadOptions(stores=["texts"]),
         )

@@ -36,6 +36,7 @@ from memql.errors import Refusal, invalid
 from memql.types.values import micros
 from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import EMBEDDER_FAILURE, HashEmbedder
+from tests.harness.store_searches import search_text
 from tests.harness.worlds.consolidation import ADA, BO, CLERK, NOON, World
 from tests.soak import kill_consolidation
 
@@ -309,7 +310,7 @@ def test_a_read_can_wait_for_the_memories(world: World) -> None:
     position = world.tenant.position
 
     def search(view: ReadView) -> list[str]:
-        hits = view.search_text("lighthouse", ["Memory"])
+        hits = search_text(view, "lighthouse", ["Memory"])
         assert isinstance(hits, list)
         return [str(hit.item.properties["external_key"]) for hit in hits]
 
@@ -318,7 +319,7 @@ def test_a_read_can_wait_for_the_memories(world: World) -> None:
     )
     assert event_ids == [event]
     assert world.tenant.read_sync(search, ADA, ReadOptions(stores=["texts"], wait_for_memories=True)) == [event]
-    assert world.tenant.consolidated_position >= position
+    assert world.tenant.statuses()[-1].position >= position
 
 
 async def test_an_async_read_can_wait_for_the_memories(world: World) -> None:
@@ -338,7 +339,6 @@ def test_waiting_is_refused_if_consolidation_is_off(world: World) -> None:
     refusal = world.tenant.read_sync(lambda view: None, ADA, ReadOptions(wait_for_memories=True))
     assert isinstance(refusal, Refusal)
     assert refusal.problems[0].code == "CONSOLIDATION_OFF"
-    assert world.tenant.consolidated_position == 0
     assert [status.name for status in world.tenant.statuses()] == ["graph", "vectors", "texts"]
     world.reopen()
     assert world.memory_texts() == ["The crane was sold."]
@@ -360,7 +360,7 @@ def test_consolidation_continues_when_the_model_responds_again(open_world: Calla
     assert world.tenant.read_sync(lambda view: view.count("Memory"), ADA) == 0
     embedder.failure = None
     timer = threading.Event()
-    while world.tenant.consolidated_position < 1:
+    while world.tenant.statuses()[-1].position < 1:
         timer.wait(0.05)
     assert world.memory_texts() == ["The crane was sold."]
     assert world.tenant.statuses()[-1].problem == ""

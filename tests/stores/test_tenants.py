@@ -27,6 +27,7 @@ from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.repository import ROOT
+from tests.harness.store_searches import search_text
 from tests.harness.waiting import wait_until
 from tests.harness.worlds.commands import ADMIN, PEOPLE
 
@@ -236,7 +237,7 @@ async def test_read_waits_for_the_required_position(tmp_path: Path) -> None:
     for n in range(5):
         receipt = await tenant.write(event_command(f"word{n}"), ME)
         assert isinstance(receipt, Receipt)
-        query = partial(ReadView.search_text, text=f"word{n}")
+        query = partial(search_text, text=f"word{n}")
         hits = await tenant.read(query, ME, ReadOptions(stores=["texts"], at_least=receipt.position))
         assert isinstance(hits, list)
         assert [hit.item.properties["content"] for hit in hits] == [f"word{n}"]

@@ -23,6 +23,7 @@ from engine.projections.graph.projection import GraphStore
 from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
+from tests.harness.store_searches import search_text
 from tests.harness.worlds.commands import ADMIN, CommandGenerator
 
 LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0)
@@ -57,7 +58,7 @@ def write_random_commands(tenant: Tenant, seed: int, count: int) -> None:
 def read_stores(tenant: Tenant) -> dict[str, object]:
     """Return the contents of all stores, and the hits of a search."""
     assert tenant.wait_for_stores(60), tenant.statuses()
-    hits = tenant.read_sync(lambda view: view.search_text("tea river", limit=50), ADMIN, ReadOptions(stores=["texts"]))
+    hits = tenant.read_sync(lambda view: search_text(view, "tea river", limit=50), ADMIN, ReadOptions(stores=["texts"]))
     assert isinstance(hits, list)
     return {
         "graph": tenant.stores.graph.dump(),
@@ -249,7 +250,7 @@ def test_full_disk_loses_no_acknowledged_write(small_disk: Path) -> None:
             refusal_codes |= {problem.code for problem in result.problems}
     assert refusal_codes == {"STORAGE_FULL"}
     hits = tenant.read_sync(
-        lambda view: view.search_text("tea", limit=100), ADMIN, ReadOptions(stores=["texts"], at_least=21)
+        lambda view: search_text(view, "tea", limit=100), ADMIN, ReadOptions(stores=["texts"], at_least=21)
     )
     if isinstance(hits, list):
         assert {hit.item.id for hit in hits} <= acknowledged_texts.keys()
@@ -259,7 +260,7 @@ def test_full_disk_loses_no_acknowledged_write(small_disk: Path) -> None:
     ballast.unlink()
     tenant.rebuild()
     hits = tenant.read_sync(
-        lambda view: view.search_text("tea", limit=100), ADMIN, ReadOptions(stores=["texts"], at_least=tenant.position)
+        lambda view: search_text(view, "tea", limit=100), ADMIN, ReadOptions(stores=["texts"], at_least=tenant.position)
     )
     assert isinstance(hits, list), hits
     assert {hit.item.id: hit.item.properties["text"] for hit in hits} == acknowledged_texts

@@ -15,7 +15,7 @@ from pathlib import Path
 import pytest
 
 from memql.catalog.catalog import Catalog, Kind, Property, RelationKind
-from memql.catalog.catalog_json import catalog_from_json, catalog_to_json
+from memql.catalog.catalog_json import catalog_from_json
 from memql.errors import Problem, Refusal, render_problem
 from memql.statement_files.formatter import format_statements, wrap_clause
 from memql.statement_files.statements import check_statements, split_statements
@@ -293,6 +293,40 @@ def test_file_with_a_syntax_error_is_not_formatted() -> None:
 
 
 # Catalog files
+
+
+def catalog_to_json(catalog: Catalog) -> dict[str, object]:
+    """Return a catalog in the form of the GraphQL field `catalog`."""
+    return {
+        "version": catalog.version,
+        "open": catalog.open,
+        "kinds": [
+            {
+                "name": kind.name, "prefix": kind.prefix, "layer": kind.layer, "text": kind.text,
+                "description": kind.description, "properties": _properties_to_json(kind.properties),
+            }
+            for kind in catalog.kinds.values()
+        ],
+        "labels": sorted(catalog.labels),
+        "relations": [
+            {
+                "name": kind.name, "description": kind.description, "acyclic": kind.acyclic, "lasting": kind.lasting,
+                "properties": _properties_to_json(kind.properties),
+            }
+            for kind in catalog.relations.values()
+        ],
+        "predicates": [
+            {
+                "name": each.name, "category": each.category, "functional": each.is_functional, "inverse": each.inverse,
+                "description": each.description,
+            }
+            for each in catalog.predicates.values()
+        ],
+    }  # fmt: skip
+
+
+def _properties_to_json(properties: Mapping[str, Property]) -> list[dict[str, str]]:
+    return [{"name": each.name, "type": each.type, "description": each.description} for each in properties.values()]
 
 
 def test_catalog_survives_a_round_trip_through_json() -> None:
