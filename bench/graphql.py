@@ -1,4 +1,4 @@
-"""Benchmark GraphQL against a handwritten handler that returns the same response from the same loaded rows, in one run.
+"""Benchmark GraphQL against a minimal route that returns the same response from the same loaded rows, in one run.
 
     python bench/graphql.py [--times 60] [--requests 400]
 
@@ -72,7 +72,7 @@ QUERIES = {
 STORAGE = {"none": "rows loaded before", "warm": "rows read again", "cold": "rows that are not cached"}
 """How the servers get their rows."""
 MAX_RATIOS = {"1,000 nodes with times and enums": 4.0}
-"""Maximum ratio to the handwritten handler, in process. Default: 2."""
+"""Maximum ratio to the minimal route, in process. Default: 2."""
 
 
 class LoadedRows(NamedTuple):
@@ -118,7 +118,7 @@ def write_command(tenant: Tenant, command: Command) -> str:
     return receipt.ids[0]
 
 
-# The handwritten handler
+# The minimal route
 
 
 def load_rows(name: str, view: ReadView) -> LoadedRows:
@@ -304,8 +304,8 @@ def serve_memql(path: Path, port: int, storage: str) -> None:
     run_server(make_app_from_settings(settings, CLOCK, None), port)
 
 
-def serve_handwritten(path: Path, port: int, storage: str) -> None:
-    """Serve one route with the handwritten handler."""
+def serve_minimal_route(path: Path, port: int, storage: str) -> None:
+    """Serve the minimal route."""
     tenant = open_tenant(path / "tenants" / "default", select_limits(storage))
     rows_by_name = {name: tenant.read_sync(partial(load_rows, name), LOCAL.principal) for name in QUERIES}
     names_by_query = {query: name for name, query in QUERIES.items()}
@@ -383,7 +383,7 @@ def benchmark_over_http(path: Path, requests: int) -> None:
     for storage, description in STORAGE.items():
         print_line(f"over HTTP, server CPU time of one request, {description}")
         memql_results = measure_server("memql", path, storage, requests)
-        baseline_results = measure_server("handwritten", path, storage, requests)
+        baseline_results = measure_server("minimal", path, storage, requests)
         for name in QUERIES:
             assert orjson.loads(memql_results[name][1]) == orjson.loads(baseline_results[name][1]), name
             report_ratio(
@@ -395,13 +395,13 @@ def main(arguments: Sequence[str]) -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--times", type=int, default=60)
     parser.add_argument("--requests", type=int, default=400)
-    parser.add_argument("--serve", choices=("memql", "handwritten"))
+    parser.add_argument("--serve", choices=("memql", "minimal"))
     parser.add_argument("--data", type=Path)
     parser.add_argument("--port", type=int)
     parser.add_argument("--storage", choices=STORAGE)
     options = parser.parse_args(arguments)
     if options.serve:
-        serve = serve_memql if options.serve == "memql" else serve_handwritten
+        serve = serve_memql if options.serve == "memql" else serve_minimal_route
         serve(options.data, options.port, options.storage)
         return
     print_line(f"{os.cpu_count()} processors, load {os.getloadavg()[0]:.1f}")

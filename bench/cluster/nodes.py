@@ -102,9 +102,12 @@ async def measure_drains(requests: Requests, servers: list[ServerProcess]) -> No
     print_pauses(f"{DRAINS} further drains", pauses[len(servers) :], 0.2)
 
 
-def print_pauses(name: str, pauses: list[float], maximum: float) -> None:
-    middle, longest = statistics.median(pauses) * 1_000, max(pauses) * 1_000
-    print_line(f"{name}: longest write {middle:,.0f} ms, at most {longest:,.0f} ms (goal: {maximum * 1_000:,.0f} ms)")
+def print_pauses(name: str, pauses: list[float], goal: float) -> None:
+    """Print the median and the worst of the longest writes of several trials, given in seconds. The goal is for the
+    median: the worst trial depends on the random timeouts of an election, and on the load of the machine."""
+    median = f"{statistics.median(pauses) * 1_000:,.0f} ms (goal: {goal * 1_000:,.0f} ms)"
+    worst = f" in the median, {max(pauses) * 1_000:,.0f} ms in the worst trial" if len(pauses) > 1 else ""
+    print_line(f"{name}: longest write {median}{worst}")
 
 
 async def measure_revocation(requests: Requests, servers: list[ServerProcess]) -> None:

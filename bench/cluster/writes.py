@@ -31,7 +31,9 @@ SECONDS = 0.7
 ROUNDS = 11
 WARM_UP_WRITES = 250
 """Writes to each tenant before it is measured. The write-ahead log of a new journal grows for that long."""
+CLIENTS_UNDER_LOAD = 8
 MIN_SHARE = 0.7
+"""Of bare etcd's rate, under load. A single client waits for the journal and etcd in turn, which measures latency."""
 CLOCK = SystemClock()
 
 
@@ -92,14 +94,14 @@ def create_transaction(client: EtcdClient, value: bytes) -> Callable[[], object]
 
 def measure_writes() -> bool:
     """Print the figures for 1, 4 and 8 tenants, with one client each and with eight. The three kinds of writes take
-    turns. Return whether the cluster is fast enough."""
+    turns. Return whether the cluster is fast enough with eight."""
     is_fast = True
     with temporary_directory() as folder, run_etcd(folder, 3) as etcd:
         client = EtcdClient(etcd.endpoints, timeout_seconds=10)
         node = ManualNode("a", folder, client, CLOCK, ClusterSettings())
         print_line("acknowledged writes/s of memories with vectors")
         print_line("  clients each   tenants   bare etcd   cluster   share   single machine")
-        for clients, size in product((1, 8), (1, 4, 8)):
+        for clients, size in product((1, CLIENTS_UNDER_LOAD), (1, 4, 8)):
             names = [f"t{clients}-{size}-{each}" for each in range(size)]
             writers = [Writer.open(node, name, folder / name) for name in names]
             local_writers = [open_local_writer(folder / f"local-{name}") for name in names]
@@ -115,10 +117,10 @@ def measure_writes() -> bool:
                 rounds.append((measure_transaction_rate(transactions), *write_rates))
             bare, clustered, local = map(statistics.median, zip(*rounds, strict=True))
             share = statistics.median(rates[1] / rates[0] for rates in rounds)
-            is_fast &= share >= MIN_SHARE
+            is_fast &= clients < CLIENTS_UNDER_LOAD or share >= MIN_SHARE
             print_line(f"  {clients:12} {size:9} {bare:11,.0f} {clustered:9,.0f} {share:7.2f} {local:16,.0f}")
             for writer in (*writers, *local_writers):
                 writer.close()
         client.close()
-    print_line(f"  at least {MIN_SHARE} of bare etcd: {'ok' if is_fast else 'NO'}")
+    print_line(f"  with {CLIENTS_UNDER_LOAD} clients each, at least {MIN_SHARE} of bare etcd: {'ok' if is_fast else 'NO'}")
     return is_fast
