@@ -15,7 +15,7 @@ import orjson
 from engine.backup.storage import BackupStorage
 from engine.model.record_format import GENESIS
 from engine.refusals import RefusedError
-from memql.errors import conflict, unavailable
+from memql.errors import Refusal, conflict, unavailable
 
 FORMAT = 1
 """Version of the files of a backup."""
@@ -90,9 +90,13 @@ def load_document(storage: BackupStorage, name: str) -> dict[str, Any] | None:
         raise RefusedError(unavailable("BACKUP_DAMAGED", f"{name} in {storage} is damaged", "use another backup"))
     document: dict[str, Any] = orjson.loads(body)
     if document["format"] > FORMAT:
-        message = f"{storage} was written by a newer MemQL"
-        raise RefusedError(unavailable("BACKUP_NEWER", message, "use that version, or a newer one"))
+        raise RefusedError(refuse_newer_backup(storage))
     return document
+
+
+def refuse_newer_backup(storage: BackupStorage) -> Refusal:
+    message = f"{storage} was written by a newer version of MemQL"
+    return unavailable("BACKUP_NEWER", message, "install that version, or a later one")
 
 
 def write_document(

@@ -3,7 +3,7 @@
 import hashlib
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
-from engine.backup.manifest import Manifest, Segment
+from engine.backup.manifest import Manifest, Segment, refuse_newer_backup
 from engine.backup.storage import BackupStorage
 from engine.journal.salvage import check_records
 from engine.model.record_format import GENESIS, Record, RecordDamage, StoredRecord
@@ -94,6 +94,8 @@ def read_segments(storage: BackupStorage, manifest: Manifest) -> Iterator[list[t
         records: list[tuple[StoredRecord, Record]] = []
         for entry in check_records(read_segment(storage, manifest.segments, index), after, previous_hash):
             if isinstance(entry, RecordDamage):
+                if entry.is_newer:
+                    raise RefusedError(refuse_newer_backup(storage))
                 raise _damaged(storage, segment, f"the record at position {entry.position:,}: {entry.problem}")
             records.append(entry)
         after, previous_hash = segment.position, bytes.fromhex(segment.hash)

@@ -16,7 +16,7 @@ from engine.backup.segments import SEGMENT_BYTES, extend_segments, size_of, writ
 from engine.backup.storage import BackupStorage, StorageError
 from engine.clock import Clock
 from engine.journal.journal import JOURNAL_READ_ERRORS, read_last_record
-from engine.journal.recovery import JournalDamage, ProgressCallback, inspect_journal
+from engine.journal.recovery import JournalDamage, ProgressCallback, describe_newer_record, inspect_journal
 from engine.journal.salvage import JOURNAL_FILE, connect_read_only, walk_batches
 from engine.model.record_format import GENESIS, Record, RecordDamage, StoredRecord
 from engine.refusals import RefusedError
@@ -38,7 +38,7 @@ def back_up_tenant(
     try:
         inspection = inspect_journal(directory)
         if isinstance(inspection, JournalDamage):
-            return _damaged(tenant, str(inspection))
+            return inspection.to_refusal(tenant) if inspection.is_newer else _damaged(tenant, str(inspection))
         manifest = read_manifest(storage, tenant) or Manifest()
         if inspection is None:  # The tenant was created, but never used.
             if manifest.segments:
@@ -116,6 +116,8 @@ class _Writer:
         with closing(walk_batches(self._db, after, previous_hash)) as batches:
             for entry in chain.from_iterable(batches):
                 if isinstance(entry, RecordDamage):
+                    if entry.is_newer:
+                        raise RefusedError(describe_newer_record(entry).to_refusal(self._tenant))
                     message = f"the record at position {entry.position:,} is damaged: {entry.problem}"
                     raise RefusedError(_damaged(self._tenant, message))
                 if entry[0].position > end or size >= SEGMENT_BYTES:

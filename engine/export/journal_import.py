@@ -97,7 +97,9 @@ def _check_header(header: Mapping[str, Any]) -> Problem | None:
         hint = f'its first line begins with {{"format":"{FORMAT}","version":{VERSION}'
         return Problem("NO_EXPORT", "this is not an export", "", hint)
     if version > VERSION:
-        return Problem("NEWER_EXPORT", "a newer MemQL has written it", "version", "import it with that one")
+        return Problem(
+            "NEWER_EXPORT", "it was written by a newer version of MemQL", "version", "import it with that one"
+        )
     if header.get("complete") is not True or type(header.get("position")) is not int:
         message = f"it has only {header.get('contents', 'a part of a tenant')}"
         return Problem("PARTIAL_EXPORT", message, "complete", "an administrator can export a tenant completely")

@@ -10,7 +10,7 @@ import shutil
 import sqlite3
 from collections.abc import Callable
 from contextlib import closing
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from itertools import chain
 from pathlib import Path
 
@@ -46,6 +46,7 @@ from engine.journal.salvage import (
 from engine.journal.store_seal import read_seal
 from engine.model.events import Event, LossAccepted
 from engine.model.record_format import GENESIS, Record, RecordDamage, encode_record
+from memql.errors import Refusal, unavailable
 
 EVIDENCE = "evidence"
 SEAL_FILES = ("graph.seal", "vectors.seal", "text.seal")
@@ -54,6 +55,9 @@ TAIL_RECORDS = 200
 
 MIN_JOURNAL_BYTES = 4_096
 """Size of the smallest journal in bytes: one page."""
+
+JOURNAL_NEWER = "JOURNAL_NEWER"
+"""Code of a journal that is intact, but has a format that this release can't read."""
 
 ProgressCallback = Callable[[int, int], None]
 
@@ -69,7 +73,21 @@ class JournalDamage:
     expected_position: int
     hint: str = ""
 
+    @property
+    def is_newer(self) -> bool:
+        """Whether a newer release wrote the journal. It is not damaged then, and must never be repaired."""
+        return self.code == JOURNAL_NEWER
+
+    def to_refusal(self, tenant: str) -> Refusal:
+        """Return the refusal for a request that needs the journal of this tenant."""
+        if self.is_newer:
+            return unavailable(self.code, f"tenant `{tenant}` was {self.message}", self.hint)
+        hint = self.hint or f"memql recover --tenant {tenant}"
+        return unavailable(self.code, f"tenant `{tenant}` is damaged: {self}", hint)
+
     def __str__(self) -> str:
+        if self.is_newer:  # Its positions could not be read.
+            return f"{self.code}: {self.message} ({self.hint})"
         return (
             f"{self.code}: {self.message} (journal at {self.last_position:,}, acknowledged {self.expected_position:,})"
         )
@@ -147,14 +165,20 @@ def inspect_journal(directory: Path) -> JournalDamage | bool | None:
         return JournalDamage("JOURNAL_UNREADABLE", "the header of journal.db is damaged", 0, expected_position)
     with closing(connect_read_only(path)) as db:
         db.execute("BEGIN")  # A server may write meanwhile.
+        # This comes first: a newer file may have other tables, and must not be taken for an empty one.
+        (application,) = db.execute("PRAGMA application_id").fetchone()
+        (schema_version,) = db.execute("PRAGMA user_version").fetchone()
+        if application == APPLICATION_ID and schema_version > SCHEMA_VERSION:
+            details = f"journal.db has format {schema_version}; this MemQL reads up to {SCHEMA_VERSION}"
+            return _describe_newer_journal(details, expected_position)
         if not db.execute("SELECT 1 FROM sqlite_schema WHERE name = 'meta'").fetchone():
             if expected_position:
                 return JournalDamage(
                     "JOURNAL_LOST", f"journal.db is empty, but {witness_name} exists", 0, expected_position
                 )
             return None
-        if damage := _check_file_type(db):
-            return replace(damage, expected_position=expected_position)
+        if application != APPLICATION_ID:
+            return JournalDamage("JOURNAL_UNREADABLE", "journal.db is not a MemQL journal", 0, expected_position)
         (uid,) = db.execute("SELECT value FROM meta WHERE name = 'uid'").fetchone() or (None,)
         if uid is None:
             return JournalDamage(
@@ -176,7 +200,6 @@ def inspect_journal(directory: Path) -> JournalDamage | bool | None:
         is_index_valid = _check_last_records(db, position, expected_position)
         if isinstance(is_index_valid, JournalDamage):
             return is_index_valid
-        (schema_version,) = db.execute("PRAGMA user_version").fetchone()
         return is_index_valid and schema_version == SCHEMA_VERSION and not (directory / REPAIR_MARKER).exists()
 
 
@@ -187,15 +210,14 @@ def _has_sqlite_header(path: Path) -> bool:
         return path.stat().st_size >= MIN_JOURNAL_BYTES and file.read(16) == b"SQLite format 3\0"
 
 
-def _check_file_type(db: sqlite3.Connection) -> JournalDamage | None:
-    (application,) = db.execute("PRAGMA application_id").fetchone()
-    (version,) = db.execute("PRAGMA user_version").fetchone()
-    if application != APPLICATION_ID:
-        return JournalDamage("JOURNAL_UNREADABLE", "journal.db is not a MemQL journal", 0, 0)
-    if version > SCHEMA_VERSION:
-        message = f"journal.db has schema version {version}; this MemQL reads up to {SCHEMA_VERSION}: use a newer one"
-        return JournalDamage("JOURNAL_NEWER", message, 0, 0)
-    return None
+def _describe_newer_journal(details: str, expected_position: int) -> JournalDamage:
+    message = f"written by a newer version of MemQL: {details}"
+    return JournalDamage(JOURNAL_NEWER, message, 0, expected_position, "install that version, or a later one")
+
+
+def describe_newer_record(record: RecordDamage, expected_position: int = 0) -> JournalDamage:
+    """Return why a journal can't be used that has this record of a newer release."""
+    return _describe_newer_journal(f"record {record.position:,} was {record.problem}", expected_position)
 
 
 def _contains_commit(db: sqlite3.Connection, witness: commit_witness.WitnessState) -> bool:
@@ -214,6 +236,8 @@ def _check_last_records(db: sqlite3.Connection, position: int, expected_position
     records: list[Record] = []
     for entry in walk_records(db, (first or 1) - 1, row[0] if row else GENESIS):
         if isinstance(entry, RecordDamage):
+            if entry.is_newer:
+                return describe_newer_record(entry, expected_position)
             message = f"the record at position {entry.position} is damaged: {entry.problem}"
             return JournalDamage("RECORD_DAMAGED", message, position, max(expected_position, position))
         records.append(entry[1])
@@ -258,7 +282,7 @@ def _verify_records(directory: Path, progress: ProgressCallback) -> Verification
         )
     journal_damage = inspection if isinstance(inspection, JournalDamage) else None
     if inspection is None or (
-        journal_damage and journal_damage.code in ("JOURNAL_LOST", "JOURNAL_UNREADABLE", "JOURNAL_NEWER")
+        journal_damage and journal_damage.code in ("JOURNAL_LOST", "JOURNAL_UNREADABLE", JOURNAL_NEWER)
     ):
         return Verification(0, 0, GENESIS, None, journal_damage, True)
     count, last, missing_content, is_index_valid = 0, (0, GENESIS), MissingContent(), True
@@ -267,6 +291,8 @@ def _verify_records(directory: Path, progress: ProgressCallback) -> Verification
         try:
             for entry in chain.from_iterable(walk_batches(db)):
                 if isinstance(entry, RecordDamage):
+                    if entry.is_newer:
+                        return Verification(count, *last, None, describe_newer_record(entry), is_index_valid)
                     return Verification(count, last[0], last[1], entry, journal_damage, is_index_valid)
                 stored_record, record = entry
                 missing_content.add(stored_record, record)
@@ -280,6 +306,16 @@ def _verify_records(directory: Path, progress: ProgressCallback) -> Verification
     positions = missing_content.unexplained_positions
     record_damage = RecordDamage(positions[0], "content is missing, but was not erased") if positions else None
     return Verification(count, last[0], last[1], record_damage, journal_damage, is_index_valid)
+
+
+def find_newer_format(directory: Path) -> JournalDamage | None:
+    """Return the reason if a newer release wrote the journal or one of its records. This reads all of them: each has
+    the lowest version that its events need, so older versions may follow a newer one."""
+    try:
+        damage = verify_journal(directory).journal_damage
+    except JOURNAL_READ_ERRORS:  # Such a file is damaged, and may be recovered.
+        return None
+    return damage if damage and damage.is_newer else None
 
 
 @dataclass(frozen=True, slots=True)

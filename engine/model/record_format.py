@@ -86,10 +86,12 @@ class StoredRecord:
 
 @dataclass(frozen=True, slots=True)
 class RecordDamage:
-    """A stored record that differs from what was written, and how."""
+    """A stored record that differs from what was written, and how. With `is_newer`, it is intact, but has a version
+    that this release can't read."""
 
     position: int
     problem: str
+    is_newer: bool = False
 
 
 _USER_FIELDS = ("labels", "properties", "reason", "description", "statement")
@@ -338,6 +340,7 @@ def decode_record(
             return RecordDamage(
                 stored_record.position,
                 f"written in record version {stored_version}; this MemQL reads up to {current_version}",
+                is_newer=True,
             )
         for version in range(stored_version, current_version):
             header = upgrades[version](header)

@@ -18,7 +18,7 @@ from engine.durable_files import create_directory, sync_directory
 from engine.environment import Environment
 from engine.journal.commit_witness import read_witness
 from engine.journal.record_log import NOT_OWNER
-from engine.journal.recovery import EVIDENCE, JournalDamage, LossRecovery, accept_loss
+from engine.journal.recovery import EVIDENCE, JournalDamage, LossRecovery, accept_loss, find_newer_format
 from engine.journal.salvage import JOURNAL_FILE, WITNESS_FILE
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import LocalTenants, OpenedLog, TenantSource, check_tenant_name
@@ -173,8 +173,7 @@ class TenantRegistry:
             if not isinstance(tenant, Tenant):
                 self._remove_entry(name)
         if isinstance(tenant, JournalDamage):
-            hint = tenant.hint or f"memql recover --tenant {name}"
-            return unavailable(tenant.code, f"tenant `{name}` is damaged: {tenant}", hint)
+            return tenant.to_refusal(name)
         if isinstance(tenant, Refusal):
             return tenant
         with self._condition:
@@ -331,6 +330,8 @@ class TenantRegistry:
                 return refusal
             if not self.directory(name).exists():
                 return not_found("tenant", name, "tenant")
+            if newer_journal := find_newer_format(self.directory(name)):  # Its records would count as lost.
+                return newer_journal.to_refusal(name)
             return accept_loss(self.directory(name), self.clock, actor)
 
     @contextmanager

@@ -42,10 +42,8 @@ def recover(
             "Nothing to do."
         )
         return
-    if verification.journal_damage and verification.journal_damage.code == "JOURNAL_NEWER":
-        exit_with_problems(
-            [f"{tenant} is not damaged: {verification.journal_damage}; use the version of MemQL that wrote it"]
-        )
+    if verification.journal_damage and verification.journal_damage.is_newer:
+        exit_with_problems(verification.journal_damage.to_refusal(tenant).problems)
     typer.echo(f"{tenant} is {format_verdict(verification)}")
     if not accept_loss:
         typer.echo(

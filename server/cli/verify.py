@@ -24,7 +24,7 @@ def verify(options: DataOptions, tenant: TenantFilter = None, output_format: For
     """
     from engine.journal import recovery
 
-    rows, is_damaged = [], False
+    rows, exit_code = [], ExitCode.OK
     for name, directory in find_tenants(options.settings, tenant).items():
         with show_progress(f"reading {name}") as on_progress:
             verification = recovery.verify_journal(directory, on_progress)
@@ -37,14 +37,17 @@ def verify(options: DataOptions, tenant: TenantFilter = None, output_format: For
                 "verdict": format_verdict(verification),
             }
         )
-        is_damaged = is_damaged or not verification.is_intact
+        if verification.journal_damage and verification.journal_damage.is_newer:
+            exit_code = max(exit_code, ExitCode.FAILED)
+        elif not verification.is_intact:
+            exit_code = ExitCode.DAMAGE
     print_rows(rows, output_format)
-    raise typer.Exit(ExitCode.DAMAGE if is_damaged else ExitCode.OK)
+    raise typer.Exit(exit_code)
 
 
 def format_verdict(verification: "Verification") -> str:
     if verification.record_damage:
         return f"damaged at position {verification.record_damage.position:,}: {verification.record_damage.problem}"
-    if verification.journal_damage:
-        return f"damaged: {verification.journal_damage}"
+    if damage := verification.journal_damage:
+        return str(damage) if damage.is_newer else f"damaged: {damage}"
     return "sound" if verification.is_index_valid else "sound; its index will be rebuilt when it is next opened"
