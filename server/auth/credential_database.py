@@ -5,18 +5,21 @@ import os
 import sqlite3
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from pathlib import Path
 from typing import TypeVar
 
 from engine.clock import Clock
 from engine.durable_files import sync_directory
+from engine.refusals import RefusedError
 from memql.errors import Refusal, unavailable
 from server.auth import api_key_format
 
 T = TypeVar("T")
 
 KEYS_FILE, SECRET_FILE = "keys.db", "keys.secret"
+KEYS_FORMAT = 1
+"""Version of the file, in SQLite's `user_version`. Release 0.1.0 wrote the first version, and left that number at 0."""
 SECRET_BYTES = 32
 SECRET_CHECK = "memql keys"
 
@@ -76,6 +79,8 @@ class CredentialDatabase:
                 self._db = self._db or self._open()
                 with _transaction(self._db) as db:
                     return work(db)
+            except RefusedError as error:
+                return error.refusal
             except SecretMismatchError:
                 message = f"{SECRET_FILE} is not the secret that the keys were created with"
                 return unavailable("KEYS_UNREADABLE", message, self.secret_hint)
@@ -90,6 +95,9 @@ class CredentialDatabase:
 
     def _open(self) -> sqlite3.Connection:
         path = self._data / KEYS_FILE
+        if path.exists():  # before anything is written, even a missing secret
+            with closing(sqlite3.connect(path)) as db:
+                check_keys_format(db)
         self._secret = _read_secret(self._data / SECRET_FILE, self._clock)
         # Create the file before SQLite does: the write-ahead log inherits its permissions.
         os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600))
@@ -99,6 +107,8 @@ class CredentialDatabase:
             db.execute("PRAGMA journal_mode = WAL")
             db.execute("PRAGMA synchronous = FULL")
             db.executescript(_TABLES)
+            if not db.execute("PRAGMA user_version").fetchone()[0]:
+                db.execute(f"PRAGMA user_version = {KEYS_FORMAT}")
             expected = self.digest(SECRET_CHECK)
             row = db.execute("SELECT digest FROM secret").fetchone()
             if row is None:
@@ -113,6 +123,15 @@ class CredentialDatabase:
 
 class SecretMismatchError(Exception):
     """The secret is not the one that the stored digests were made with."""
+
+
+def check_keys_format(db: sqlite3.Connection) -> None:
+    """Raise `RefusedError` if a newer release wrote the file. It could restrict keys in ways that this one ignores."""
+    (version,) = db.execute("PRAGMA user_version").fetchone()
+    if version > KEYS_FORMAT:
+        details = f"it has format {version}; this MemQL reads up to {KEYS_FORMAT}"
+        message = f"{KEYS_FILE} was written by a newer version of MemQL: {details}"
+        raise RefusedError(unavailable("KEYS_NEWER", message, "install that version, or a later one"))
 
 
 @contextmanager

@@ -11,15 +11,17 @@ from contextlib import closing
 from pathlib import Path
 
 from engine.durable_files import create_directory
-from server.auth.credential_database import KEYS_FILE, SECRET_FILE, create_private_file
+from server.auth.credential_database import KEYS_FILE, SECRET_FILE, check_keys_format, create_private_file
 
 
 def read_key_files(data: Path) -> dict[str, str]:
-    """Return the files of the key store by name, in base64; none if no key was created yet. A server may use them."""
+    """Return the files of the key store by name, in base64; none if no key was created yet. A server may use them.
+    Raises `RefusedError` if a newer release wrote them."""
     if not (data / KEYS_FILE).exists():
         return {}
     uri = f"{(data / KEYS_FILE).absolute().as_uri()}?mode=ro"
     with closing(sqlite3.connect(uri, uri=True)) as source, closing(sqlite3.connect(":memory:")) as copy:
+        check_keys_format(source)
         source.backup(copy)
         copy.executescript("DROP TABLE IF EXISTS sessions; VACUUM")  # VACUUM also removes the deleted content
         files = {KEYS_FILE: copy.serialize(), SECRET_FILE: (data / SECRET_FILE).read_bytes()}
@@ -27,9 +29,15 @@ def read_key_files(data: Path) -> dict[str, str]:
 
 
 def restore_key_files(data: Path, files: Mapping[str, str]) -> bool:
-    """Write the files of the key store. Return False, and change nothing, if the data directory has keys."""
+    """Write the files of the key store. Return False, and change nothing, if the data directory has keys.
+    Raises `RefusedError` if a newer release wrote the files."""
     if not files or (data / KEYS_FILE).exists():
         return False
+    with closing(sqlite3.connect(":memory:")) as copy:
+        content = bytearray(base64.b64decode(files[KEYS_FILE]))
+        content[18:20] = b"\1\1"  # SQLite opens an image in memory only if its header says that it has no WAL.
+        copy.deserialize(content)
+        check_keys_format(copy)
     create_directory(data)
     (data / SECRET_FILE).unlink(missing_ok=True)
     for name in (SECRET_FILE, KEYS_FILE):  # The keys come last: without them, an interrupted restore can be repeated.

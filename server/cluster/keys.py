@@ -2,6 +2,7 @@
 
 | key | value |
 |---|---|
+| `format` | version of all these keys and values; release 0.1.0 wrote the first version without this key |
 | `node/<node>` | URL of the node; with its lease |
 | `report/<node>` | what the node last reported about itself; it stays when the node is gone |
 | `drain/<node>` | empty: the node gives its shards to the others; with its lease if it only stops |
@@ -38,6 +39,10 @@ class ClusterKeys:
 
     def _key(self, *parts: str) -> bytes:
         return "/".join(("/memql", self.name, *parts)).encode()
+
+    @cached_property
+    def format(self) -> bytes:
+        return self._key("format")
 
     @cached_property
     def nodes(self) -> bytes:

@@ -28,6 +28,7 @@ from server.cluster.copies.usage_reports import UsageReports
 from server.cluster.credentials import SharedCredentials
 from server.cluster.etcd import EtcdError, Put
 from server.cluster.keys import ClusterKeys
+from server.cluster.log.format_version import check_log_format, record_log_format
 from server.cluster.member_file import Member, find_member
 from server.cluster.membership import STOP_SECONDS, Membership
 from server.cluster.operations.administration import EtcdAdministration
@@ -89,11 +90,16 @@ class ClusterNode:
         self._threads: list[threading.Thread] = []
 
     def find_start_problem(self) -> Problem | None:
-        """Wait for etcd. Return why this node can't join the cluster."""
+        """Wait for etcd. Return why this node can't join the cluster; if it can, record the format of the log."""
         deadline = self._clock.monotonic() + _CONNECT_SECONDS
         while True:
             try:
-                return find_join_problem(self._member, self.administration.list_nodes())
+                if refusal := check_log_format(self._etcd, self._keys):
+                    return refusal.problems[0]
+                if problem := find_join_problem(self._member, self.administration.list_nodes()):
+                    return problem
+                record_log_format(self._etcd, self._keys)
+                return None
             except EtcdError:
                 if self._clock.monotonic() > deadline:
                     hint = "start it, and check the addresses and certificates"

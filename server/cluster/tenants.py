@@ -11,7 +11,7 @@ from engine.clock import Clock, ClusterClock
 from engine.journal.item_index import ItemIndex
 from engine.journal.journal import Journal, JournalError
 from engine.journal.record_log import NOT_OWNER
-from engine.journal.recovery import JournalDamage, open_journal, set_aside_journal
+from engine.journal.recovery import JOURNAL_NEWER, JournalDamage, open_journal, set_aside_journal
 from engine.journal.salvage import JOURNAL_FILE, connect_read_only, find_uid, read_uid, walk_batches
 from engine.model.record_format import GENESIS, RecordDamage
 from engine.refusals import RefusedError
@@ -22,12 +22,13 @@ from server.cluster.etcd import Condition, Delete, Etcd, EtcdError, Get, KeyValu
 from server.cluster.keys import DELETED, ClusterKeys, encode_number
 from server.cluster.log.archive import ClusterArchive
 from server.cluster.log.cluster_log import LOG_DIFFERS, ClusterLog
+from server.cluster.log.format_version import check_log_format
 from server.cluster.log.space import EtcdSpace
 from server.cluster.log.tail import LogMismatchError, LogTail, TailChangedError, TrimMark
 from server.cluster.membership import Membership, Ownership
 from server.config.cluster_settings import ClusterSettings
 
-_INTACT = ("DISK_FULL", "JOURNAL_NEWER")
+_INTACT = ("DISK_FULL", JOURNAL_NEWER)
 """Codes of journals that can't be opened, but are not damaged."""
 _UID_SECONDS = 5.0
 """Time for which the uid of a tenant is remembered. The tenant may be deleted, and another one get its name."""
@@ -152,6 +153,9 @@ class ClusterTenants:
         uid = read_uid(directory)
         assert uid, "the journal was just written"
         try:
+            # `memql restore` calls this beside a node, which may have another release.
+            if refusal := check_log_format(self.etcd, self.keys):
+                return refusal
             self._identify_archive()
             key = self.keys.tenants + name.encode()
             existing = self.etcd.transact((), (Get(key),)).responses[0]

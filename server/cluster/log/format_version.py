@@ -1,0 +1,28 @@
+"""The version of what a cluster stores in etcd: the logs of its tenants, its credentials, and all other keys.
+
+Records and the manifests of the archive have versions of their own.
+"""
+
+from memql.errors import Refusal, unavailable
+from server.cluster.etcd import Condition, Etcd, Get, Put
+from server.cluster.keys import ClusterKeys, encode_number
+
+LOG_FORMAT = 1
+"""The version that this release writes. It has a key of its own, which release 0.1.0 never reads, so that nodes of
+both releases can run side by side."""
+
+
+def check_log_format(etcd: Etcd, keys: ClusterKeys) -> Refusal | None:
+    """Return a refusal if a newer release wrote the log of the cluster. Changes nothing. Raises `EtcdError`."""
+    pairs = etcd.transact((), (Get(keys.format),)).responses[0]
+    version = int(pairs[0].value, 16) if pairs else 1
+    if version <= LOG_FORMAT:
+        return None
+    details = f"it has format {version}; this MemQL reads up to {LOG_FORMAT}"
+    message = f"the log of the cluster `{keys.name}` was written by a newer version of MemQL: {details}"
+    return unavailable("CLUSTER_VERSION", message, "install that version here, or a later one")
+
+
+def record_log_format(etcd: Etcd, keys: ClusterKeys) -> None:
+    """Write the version, unless the cluster has one. Raises `EtcdError`."""
+    etcd.transact((Condition(keys.format, 0),), (Put(keys.format, encode_number(LOG_FORMAT)),))
