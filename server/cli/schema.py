@@ -16,13 +16,12 @@ def print_schema(
 ) -> None:
     """Print the GraphQL schema.
 
-    With --against, print the changes that would break clients of a released schema, with exit code 4, or nothing if
-    there are none. A field may be removed once the date in its deprecation is over: @deprecated(reason: "removed after
-    2027-01-31; use X").
+    With --against, print the changes that would break clients of the schema in FILE, with exit code 4, or nothing
+    if there are none. Save the schema that your program was written against, and compare it before you upgrade.
 
     [bold]memql schema > schema.graphql[/bold]
 
-    [bold]memql schema --against released.graphql[/bold]
+    [bold]memql schema --against schema.graphql[/bold]
     """
     from server.graphql.schema import schema_text
 

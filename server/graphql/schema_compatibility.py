@@ -1,7 +1,8 @@
-"""Find changes of the schema that break clients of the released one.
+"""Find changes of the schema that break clients of an earlier one, for `memql schema --against FILE`.
 
-`released.graphql` is the schema as it was last released. A field, argument, input field or enum value of it may be
-removed after the date in its deprecation: `@deprecated(reason: "… removed after 2027-01-31; use X")`.
+The removal of a field, argument, input field or enum value is not reported if the earlier schema announced it for a
+date that has passed: `@deprecated(reason: "… removed after 2027-01-31; use X")`. The tests in `tests/releases/` make no
+such exception: nothing that was released may be removed.
 """
 
 import re

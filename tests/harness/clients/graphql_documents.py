@@ -28,7 +28,7 @@ def find_documents(schema: GraphQLSchema) -> Iterator[tuple[str, DocumentNode]]:
         text = path.read_text("utf-8")
         for document_text in (*_CODE_BLOCK.findall(text), *(json.loads(each) for each in _JSON_QUERY.findall(text))):
             yield from _parse_if_valid(schema, path, document_text, visited_texts)
-    for path in sorted({*ROOT.rglob("*.graphql")} - {ROOT / "schema.graphql", ROOT / "released.graphql"}):
+    for path in sorted({*ROOT.rglob("*.graphql")} - {*ROOT.rglob("schema.graphql")}):
         if "node_modules" not in path.parts and ".venv" not in path.parts:
             yield from _parse_if_valid(schema, path, path.read_text("utf-8"), visited_texts)
     for folder in ("server", "tests", "bench"):

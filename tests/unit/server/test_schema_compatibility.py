@@ -7,8 +7,6 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from engine.clock import SystemClock
-from memql.types.values import instant
 from server.cli.main import app
 from server.graphql.schema import schema_text
 from server.graphql.schema_compatibility import find_breaks, find_undated_deprecations
@@ -101,15 +99,9 @@ def test_deprecation_needs_a_date_and_a_replacement() -> None:
     assert find_undated_deprecations(RELEASED) == find_undated_deprecations(schema_text()) == []
 
 
-def test_schema_is_compatible_with_the_released_one() -> None:
-    """Run `memql schema > released.graphql` when a version is released, and never otherwise."""
-    today = instant(SystemClock().now()).date()
-    assert find_breaks((ROOT / "released.graphql").read_text("utf-8"), schema_text(), today) == []
-
-
 def test_schema_command_lists_breaking_changes(tmp_path: Path) -> None:
     """Its exit code then stops a build."""
-    released_file = tmp_path / "released.graphql"
+    released_file = tmp_path / "earlier.graphql"
     text = schema_text().replace("type Query {", 'type Query {\n  """A removed field."""\n  gone: Int\n')
     released_file.write_text(text, "utf-8")
     result = CliRunner().invoke(app, ["schema", "--against", str(released_file)])

@@ -1,0 +1,155 @@
+"""Record the interfaces and the stored files of this tree as a release: `python -m tests.releases.record`.
+
+It creates the folder of `server.__version__` beside this file, and needs `etcd`. A recorded release is never rewritten.
+"""
+
+import asyncio
+import json
+import lzma
+import shutil
+import subprocess
+import sys
+import tarfile
+import tempfile
+from contextlib import closing
+from pathlib import Path
+
+import httpx
+
+from server import __version__
+from server.cluster.etcd import Get, prefix_end
+from server.cluster.etcd_client import EtcdClient
+from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.repository import ROOT
+from tests.harness.servers.etcd_process import create_node_directory, run_etcd
+from tests.releases import interfaces, sample_data
+from tests.releases.release_files import FOLDER, KEY_PREFIX, ask
+from tests.server.conftest import Caller, run_server
+
+_ME = "{ me { principal kind role scopes owners tenant } }"
+_KEYS = "{ keys { id name principal role scopes createdAt createdBy expiresAt revokedAt follows } }"
+
+
+def main() -> None:
+    release = FOLDER / __version__
+    if release.exists():
+        sys.exit(f"{release} exists, and a release is never rewritten. Raise the version in server/__init__.py first.")
+    if shutil.which("etcd") is None:
+        sys.exit("etcd is not installed: apt-get install etcd-server")
+    with tempfile.TemporaryDirectory() as directory:
+        work = Path(directory)
+        draft = work / "release"  # A failure must not leave half a release.
+        draft.mkdir()
+        asyncio.run(record_interfaces(draft, work))
+        record_client(draft)
+        asyncio.run(record_data(draft, work))
+        asyncio.run(record_cluster(draft, work))
+        shutil.copytree(draft, release)
+    sys.stdout.write(f"recorded {release}\n")
+
+
+async def record_interfaces(release: Path, work: Path) -> None:
+    lists = {name: list(list_lines()) for name, list_lines in interfaces.LISTS.items()}
+    lists["mcp_tools"] = await interfaces.list_mcp_tools()
+    async with run_server(work / "empty") as caller:
+        lists["routes"] = await interfaces.list_routes(caller)
+    for name, lines in lists.items():
+        (release / f"{name}.txt").write_text("".join(f"{line}\n" for line in lines), "utf-8")
+    (release / "schema.graphql").write_text(interfaces.print_bare_schema(), "utf-8")
+
+
+def record_client(release: Path) -> None:
+    run_memql("codegen", (FOLDER / "client_operations.graphql").relative_to(ROOT), "--out", release / "client")
+    shutil.copy(FOLDER / "client_program.py", release)
+
+
+async def record_data(release: Path, work: Path) -> None:
+    """Write a data directory with two tenants, its backup, an export of one tenant, and the answers."""
+    data = work / "data"
+    create_node_directory(data)  # Its secret for keys is all zeros.
+    async with run_server(data) as caller:  # Without an embedder, so that a record adds the vector later.
+        await caller.do("remember", text="The lighthouse is painted every spring.")
+    async with run_server(data, HashEmbedder(), consolidate=True, clock=sample_data.SampleClock()) as caller:
+        await sample_data.write_items(caller)
+        await caller.ask('mutation { createTenant(input: {name: "second"}) { __typename } }')
+        await caller.ask('mutation { remember(input: {text: "The cellar is dry."}) { __typename } }', "second")
+        keys = await sample_data.create_keys(caller)
+        await caller.ask("{ position(waitForMemories: true) }")
+    async with run_server(data, HashEmbedder()) as caller:
+        answers = await answer_questions(caller, keys)
+        question = {"name": "second tenant", "query": "{ memories { nodes { id text } } }", "tenant": "second"}
+        answers["other_tenants"] = [question | {"answer": await ask(caller.http, question)}]
+        answers["repeated_write"] = {
+            "input": sample_data.REPEATED_WRITE,
+            "receipt": await caller.do("remember", **sample_data.REPEATED_WRITE),
+        }
+    write_json(release / "answers.json", answers | {"erased_word": sample_data.ERASED_WORD})
+    pack(data, release / "data.tar.xz")  # before the backup, which notes its path there
+    run_memql("backup", work / "backup", "--data", data)
+    pack(work / "backup", release / "backup.tar.xz")
+    run_memql("export", work / "export.jsonl", "--vectors", "--data", data, "--set", "embedder=none")
+    (release / "export.jsonl.xz").write_bytes(lzma.compress((work / "export.jsonl").read_bytes()))
+
+
+async def record_cluster(release: Path, work: Path) -> None:
+    """Write the log of a cluster whose older records are in the archive, and whose newest ones are only in etcd."""
+    cluster = work / "cluster"
+    cluster.mkdir()
+    with run_etcd(work) as etcd, closing(EtcdClient(etcd.endpoints)) as client:
+        settings = {"cluster.name": "test", "cluster.archive": cluster / "archive"}
+        (node,) = etcd.create_nodes(work, 1, **settings)
+        node.start()
+        async with httpx.AsyncClient(base_url=node.url.removesuffix("/graphql"), timeout=60) as http:
+            caller = Caller(http, tenants=None)
+            await sample_data.write_items(caller)  # Its erasure moves all records to the archive.
+            await caller.do("remember", text="This record is only in etcd.")
+            answers = await answer_questions(caller, await sample_data.create_keys(caller), has_embedder=False)
+        node.kill()
+        state = client.transact((), (Get(b"/memql/", prefix_end(b"/memql/")),))
+    # Keys with a lease end with their node.
+    values = {pair.key.decode(): pair.value.hex() for pair in state.responses[0] if not pair.lease}
+    assert any("/log/" in key for key in values), "etcd has no records"
+    assert any(cluster.rglob("*.records")), "the archive has no records"
+    write_json(cluster / "etcd.json", {"revision": state.revision, "values": values})
+    write_json(cluster / "answers.json", answers)
+    pack(cluster, release / "cluster.tar.xz")
+
+
+async def answer_questions(caller: Caller, keys: dict[str, str], *, has_embedder: bool = True):
+    """Return the questions about the default tenant and about these keys, each with its answer."""
+    position = (await caller.ask("{ position }"))["position"]
+    questions = {
+        "tenant": sample_data.list_questions(position, has_embedder=has_embedder),
+        "keys": [
+            {"name": "list of keys", "query": _KEYS},
+            *({"name": f"{name} key", "query": _ME, "key": key.removeprefix(KEY_PREFIX)} for name, key in keys.items()),
+        ],
+    }
+    for question in (*questions["tenant"], *questions["keys"]):
+        question["answer"] = await ask(caller.http, question)
+        assert ("error" in question["answer"]) == (question["name"] in ("revoked key", "rotated key")), question
+    return questions
+
+
+def run_memql(*arguments: object) -> None:
+    subprocess.run([sys.executable, "-m", "server.cli", *map(str, arguments)], cwd=ROOT, check=True)
+
+
+def write_json(path: Path, value: object) -> None:
+    path.write_text(json.dumps(value, ensure_ascii=False, indent=1) + "\n", "utf-8")
+
+
+def pack(directory: Path, archive_path: Path) -> None:
+    """Write the files of a directory to an archive, without the name of their owner."""
+
+    def remove_owner(member: tarfile.TarInfo) -> tarfile.TarInfo:
+        member.uid, member.gid, member.uname, member.gname = 0, 0, "", ""
+        return member
+
+    with tarfile.open(archive_path, "w:xz") as archive:
+        for path in sorted(directory.iterdir()):
+            archive.add(path, path.name, filter=remove_owner)
+
+
+if __name__ == "__main__":
+    main()

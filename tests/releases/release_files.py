@@ -1,0 +1,71 @@
+"""Find the recorded releases, unpack their files, and compare answers with the recorded ones."""
+
+import json
+import tarfile
+from collections.abc import Iterator
+from pathlib import Path
+
+FOLDER = Path(__file__).parent
+RELEASES = sorted(path for path in FOLDER.glob("[0-9]*") if path.is_dir())
+KEY_PREFIX = "mk_"
+"""Keys are recorded without it, since scanners for leaked credentials look for it."""
+
+
+def unpack(archive_path: Path, directory: Path, is_selected=lambda name: True) -> Path:
+    """Extract the selected files of an archive to a directory, and return it."""
+    with tarfile.open(archive_path) as archive:
+        archive.extraction_filter = getattr(tarfile, "data_filter", None)  # Python 3.11.2 has none.
+        archive.extractall(directory, [member for member in archive if is_selected(member.name)])
+    return directory
+
+
+def read_json(path: Path):
+    return json.loads(path.read_text("utf-8"))
+
+
+async def ask(http, question):
+    """Send a question to a server. Return its data, or the code of its first error."""
+    headers = {f"x-memql-{name}": question[name] for name in ("tenant", "principal") if name in question}
+    if "key" in question:
+        headers["authorization"] = f"Bearer {KEY_PREFIX}{question['key']}"
+    request = {"query": question["query"], "variables": question.get("variables", {})}
+    body = (await http.post("/graphql", json=request, headers=headers)).json()
+    return {"error": body["errors"][0]["extensions"]["code"]} if "errors" in body else body["data"]
+
+
+async def find_changed_answers(http, questions) -> list[str]:
+    """Ask recorded questions again. Return where the answers differ from the recorded ones."""
+    assert questions
+    differences = []
+    for question in questions:
+        answer = await ask(http, question)
+        if question["name"] == "catalog":  # A later release may have more built-in names.
+            answer = _select_names(question["answer"], answer)
+        differences += find_differences(question["answer"], answer, question["name"])
+    return differences
+
+
+def _select_names(recorded, current):
+    """Return `current` with only the members of lists that `recorded` has, in that order."""
+    if isinstance(recorded, dict) and isinstance(current, dict):
+        return {key: _select_names(recorded.get(key), value) for key, value in current.items()}
+    if isinstance(recorded, list) and isinstance(current, list):
+        by_name = {_name_of(member): member for member in current}
+        return [_select_names(member, by_name.get(_name_of(member))) for member in recorded]
+    return current
+
+
+def _name_of(member):
+    return member["name"] if isinstance(member, dict) else member
+
+
+def find_differences(recorded, current, place: str) -> Iterator[str]:
+    """Yield where a value of JSON differs from the recorded one. Objects may have more keys."""
+    if isinstance(recorded, dict) and isinstance(current, dict) and recorded.keys() <= current.keys():
+        for key, value in recorded.items():
+            yield from find_differences(value, current[key], f"{place}.{key}")
+    elif isinstance(recorded, list) and isinstance(current, list) and len(recorded) == len(current):
+        for index, pair in enumerate(zip(recorded, current, strict=True)):
+            yield from find_differences(*pair, f"{place}[{index}]")
+    elif recorded != current:
+        yield f"{place} was {recorded!r:.300}, and is now {current!r:.300}"

@@ -1,0 +1,157 @@
+"""The data that a release stores for later ones, and the questions whose answers it records.
+
+The sentences are model-written, and the people in them are invented.
+"""
+
+from engine.clock import SystemClock
+from server.auth.api_key_format import ID_BYTES, SECRET_BYTES
+
+ERASED_WORD = "zanzibarite"
+"""Only the erased event has this word."""
+REPEATED_WRITE = {"text": "The ferry leaves at seven.", "idempotencyKey": "ferry"}
+
+_ITEMS = """
+    items(first: 200, lifecycle: [CURRENT, ENDED, FORGOTTEN, UPCOMING]) {
+        nodes {
+            id kind version owner domain labels externalKey metadata erased retiredAt
+            history { version properties validFrom validTo recordedAt provenance { actor command position reason } }
+            sources { id }
+        }
+    }
+"""
+_RELATIONS = """
+    MATCH (a)-[r]->(b) RETURN r.id, type(r), a.id, b.id, r.weight, r.version, r.valid_from, properties(r) ORDER BY r.id
+"""
+_PROPERTIES = "properties { name type }"
+_CATALOG = f"""
+    catalog {{
+        open labels kinds {{ name prefix text {_PROPERTIES} }} relations {{ name acyclic {_PROPERTIES} }}
+        predicates {{ name category functional }}
+    }}
+"""
+_ROWS = "query ($query: String!) { memql(query: $query) { ... on MemqlResult { rows } } }"
+_BEST_HIT = """query ($text: String!, $weights: SearchWeights) {
+    search(input: {text: $text, weights: $weights}, first: 1) { edges { node { id } } }
+}"""
+_AUDIT = """query ($position: Position!) {
+    audit(first: 200, asOf: {position: $position}) { nodes { position recordedAt actor command reason statement } }
+}"""
+_EARLIER = """query ($position: Position!) {
+    items(first: 200, asOf: {position: $position}) { nodes { id version properties } }
+}"""
+
+
+class SampleClock(SystemClock):
+    """A clock by which API keys are one repeated byte, so that nobody takes them for real ones."""
+
+    key_count = 0
+
+    def entropy(self, count):
+        if count != ID_BYTES + SECRET_BYTES:
+            return super().entropy(count)
+        self.key_count += 1
+        return bytes([self.key_count]) * count
+
+
+def list_questions(position, *, has_embedder=True):
+    """Return the questions about a tenant whose last record has that position."""
+    questions = [
+        {"name": "items", "query": f"{{ {_ITEMS} }}"},
+        {"name": "what Ada sees", "query": "{ items(first: 200) { nodes { id } } }", "principal": "ada"},
+        {"name": "relations", "query": _ROWS, "variables": {"query": _RELATIONS}},
+        {"name": "catalog", "query": f"{{ {_CATALOG} }}"},
+        {"name": "audit log", "query": _AUDIT, "variables": {"position": position}},
+        {"name": "an earlier position", "query": _EARLIER, "variables": {"position": position // 2}},
+    ]
+    for store in ("text", "vector") if has_embedder else ("text",):
+        weights = {"text": 0, "vector": 0, "graph": 0, store: 1}
+        variables = {"text": "The ferry leaves at seven.", "weights": weights}
+        questions.append({"name": f"search by {store}", "query": _BEST_HIT, "variables": variables})
+    return questions
+
+
+async def write_items(caller):
+    """Write every kind of item and of change to the default tenant."""
+
+    async def write(mutation, /, **input_):
+        return (await caller.do(mutation, **input_))["ids"][0]
+
+    await caller.do("declareLabel", label="Pinned")
+    await caller.do("declareKind", name="Recipe", text="title", properties=[{"name": "title", "type": "STRING"}])
+    await caller.do("declareProperty", kind="Recipe", name="baked_on", type="DATE")
+    await caller.do("declareRelationKind", name="BAKES", properties=[{"name": "times", "type": "INTEGER"}])
+    await caller.do("declarePredicate", name="rows_for", category="relationship", functional=True)
+
+    await caller.do("createStream", name="kitchen", externalKey="kitchen", owner="ada")
+    sentences = (
+        ("Ada", "I live in Lisbon and I work at the harbour office."),
+        ("Bob", "I drink black coffee every morning, without sugar."),
+        ("Ada", "I will send the tide tables to Bob by Friday."),
+        ("Cleo", f"My locker at the boathouse has the code word {ERASED_WORD}."),
+        ("Bob", " ".join(f"On day {day} of the trip we rowed past buoy number {day * 7}." for day in range(1, 26))),
+    )
+    events = [
+        {"author": author, "role": "user", "content": content, "occurredAt": f"2024-05-0{day}T09:00:00Z"}
+        for day, (author, content) in enumerate(sentences, 1)
+    ]
+    stream = {"key": "kitchen", "owner": "ada"}
+    event_ids = (await caller.do("recordEvents", stream=stream, events=events))["ids"]
+    await caller.ask("{ position(waitForMemories: true) }")
+
+    await caller.do("remember", **REPEATED_WRITE)
+    tea = await write(
+        "remember", text="Ada drinks green tea.", owner="ada", tags=["drinks"], labels=["Pinned"], importance=0.75,
+        metadata={"source": {"page": 3}}, externalKey="tea", validFrom="2024-01-01T00:00:00Z",
+    )  # fmt: skip
+    await caller.do("remember", text="Bob keeps a diary of the weather. Ünïcödé: 天気 ⛵", owner="bob")
+    await caller.do("remember", text="The office closes at noon on Saturdays.", domain="ORGANIZATION")
+    await caller.do("remember", text="Answer in short sentences.", owner="scribe", domain="AGENT")
+    dora = await write("rememberEntity", name="Dora", category="person", aliases=["Dot"])
+    await caller.do("rememberFact", subject={"id": dora}, predicate="rows_for", object="the harbour club")
+    await caller.do(
+        "rememberInsight", text="Mornings begin with a hot drink.", links=[{"kind": "ABOUT", "target": {"id": dora}}]
+    )
+    goal = await write("rememberGoal", title="Repair the boat", dueAt="2024-09-01T00:00:00Z", priority=2)
+    varnish = await write("rememberTask", title="Buy varnish", partOf={"id": goal}, assignee="Dora")
+    await caller.do("rememberTask", title="Paint the hull", partOf={"id": goal}, dependsOn=[{"id": varnish}])
+    recipe = await write("rememberItem", kind="Recipe", properties={"title": "Rye bread", "baked_on": "2024-03-02"})
+    rule = {"name": "drafts", "query": "MATCH (m:Memory {category: 'draft'}) RETURN m"}
+    await caller.do("rememberItem", kind="RetentionRule", properties=rule)
+
+    bakes = await write("link", kind="BAKES", source={"id": dora}, target={"id": recipe}, properties={"times": 2})
+    await caller.do("correctRelation", id=bakes, set={"times": 3}, weight=0.5)
+    await caller.do("forgetRelation", id=await write("link", kind="ABOUT", source={"id": goal}, target={"id": dora}))
+    await caller.do("correctItem", id=tea, set={"text": "Ada drinks jasmine tea."}, reason="she said so")
+    await caller.do("correctItem", id=varnish, set={"status": "done"})
+    old, new = [await write("remember", text=f"The gate is {colour}.") for colour in ("red", "blue")]
+    await caller.do("supersedeItem", id=old, by={"id": new})
+    await caller.do("forgetItem", id=await write("remember", text="The pump is noisy."), reason="repaired")
+    await caller.do("undo", position=(await caller.do("remember", text="The oars are lost."))["position"])
+    statement = "REMEMBER (m:Memory {text: 'Dora owns a canoe.'})-[:ABOUT]->(e:Entity {name: 'Dora'})"
+    document = "mutation ($text: String!) { memqlWrite(input: {statement: $text}) { ... on MemqlResult { rows } } }"
+    assert "rows" in (await caller.ask(document, text=statement))["memqlWrite"]
+
+    for decision, text in (("acceptProposal", "Sails"), ("rejectProposal", "Ropes"), (None, "Maps")):
+        input_ = {"text": f"{text} are kept in the loft."}
+        proposal = await write("propose", text=f"Note the {text.lower()}", command="remember", input=input_)
+        if decision:
+            await caller.do(decision, id=proposal)
+    await caller.do("setCatalog", open=True)
+    await caller.do("erase", selection={"ids": [event_ids[3]]}, reason="asked for")
+
+
+async def create_keys(caller):
+    """Create a valid, a revoked and a rotated key. Return the texts of these, and of the successor, by name."""
+    payload = "{ secret key { id } }"
+    create = f"mutation ($input: CreateKeyInput!) {{ createKey(input: $input) {{ ... on KeyPayload {payload} }} }}"
+    keys = {}
+    for name, role in (("valid", "CURATOR"), ("revoked", "MEMBER"), ("rotated", "READER")):
+        input_ = {"name": name, "principal": "ada", "role": role, "kind": "USER", "owners": ["bob"]}
+        keys[name] = (await caller.ask(create, input=input_))["createKey"]
+    await caller.ask(
+        "mutation ($id: ID!) { revokeKey(input: {id: $id}) { __typename } }", id=keys["revoked"]["key"]["id"]
+    )
+    rotate = f"mutation ($input: RotateKeyInput!) {{ rotateKey(input: $input) {{ ... on KeyPayload {payload} }} }}"
+    input_ = {"id": keys["rotated"]["key"]["id"], "overlapSeconds": 0}
+    keys["successor"] = (await caller.ask(rotate, input=input_))["rotateKey"]
+    return {name: key["secret"] for name, key in keys.items()}

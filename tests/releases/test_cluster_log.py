@@ -1,0 +1,108 @@
+"""The log of a cluster that a release wrote, in etcd and in the archive, opens whole on a node without files."""
+
+import subprocess
+import sys
+from contextlib import closing
+
+import httpx
+import pytest
+
+from engine.clock import SystemClock
+from engine.environment import Environment
+from engine.limits import Limits
+from server.auth.api_keys import KeyStore
+from server.cluster.credentials import SharedCredentials
+from server.cluster.etcd import Get, Put, prefix_end
+from server.cluster.keys import encode_number
+from server.cluster.log.format_version import LOG_FORMAT, check_log_format, record_log_format
+from server.config.cluster_settings import ClusterSettings
+from server.config.settings import Settings
+from server.http.app import make_app
+from tests.cluster.etcd_twin import EtcdTwin
+from tests.harness.manual_node import KEYS, ManualNode
+from tests.harness.repository import ROOT
+from tests.harness.servers.etcd_process import create_node_directory, requires_etcd, run_etcd
+from tests.releases.release_files import KEY_PREFIX, find_changed_answers, read_json, unpack
+
+CLOCK = SystemClock()
+
+
+def load_cluster(release, directory, etcd):
+    """Put the archive of a release in a directory, and its keys in etcd. Return the recorded answers."""
+    state = read_json(unpack(release / "cluster.tar.xz", directory) / "etcd.json")
+    puts = tuple(Put(key.encode(), bytes.fromhex(value)) for key, value in state["values"].items())
+    # Batches name the revision at which their owner got the shard. The next owner must get it at a later one.
+    while etcd.transact((), puts).revision < state["revision"]:
+        pass
+    return read_json(directory / "answers.json")
+
+
+def read_cluster(etcd):
+    return etcd.transact((), (Get(b"/memql/", prefix_end(b"/memql/")),)).responses[0]
+
+
+async def test_log_opens_whole(release, tmp_path, shared_schema):
+    etcd, data = EtcdTwin(CLOCK.monotonic), tmp_path / "node"
+    answers = load_cluster(release, tmp_path, etcd)
+    assert check_log_format(etcd, KEYS) is None
+    create_node_directory(data)
+    node = ManualNode("node", tmp_path, etcd, CLOCK, ClusterSettings(), Environment(CLOCK, Limits()))
+    app = make_app(Settings(data=data, console=None), node.registry, CLOCK, schema=shared_schema)
+    http = httpx.AsyncClient(transport=httpx.ASGITransport(app), base_url="http://localhost")
+    async with app.router.lifespan_context(app), http:
+        assert await find_changed_answers(http, answers["tenant"]) == []
+    with closing(KeyStore(SharedCredentials(data, CLOCK, etcd, KEYS), CLOCK, cache_size=1, max_keys=1)) as keys:
+        is_valid = {each["name"]: keys.is_valid(KEY_PREFIX + each["key"]) for each in answers["keys"] if "key" in each}
+    assert is_valid == {"valid key": True, "revoked key": False, "rotated key": False, "successor key": True}
+
+
+def test_format_is_recorded_once():
+    etcd = EtcdTwin(CLOCK.monotonic)
+    record_log_format(etcd, KEYS)
+    record_log_format(etcd, KEYS)
+    assert etcd.writes == [Put(KEYS.format, encode_number(LOG_FORMAT))]
+    assert check_log_format(etcd, KEYS) is None
+
+
+def test_no_tenant_is_restored_to_a_newer_log(release, tmp_path, data):
+    etcd = EtcdTwin(CLOCK.monotonic)
+    node = ManualNode("node", tmp_path, etcd, CLOCK, ClusterSettings())
+    etcd.transact((), (Put(KEYS.format, encode_number(LOG_FORMAT + 1)),))
+    before = read_cluster(etcd)
+    unpack(release / "data.tar.xz", data, lambda name: "/journal." in name)
+    with closing(node.registry):
+        refusal = node.tenants.add("restored", data / "tenants" / "default")
+    assert refusal.problems[0].code == "CLUSTER_VERSION"
+    assert "written by a newer version" in str(refusal)
+    assert read_cluster(etcd) == before
+
+
+@pytest.mark.slow
+@requires_etcd
+async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_path):
+    from server.cluster.etcd_client import EtcdClient
+
+    with run_etcd(tmp_path) as etcd, closing(EtcdClient(etcd.endpoints)) as client:
+        answers = load_cluster(release, tmp_path, client)
+        (node,) = etcd.create_nodes(tmp_path, 1, **{"cluster.name": KEYS.name})
+        node.start()
+        async with httpx.AsyncClient(base_url=node.url.removesuffix("/graphql"), timeout=60) as http:
+            # The node has added a key for its administrator, so the list of keys differs.
+            questions = answers["tenant"] + [question for question in answers["keys"] if "key" in question]
+            assert await find_changed_answers(http, questions) == []
+        node.stop()
+        assert client.transact((), (Get(KEYS.format),)).responses[0][0].value == encode_number(LOG_FORMAT)
+
+        client.transact((), (Put(KEYS.format, encode_number(LOG_FORMAT + 1)),))
+        before = read_cluster(client)
+        result = start_node(node.data, etcd.endpoints[0], tmp_path / "archive")
+        assert result.returncode == 1
+        assert "CLUSTER_VERSION: the log of the cluster `test` was written by a newer version" in result.stderr
+        assert read_cluster(client) == before
+
+
+def start_node(data, endpoint, archive):
+    settings = f"cluster.etcd={endpoint}", f"cluster.name={KEYS.name}", f"cluster.archive={archive}"
+    command = [sys.executable, "-m", "server.cli", "serve", "--data", str(data), "--port", "0"]
+    command += [word for setting in settings for word in ("--set", setting)]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, text=True, timeout=60, check=False)

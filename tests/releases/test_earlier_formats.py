@@ -1,0 +1,26 @@
+"""Tenants in the formats from before the first release: each opens, is intact, and returns the same rows as then.
+
+Each folder of `earlier_formats/` was written by the code that had these versions of records and of the journal's file.
+`tenant.tar.xz` is the directory of the tenant, `rows.json` the rows of each query at that time. Neither is ever written
+anew: a difference means that existing tenants would change.
+"""
+
+import pytest
+
+from engine.journal.recovery import verify_journal
+from tests.releases.release_files import FOLDER, read_json, unpack
+
+DOCUMENT = """query ($query: String!) {
+    memql(query: $query) { __typename ... on MemqlResult { rows } ... on MemqlError { problems { message } } }
+}"""
+
+
+@pytest.mark.parametrize("has_stores", [True, False], ids=["with its stores", "rebuilt from the journal"])
+@pytest.mark.parametrize("folder", sorted((FOLDER / "earlier_formats").iterdir()), ids=lambda path: path.name)
+async def test_tenant_in_an_earlier_format_returns_the_same_rows(folder, has_stores, data, open_server):
+    unpack(folder / "tenant.tar.xz", data / "tenants", lambda name: has_stores or name.startswith("default/journal."))
+    assert verify_journal(data / "tenants" / "default").is_intact
+    async with open_server() as caller:
+        for example in read_json(folder / "rows.json"):
+            result = (await caller.ask(DOCUMENT, None, query=example["query"]))["memql"]
+            assert result == {"__typename": "MemqlResult", "rows": example["rows"]}, example["query"]

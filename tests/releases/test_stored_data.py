@@ -1,0 +1,90 @@
+"""What a release stored opens whole: its data directory, backup and export give the answers that it recorded."""
+
+import asyncio
+import json
+import lzma
+
+import pytest
+from typer.testing import CliRunner
+
+from engine.journal.recovery import verify_journal
+from server.cli.main import app
+from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.manual_node import find_in_files
+from tests.releases.release_files import find_changed_answers, find_differences, read_json, unpack
+
+_EXPORT = "query ($after: String) { export(vectors: true, after: $after) { lines endCursor } }"
+
+
+@pytest.fixture
+def answers(release):
+    return read_json(release / "answers.json")
+
+
+async def run_memql(data, *arguments):
+    words = [*map(str, arguments), "--data", str(data), "--set", "embedder=none"]
+    result = await asyncio.to_thread(CliRunner().invoke, app, words)
+    assert result.exit_code == 0, result.output
+
+
+async def check_tenant(caller, release, answers):
+    """Compare the default tenant with the recorded answers, and with each line of the release's export: these have
+    every version, vector and state value. A restore adds a record after them."""
+    assert await find_changed_answers(caller.http, answers["tenant"]) == []
+    recorded_lines = [
+        json.loads(line) for line in lzma.decompress((release / "export.jsonl.xz").read_bytes()).splitlines()
+    ]
+    part = (await caller.ask(_EXPORT))["export"]
+    lines = part["lines"]
+    while part["endCursor"]:
+        part = (await caller.ask(_EXPORT, after=part["endCursor"]))["export"]
+        lines += part["lines"]
+    changes = recorded_lines[1:-1]
+    assert list(find_differences(changes, lines[1 : len(changes) + 1], "export")) == []
+    repeated_write = answers["repeated_write"]
+    assert await caller.do("remember", **repeated_write["input"]) == repeated_write["receipt"]
+
+
+def check_files(data, answers):
+    assert all(verify_journal(tenant).is_intact for tenant in (data / "tenants").iterdir())
+    assert find_in_files(data, answers["repeated_write"]["input"]["text"]), "the search finds what was not erased"
+    assert find_in_files(data, answers["erased_word"]) == []
+
+
+@pytest.mark.parametrize("has_stores", [True, False], ids=["with its stores", "rebuilt from the journals"])
+async def test_data_directory_opens_whole(release, answers, has_stores, data, open_server):
+    unpack(release / "data.tar.xz", data, lambda name: has_stores or "/journal." in name or name.startswith("keys."))
+    async with open_server(HashEmbedder()) as caller:
+        await check_tenant(caller, release, answers)
+        assert await find_changed_answers(caller.http, answers["keys"] + answers["other_tenants"]) == []
+    check_files(data, answers)
+
+
+async def test_consolidation_continues_where_the_release_stopped(release, data, open_server):
+    """A new event becomes a memory, and the old ones don't become memories again."""
+    unpack(release / "data.tar.xz", data)
+    document = "query ($wait: Boolean!) { memories(first: 200, waitForMemories: $wait) { nodes { text } } }"
+    async with open_server(HashEmbedder()) as caller:
+        before = (await caller.ask(document, wait=False))["memories"]["nodes"]
+    async with open_server(HashEmbedder(), consolidate=True) as caller:
+        text = "I keep three beehives behind the old mill."
+        await caller.do("recordEvents", stream={"key": "kitchen", "owner": "ada"}, events=[{"content": text}])
+        after = (await caller.ask(document, wait=True))["memories"]["nodes"]
+    assert sorted(each["text"] for each in after) == sorted([text, *(each["text"] for each in before)])
+
+
+async def test_backup_is_restored_whole(release, answers, tmp_path, data, open_server):
+    await run_memql(data, "restore", unpack(release / "backup.tar.xz", tmp_path / "backup"))
+    async with open_server(HashEmbedder()) as caller:
+        await check_tenant(caller, release, answers)
+        assert await find_changed_answers(caller.http, answers["keys"] + answers["other_tenants"]) == []
+    check_files(data, answers)
+
+
+async def test_export_is_imported_whole(release, answers, tmp_path, data, open_server):
+    export = tmp_path / "export.jsonl"
+    export.write_bytes(lzma.decompress((release / "export.jsonl.xz").read_bytes()))
+    await run_memql(data, "import", export)
+    async with open_server(HashEmbedder()) as caller:
+        await check_tenant(caller, release, answers)
+    check_files(data, answers)
