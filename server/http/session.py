@@ -7,7 +7,7 @@
 Each responds with the state after the request:
 
     {"caller": {"principal", "kind", "owners", "tenant", "role", "scopes", "expiresAt"} or null,
-     "authorization": "Session …" or null, "version": "0.1.0", "inCluster": false}
+     "authorization": "Session …" or null, "version": "0.2.0", "inCluster": false}
 
 `caller` has the same fields as `me` of GraphQL. If it is null, the page must ask for a key. The page sends
 `authorization`, unless it is null, as the header `Authorization` of each request and as `authorization` in the payload
