@@ -122,5 +122,7 @@ def measure_writes() -> bool:
             for writer in (*writers, *local_writers):
                 writer.close()
         client.close()
-    print_line(f"  with {CLIENTS_UNDER_LOAD} clients each, at least {MIN_SHARE} of bare etcd: {'ok' if is_fast else 'NO'}")
+    print_line(
+        f"  with {CLIENTS_UNDER_LOAD} clients each, at least {MIN_SHARE} of bare etcd: {'ok' if is_fast else 'NO'}"
+    )
     return is_fast
