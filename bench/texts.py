@@ -2,9 +2,9 @@
 
     python -m bench.texts [--all]
 
-The sentences and the expected results are those of the tests. The conversations of `facts_held_out.txt` were written
-after the rules, and those of `facts_traps.txt` have many sentences that only look like facts. With --all, every error
-is listed.
+The sentences and the expected results are those of the tests, model-written and model-labelled. The conversations of
+`facts_held_out.txt` were written after the rules, and those of `facts_traps.txt` have many sentences that only look
+like facts. With --all, every error is listed.
 """
 
 import argparse

@@ -1,4 +1,4 @@
-"""Sentences with the times and the facts that people find in them, and how many of these the engine finds. They are in
+"""Model-written sentences with model-labelled times and facts, and how many of these the engine finds. They are in
 tests/cases/texts, where each file explains its notation."""
 
 import re

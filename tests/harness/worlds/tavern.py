@@ -1,4 +1,4 @@
-"""The tenant of the cases: a few evenings of conversation about tea, written by hand, so that a reader can verify every
+"""The tenant of the cases: a few evenings of conversation about tea, short enough that a reader can verify every
 result."""
 
 from datetime import UTC, datetime
