@@ -1,8 +1,7 @@
-"""Run openCypher's conformance scenarios on MemQL.
+"""The adapter between a runner of openCypher's conformance scenarios, such as `tests.soak.opencypher`, and MemQL.
 
 All scenarios share a temporary tenant with the real stores. Each scenario has its own owner, who does not see the items
-of the others. The runner and its scenarios are not part of this repository. The runner uses `name`, `reset`, `load`,
-`parse` and `run`.
+of the others. The scenarios are not part of this repository.
 
 MemQL differs from openCypher in two ways, and only this module compensates for them. Graphs of openCypher may have
 properties whose names are reserved in MemQL, such as `id`: their last letter becomes a capital, in the graph and in the
@@ -13,9 +12,11 @@ import atexit
 import sys
 import tempfile
 from collections.abc import Mapping
+from contextlib import ExitStack
 from itertools import zip_longest
 from pathlib import Path
-from typing import Any
+from types import ModuleType
+from typing import Any, Self
 
 from engine.clock import SystemClock
 from engine.environment import Environment
@@ -74,12 +75,19 @@ class MemQL:
     strict_errors = True
     strict_columns = True
 
-    def __init__(self) -> None:
+    def __init__(self, value_types: ModuleType | None = None) -> None:
         self._tenant: Tenant | None = None
         self._scenarios = 0
         self._principal = ADMIN
-        self._runner: Any = sys.modules.get("tck")
-        """The runner's module. It has the types of nodes, relations and paths that the runner compares."""
+        self._runner: Any = value_types or sys.modules.get("tck")
+        """The module with the types `Node`, `Rel` and `Path` that the runner compares; by default its module `tck`."""
+        self._resources = ExitStack()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self._resources.close()
 
     def reset(self) -> None:
         """Start with an empty graph, that of a new owner."""
@@ -89,13 +97,13 @@ class MemQL:
     @property
     def tenant(self) -> Tenant:
         if self._tenant is None:
-            folder = tempfile.TemporaryDirectory()
+            folder = self._resources.enter_context(tempfile.TemporaryDirectory())
             limits = Limits(text_commit_ms=60_000, graph_gather_ms=60_000)
-            tenant = Tenant.open("tck", Path(folder.name) / "tck", Environment(SystemClock(), limits))
+            tenant = Tenant.open("tck", Path(folder) / "tck", Environment(SystemClock(), limits))
             assert isinstance(tenant, Tenant), tenant
             self._tenant = tenant
-            atexit.register(folder.cleanup)
-            atexit.register(tenant.close)
+            self._resources.callback(tenant.close)
+            atexit.register(self._resources.close)
             receipt = tenant.write_sync(SetCatalog(open=True), ADMIN)
             assert isinstance(receipt, Receipt), receipt
         return self._tenant
@@ -130,12 +138,20 @@ class MemQL:
         for opencypher_name, value in properties.items():
             name = MEMQL_NAMES.get(opencypher_name, opencypher_name)
             if isinstance(value, dict) and "$expr" in value:
-                rows = run(self.tenant, f"RETURN {value['$expr']} AS value", {}, self._principal)
-                assert isinstance(rows, QueryResult), rows
-                stored_properties[name] = rows.rows[0][0]
+                stored_properties[name] = self.evaluate(value["$expr"], {})
             elif value is not None:
                 stored_properties[name] = value
         return stored_properties
+
+    def evaluate(self, expression: str, variables: Mapping[str, Any]) -> Any:
+        """Return the value of an expression that reads no graph."""
+        names = variables.keys() & {token.text for token in tokenize_leniently(expression)}
+        bindings = "WITH " + ", ".join(f"${name} AS {name}" for name in names) if names else ""
+        parameters = {name: variables[name] for name in names}
+        result = run(self.tenant, f"{bindings} RETURN {expression} AS value", parameters, self._principal)
+        if isinstance(result, Refusal):
+            raise RefusedQueryError(result.problems[0], "run")
+        return result.rows[0][0]
 
     def parse(self, query: str) -> None:
         """Raise an error if the query does not compile. The graph does not matter."""

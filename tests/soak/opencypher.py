@@ -1,0 +1,232 @@
+"""Run openCypher's conformance suite (TCK), and print how many scenarios pass, fail and are skipped, by reason.
+
+    python -m tests.soak.opencypher PATH [--verbose]
+
+PATH is the folder `tck/features` of the repository opencypher/openCypher, or a folder or file in it. Each example of an
+outline counts as a scenario. The exit status is 1 if one fails.
+
+Columns and rows must be the expected ones. An expected error must occur in the expected phase, at compile time or at
+run time; its type is not compared, because MemQL has error codes of its own.
+"""
+
+import argparse
+import re
+import sys
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import NamedTuple
+
+from gherkin import Compiler, Parser
+
+from memql.errors import Refusal
+from memql.syntax import ast
+from memql.syntax.parser import parse_statement
+from memql.syntax.printer import print_tree
+from tests.soak import tck_values
+from tests.soak.tck_adapter import MemQL, RefusedQueryError
+from tests.soak.tck_values import comparison_key, parse_value
+
+WRITE_CLAUSE = re.compile(r"(?:^|\s)(?:CREATE|MERGE|SET|DELETE|REMOVE)[\s(]")
+PROCEDURE_CALL = re.compile(r"\bCALL\s+\w")
+PHASES = {"compile time": ("compile",), "runtime": ("run",), "any time": ("compile", "run")}
+
+
+class Verdict(NamedTuple):
+    outcome: str
+    reason: str
+    detail: str = ""
+
+
+@dataclass
+class Scenario:
+    name: str
+    is_ignored: bool
+    setup: list[str] = field(default_factory=list)
+    parameters: list[list[str]] = field(default_factory=list)
+    query: str = ""
+    expectation: str = ""
+    """The step that follows the query, such as `the result should be, in any order:`."""
+    table: list[list[str]] = field(default_factory=list)
+    """The names of the expected columns, then the rows."""
+
+
+class UnsupportedSetupError(Exception):
+    """Raised for a statement that `SetupGraph` cannot run."""
+
+
+# Reading the suite
+
+
+def read_scenarios(file: Path) -> Iterator[Scenario]:
+    """Yield the scenarios of a feature file, with outlines expanded. Raise ValueError for an unknown step."""
+    document = Parser().parse(file.read_text("utf-8"))
+    for pickle in Compiler().compile({**document, "uri": str(file)}):
+        name = f"{file.name}:{pickle['location']['line']} {pickle['name']}"
+        scenario = Scenario(name, is_ignored=any(tag["name"] == "@ignore" for tag in pickle["tags"]))
+        for step in pickle["steps"]:
+            text, argument = step["text"], step.get("argument", {})
+            statement = argument.get("docString", {}).get("content", "")
+            table = [[cell["value"] for cell in row["cells"]] for row in argument.get("dataTable", {}).get("rows", ())]
+            if text == "having executed:":
+                scenario.setup.append(statement)
+            elif graph := re.fullmatch(r"the (\S+) graph", text):
+                scenario.setup.append(read_named_graph(file, graph[1]))
+            elif text == "parameters are:":
+                scenario.parameters = table
+            elif text == "executing query:":
+                scenario.query = statement
+            elif text.startswith("the result should be") or " should be raised at " in text:
+                scenario.expectation, scenario.table = text, table
+                break  # The remaining steps check side effects, which a read cannot have.
+            elif text not in ("an empty graph", "any graph") and not text.startswith("there exists a procedure"):
+                raise ValueError(f"{name}: unknown step `{text}`")
+        yield scenario
+
+
+def read_named_graph(feature: Path, name: str) -> str:
+    """Return the statement that creates a graph of the folder `graphs`, which is beside `features`."""
+    for folder in feature.resolve().parents:
+        if (file := folder / "graphs" / name / f"{name}.cypher").exists():
+            return file.read_text("utf-8")
+    raise ValueError(f"{feature} needs graphs/{name}/{name}.cypher; keep the folder `graphs` beside `features`")
+
+
+# Creating a scenario's graph
+
+
+class SetupGraph:
+    """The nodes and relations that statements of CREATE and UNWIND create, in the format of `MemQL.load`. MemQL refuses
+    CREATE, so it only parses these statements and evaluates their expressions."""
+
+    def __init__(self, memql: MemQL) -> None:
+        self._memql = memql
+        self.nodes: list[dict] = []
+        self.relations: list[dict] = []
+
+    def execute(self, text: str) -> None:
+        statement = parse_statement(text)
+        if isinstance(statement, Refusal):
+            raise RefusedQueryError(statement.problems[0], "compile")
+        (part,) = statement.query.parts
+        # A row has the values of its variables (for a node, the properties), and the ids of its nodes.
+        rows: list[tuple[dict, dict]] = [({}, {})]
+        for clause in part.clauses:
+            match clause:
+                case ast.Unwind(source=source, variable=variable):
+                    rows = [
+                        ({**values, variable.name: element}, dict(ids))
+                        for values, ids in rows
+                        for element in self._memql.evaluate(print_tree(source), values)
+                    ]
+                case ast.Create(paths=paths):
+                    for values, ids in rows:
+                        for path in paths:
+                            self._create_path(path, values, ids)
+                case _:
+                    raise UnsupportedSetupError(type(clause).__name__)
+
+    def _create_path(self, path: ast.PathPattern, values: dict, ids: dict) -> None:
+        nodes = [self._create_node(node, values, ids) for node in path.nodes]
+        for left, relation, right in zip(nodes, path.relations, nodes[1:], strict=False):
+            source, target = (right, left) if relation.direction == "in" else (left, right)
+            properties = self._evaluate_properties(relation, values)
+            self.relations.append({"src": source, "dst": target, "type": relation.kinds.name, "props": properties})
+
+    def _create_node(self, node: ast.NodePattern, values: dict, ids: dict) -> int:
+        """Return the id of the node, which is new unless its variable is bound."""
+        if node.variable and node.variable.name in ids:
+            return ids[node.variable.name]
+        node_id, properties = len(self.nodes), self._evaluate_properties(node, values)
+        labels = node.labels.operands if isinstance(node.labels, ast.LabelOperation) else filter(None, [node.labels])
+        self.nodes.append({"id": node_id, "labels": [label.name for label in labels], "props": properties})
+        if node.variable:
+            values[node.variable.name], ids[node.variable.name] = properties, node_id
+        return node_id
+
+    def _evaluate_properties(self, pattern: ast.NodePattern | ast.RelationPattern, values: dict) -> dict:
+        return self._memql.evaluate(print_tree(pattern.properties), values) if pattern.properties else {}
+
+
+# Running a scenario
+
+
+def run_scenario(scenario: Scenario, memql: MemQL) -> Verdict:
+    if scenario.is_ignored:
+        return Verdict("skipped", "the suite marks it with @ignore")
+    if WRITE_CLAUSE.search(scenario.query):
+        return Verdict("skipped", "the query writes")
+    if PROCEDURE_CALL.search(scenario.query):
+        return Verdict("skipped", "the query calls a procedure")
+    memql.reset()
+    graph = SetupGraph(memql)
+    try:
+        for statement in scenario.setup:
+            graph.execute(statement)
+    except UnsupportedSetupError as error:
+        return Verdict("skipped", "the setup needs more than CREATE and UNWIND", str(error))
+    except RefusedQueryError as error:
+        return Verdict("failed", "the setup is refused", str(error))
+    if not memql.load({"graph": {"nodes": graph.nodes, "rels": graph.relations}}):
+        return Verdict("failed", "the graph is refused")
+    try:
+        columns, rows = memql.run(scenario.query, {name: parse_value(text) for name, text in scenario.parameters})
+    except RefusedQueryError as error:
+        return check_error(scenario, error)
+    return check_rows(scenario, columns, rows)
+
+
+def check_error(scenario: Scenario, error: RefusedQueryError) -> Verdict:
+    expected_error = re.search(r" should be raised at ([a-z ]+):", scenario.expectation)
+    if error.unsupported:  # Even if an error is expected: this one says nothing about the mistake in the query.
+        return Verdict("failed", "the query is refused as unsupported", str(error))
+    if not expected_error:
+        return Verdict("failed", "a valid query is refused", str(error))
+    if error.phase not in PHASES[expected_error[1]]:
+        return Verdict("failed", "the error occurs in another phase", f"{scenario.expectation}; got {error}")
+    return Verdict("passed", "an error in the expected phase")
+
+
+def check_rows(scenario: Scenario, columns: list[str], rows: list[list]) -> Verdict:
+    if not scenario.expectation.startswith("the result should be"):
+        return Verdict("failed", "an invalid query is accepted", scenario.expectation)
+    expected_columns, *cells = scenario.table or [columns]
+    if columns != expected_columns:
+        return Verdict("failed", "other columns", f"expected {expected_columns}, got {columns}")
+    expected_rows = [[parse_value(cell) for cell in row] for row in cells]
+    ignores_list_order = "ignoring element order for lists" in scenario.expectation
+    collect = list if ", in order" in scenario.expectation else Counter
+    actual, expected = (
+        collect(tuple(comparison_key(value, ignores_list_order=ignores_list_order) for value in row) for row in table)
+        for table in (rows, expected_rows)
+    )
+    if actual != expected:
+        return Verdict("failed", "other rows", f"expected {expected_rows}, got {rows}")
+    return Verdict("passed", "the expected rows")
+
+
+def main(arguments: list[str] | None = None) -> int:
+    parser = argparse.ArgumentParser(description="Run openCypher's conformance suite.")
+    parser.add_argument("path", type=Path, help="the folder tck/features of the suite, or a folder or file in it")
+    parser.add_argument("--verbose", action="store_true", help="also list the skipped scenarios")
+    options = parser.parse_args(arguments)
+    files = [options.path] if options.path.is_file() else sorted(options.path.rglob("*.feature"))
+    if not files:
+        parser.error(f"{options.path} has no .feature files; give the folder tck/features of the suite")
+    counts = {outcome: Counter() for outcome in ("passed", "failed", "skipped")}
+    with MemQL(tck_values) as memql:
+        for scenario in (each for file in files for each in read_scenarios(file)):
+            outcome, reason, detail = run_scenario(scenario, memql)
+            counts[outcome][reason] += 1
+            if outcome == "failed" or (outcome == "skipped" and options.verbose):
+                print(": ".join(filter(None, (outcome, scenario.name, reason, detail))), flush=True)
+    for outcome, reasons in counts.items():
+        print(f"{reasons.total():,} {outcome}")
+        for reason, count in reasons.most_common():
+            print(f"{count:8,}  {reason}")
+    return 1 if counts["failed"] else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
