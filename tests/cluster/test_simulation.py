@@ -1,15 +1,35 @@
 """A simulated cluster keeps its promises, whatever fails. `python -m tests.soak.simulate_cluster` runs more seeds."""
 
+import re
 from itertools import chain
 
 import pytest
 
+from tests.cluster.simulator.checked_etcd import Violation
 from tests.cluster.simulator.controls import CONTROLS
 from tests.cluster.simulator.simulation import simulate
 
 SEEDS = 2_000
-NOTICING_SEEDS = {"guard-from-response": 123}
-"""Seeds to try first, where many others notice nothing."""
+STALE_READ = "a read at .* shows position"
+LOST_WRITE = "was acknowledged at"
+EXPECTED_VIOLATIONS = {
+    "no-owner-condition": (2, "does not own the tenant"),
+    "trim-while-unresolved": (7, "lacks a part"),
+    "no-position-condition": (2, "a position of the log was written twice"),
+    "no-trim-conditions": (48, LOST_WRITE),
+    "key-deleted-too-early": (4, "the manifest lacks the key"),
+    "old-keys-remain": (5, "are erased, and in etcd"),
+    "old-copies-remain": (4, "erased content is not removed"),
+    "no-read-guard": (2, STALE_READ),
+    "guard-from-response": (123, STALE_READ),
+    "retry-at-new-position": (8, "written more than once"),
+    "acknowledge-before-log": (28, LOST_WRITE),
+    "journal-before-log": (2, "differs from the log"),
+    "owner-reads-after-handover": (65, STALE_READ),
+    "copies-of-any-age": (1, STALE_READ),
+    "owner-skips-tail": (6, STALE_READ),
+}
+"""For each control, a seed to try first, and the violation that its rule prevents."""
 
 
 @pytest.mark.parametrize("first", range(1, SEEDS, 100))
@@ -25,10 +45,15 @@ def test_seed_determines_the_simulation() -> None:
 
 @pytest.mark.parametrize("control", CONTROLS)
 def test_checks_notice_every_broken_rule(control: str) -> None:
-    """Without one of its rules, the cluster must break a promise within 200 seeds, or the simulation proves little."""
-    for seed in chain([NOTICING_SEEDS.get(control, 1)], range(1, 200)):
+    """Without one of its rules, the cluster must break the promise that the rule is for within 200 seeds, or the
+    simulation proves little."""
+    first_seed, expected = EXPECTED_VIOLATIONS[control]
+    other_failures = set()
+    for seed in chain([first_seed], range(1, 200)):
         try:
             simulate(seed, control)
-        except Exception:
-            return
-    pytest.fail("no seed notices it")
+        except Exception as error:
+            if isinstance(error, Violation) and re.search(expected, str(error)):
+                return
+            other_failures.add(f"{type(error).__name__}: {error}")  # It ended the run before the check could notice.
+    pytest.fail("\n".join([f"no seed ends in `{expected}`; other failures:", *sorted(other_failures)]))

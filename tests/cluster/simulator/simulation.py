@@ -8,7 +8,6 @@ delayed, lost and repeated.
 import itertools
 import shutil
 import sqlite3
-import struct
 import tempfile
 from collections import Counter
 from collections.abc import Iterator, Mapping
@@ -20,7 +19,6 @@ from random import Random
 from typing import Any, cast
 from unittest.mock import patch
 
-import orjson
 import pyarrow
 
 from engine.backup.manifest import SUFFIX, tenant_folder
@@ -32,12 +30,12 @@ from engine.model.record_format import GENESIS, Receipt, Record, RecordDamage, S
 from engine.model.record_packing import unpack_records
 from engine.write.committer import OUTCOME_UNKNOWN
 from memql.errors import Refusal
-from server.cluster.etcd import Delete, Get, KeyValue, Put, prefix_end
+from server.cluster.etcd import Delete, Put
 from server.cluster.keys import encode_number
 from server.cluster.log.archive import ClusterArchive, TailKey
 from server.cluster.log.tail import LogTail
 from server.cluster.membership import Ownership
-from tests.cluster.etcd_twin import EtcdTwin
+from tests.cluster.simulator.checked_etcd import BATCH_HEADER, CheckedEtcd, Violation, read_tail_keys
 from tests.cluster.simulator.controls import CONTROLS
 from tests.cluster.simulator.scheduler import Process, Scheduler
 from tests.cluster.simulator.simulated_machine import StorageTwin
@@ -46,15 +44,6 @@ from tests.cluster.simulator.simulated_node import KEYS, LEASE_SECONDS, Simulate
 FAULT_SECONDS = 10
 """Time with faults. After it, every client must be able to write."""
 RECOVERY_SECONDS = 12
-
-
-class Violation(AssertionError):
-    """The cluster broke a promise."""
-
-
-def _read_tail_keys(manifest: bytes) -> list[tuple[int, int, str]]:
-    """Return the number, the start and the secret of each key in the file of a manifest."""
-    return [tuple(key) for key in orjson.loads(manifest.partition(b"\n")[2])["keys"]]
 
 
 class Client:
@@ -112,8 +101,8 @@ class Simulation:
     def __init__(self, seed: int, directory: Path) -> None:
         self.random = Random(seed)
         self.scheduler = Scheduler()
-        self.twin = EtcdTwin(lambda: self.scheduler.time)
         self.storage = StorageTwin(self._check_purged_archive)
+        self.twin = CheckedEtcd(lambda: self.scheduler.time, self.storage)
         self.nodes = [
             SimulatedNode(
                 f"n{number}", directory / f"n{number}", self.scheduler, self.twin, self.storage,
@@ -145,7 +134,7 @@ class Simulation:
                 if self.scheduler.time > FAULT_SECONDS + RECOVERY_SECONDS:
                     raise Violation("a client can't write after the faults")
                 self.scheduler.run(self.scheduler.time + 0.5)
-            while self._read_keys(KEYS.purges):
+            while self.twin.read_keys(KEYS.purges):
                 if self.scheduler.time > FAULT_SECONDS + 2 * RECOVERY_SECONDS:
                     raise Violation("erased content is not removed after the faults")
                 self.scheduler.run(self.scheduler.time + 0.5)
@@ -153,9 +142,6 @@ class Simulation:
             for node in self.nodes:
                 node.crash()
         self._check()
-
-    def _read_keys(self, prefix: bytes) -> tuple[KeyValue, ...]:
-        return self.twin.transact((), (Get(prefix, prefix_end(prefix)),)).responses[0]
 
     def _read_often(self, node: SimulatedNode) -> None:
         while self.scheduler.time < FAULT_SECONDS:
@@ -175,19 +161,19 @@ class Simulation:
             # Clocks may differ in speed by ten per cent.
             self.copy_reads.append((self.scheduler.time - 1.1 * max_staleness, position))
             erasures = [erasure for client in self.clients for erasure in client.erasures]
-            if erasures and position < max(erasures) and not self._read_keys(KEYS.purges):
+            if erasures and position < max(erasures) and not self.twin.read_keys(KEYS.purges):
                 raise Violation(f"a copy at position {position} has what was erased at {max(erasures)}")
 
     def _check_purged_archive(self) -> None:
         """Once an erasure is complete, the archive must never have its content, or the key of earlier records."""
         erasures = {position: title for client in self.clients for position, title in client.erasures.items()}
-        if not erasures or self._read_keys(KEYS.purges):
+        if not erasures or self.twin.read_keys(KEYS.purges):
             return
-        (tenant,) = self._read_keys(KEYS.tenants)
+        (tenant,) = self.twin.read_keys(KEYS.tenants)
         files = {(name, len(erasures)) for name in self.storage.list_files(tenant_folder(tenant.value.hex()))}
         for name, _ in sorted(files - self._checked_files):
             data = self._read_file(name)
-            has_old_key = name.endswith(SUFFIX) and any(start < max(erasures) for _, start, _ in _read_tail_keys(data))
+            has_old_key = name.endswith(SUFFIX) and any(start < max(erasures) for _, start, _ in read_tail_keys(data))
             if has_old_key or any(b'"%b"' % title.encode() in data for title in erasures.values()):
                 raise Violation(f"{name} has what was erased up to position {max(erasures)}")
         self._checked_files = files
@@ -293,7 +279,7 @@ class Simulation:
         key."""
         parts = sorted({put.key: put.value for put in self.twin.writes if b"/part/" in put.key}.items())
         manifests = [data for name, data in files.items() if name.endswith(SUFFIX)]
-        keys = {key for data in manifests for key in _read_tail_keys(data)}
+        keys = {key for data in manifests for key in read_tail_keys(data)}
         secrets = [TailKey(number, start, bytes.fromhex(secret)) for number, start, secret in keys]
         contents = list[tuple[int, bytes, bytes]]()
         for key, stored_value in batches:
@@ -301,7 +287,7 @@ class Simulation:
             if value[:8] == bytes(8):  # It is stored in parts, with its digest in their keys.
                 digest = value[16:48].hex().encode()
                 value = b"".join(part for part_key, part in parts if digest in part_key)
-            epoch, key_number, previous_hash = struct.unpack_from("<QQ32s", value)
+            epoch, key_number, previous_hash = BATCH_HEADER.unpack_from(value)
             results = (it.decrypt(value[48:], key + value[:48]) for it in secrets if it.number == key_number)
             contents.append((epoch, next(filter(None, results), b""), previous_hash))
         return contents
@@ -310,7 +296,7 @@ class Simulation:
         """The archive has the beginning of the log, and etcd the rest."""
         clock, claim = self.nodes[0].clock, self.twin.transact((), (Put(b"checker", b""),))
         ownership = Ownership(b"checker", claim.revision, cast(Any, None))
-        (tenant,) = self._read_keys(KEYS.tenants)
+        (tenant,) = self.twin.read_keys(KEYS.tenants)
         archive = ClusterArchive(self.storage, clock)
         tail = LogTail(self.twin, KEYS, ownership, tenant.value, archive, clock)
         tail.refresh()
