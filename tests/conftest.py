@@ -4,6 +4,7 @@ import gc
 import os
 import shutil
 import tempfile
+from pathlib import Path
 
 import pytest
 from hypothesis import HealthCheck, settings
@@ -27,15 +28,52 @@ if "TMPDIR" not in os.environ and os.access(MEMORY, os.W_OK) and shutil.disk_usa
     os.environ["TMPDIR"] = tempfile.tempdir = MEMORY
 
 
-def pytest_xdist_auto_num_workers() -> int:
-    """Return the number of processes for `--numprocesses auto`: one more than processors, since tests often wait."""
+SLOW_FOLDERS = ("tests/console/", "tests/system/")
+"""Their tests use a browser, npm, the documents or real processes. Elsewhere, slow tests have the marker `slow`."""
+LONGEST_FIRST = ("tests/system/", "tests/cluster/", "tests/console/", "tests/laws/", "tests/server/")
+
+
+def pytest_xdist_auto_num_workers(config: pytest.Config) -> int:
+    """Return the number of processes for `--numprocesses auto`: one more than processors, since tests often wait. The
+    tests of a single file would all run in one of them."""
+    files = {argument.partition("::")[0] for argument in config.args}
+    if len(files) == 1 and files.pop().endswith(".py"):
+        return 0
     return (os.cpu_count() or 1) + 1
 
 
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Begin with the tests of whole systems, some of which take a minute. Short ones keep the processors busy at the
-    end."""
-    items.sort(key=lambda item: "tests/system/" not in item.nodeid)
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Don't even import the folders of slow tests if they would be deselected."""
+    folders = (config.rootpath / folder for folder in SLOW_FOLDERS)
+    return True if True not in _select_tiers(config) and collection_path in folders else None
+
+
+@pytest.hookimpl(tryfirst=True)
+def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    """Select the tier. Begin with the longest tests: short ones keep the processors busy at the end."""
+    for item in items:
+        programs = list(item.iter_markers("needs_program"))
+        if programs or item.nodeid.startswith(SLOW_FOLDERS):
+            item.add_marker(pytest.mark.slow)
+        for name, how_to_install in (marker.args for marker in programs):
+            if shutil.which(name) is None:
+                item.add_marker(pytest.mark.skip(reason=f"{name} is not installed: {how_to_install}"))
+    tiers = _select_tiers(config)
+    deselected = {item for item in items if bool(item.get_closest_marker("slow")) not in tiers}
+    config.hook.pytest_deselected(items=list(deselected))
+    items[:] = sorted((item for item in items if item not in deselected), key=_rank_by_folder)
+
+
+def _select_tiers(config: pytest.Config) -> set[bool]:
+    """Return which tests run, by whether they are slow. Whoever names files or folders gets all of their tests."""
+    if config.getoption("--slow"):
+        return {True}
+    has_paths = config.args_source is pytest.Config.ArgsSource.ARGS
+    return {False, True} if config.getoption("--all") or has_paths else {False}
+
+
+def _rank_by_folder(item: pytest.Item) -> list[bool]:
+    return [not item.nodeid.startswith(folder) for folder in LONGEST_FIRST]
 
 
 def pytest_collection_finish(session: pytest.Session) -> None:
@@ -47,6 +85,8 @@ def pytest_collection_finish(session: pytest.Session) -> None:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--all", action="store_true", help="run the slow tests too")
+    parser.addoption("--slow", action="store_true", help="run only the slow tests")
     parser.addoption(
         "--rewrite", action="store_true", help="write the current results into the cases and manuals, for review"
     )

@@ -159,6 +159,7 @@ def _load_trusted_documents(documents: DocumentRegistry, limits: RequestLimits) 
     return documents_by_id.problems if isinstance(documents_by_id, Refusal) else documents.add_trusted(documents_by_id)
 
 
+@cache
 def schema_text() -> str:
     """Return the schema in the GraphQL schema language, sorted by name. Defaults of null are left out, since they are
     implied."""

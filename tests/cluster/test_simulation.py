@@ -33,6 +33,7 @@ EXPECTED_VIOLATIONS = {
 
 
 @pytest.mark.parametrize("first", range(1, SEEDS, 100))
+@pytest.mark.slow
 def test_simulated_cluster_keeps_its_promises(first: int) -> None:
     """No acknowledged write is lost, none is applied twice, and no read is older than an acknowledged write."""
     for seed in range(first, first + 100):

@@ -2,6 +2,8 @@
 
 import os
 
+import pytest
+
 from engine.query.queries import QueryResult
 from memql.errors import Problem, Reason, Refusal, Span
 from memql.syntax.parser import parse_statement
@@ -9,6 +11,7 @@ from memql.syntax.printer import print_tree
 from tests.soak.fuzz_queries import Fuzzer, find_faults, fuzz
 
 
+@pytest.mark.slow
 def test_no_query_crashes_hangs_or_raises() -> None:
     """The queries run in a separate process. Valid ones return rows, and broken ones are refused with a proper
     message."""
@@ -21,6 +24,7 @@ def test_no_query_crashes_hangs_or_raises() -> None:
     assert outcomes["Q001"] > outcomes.total() / 20
 
 
+@pytest.mark.slow
 def test_printed_random_queries_parse_to_the_same_tree() -> None:
     """This includes broken queries that still parse. Printing the tree again gives the same text."""
     fuzzer, parsed_count = Fuzzer(3), 0

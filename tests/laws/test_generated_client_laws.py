@@ -71,6 +71,7 @@ def random_response(schema: GraphQLSchema, text: str, random: Random) -> object:
 
 
 @pytest.mark.parametrize("schema_name", ["server", "odd"])
+@pytest.mark.slow
 def test_client_reads_every_possible_response(schema_name: str, tmp_path: Path) -> None:
     """Serializing what the client has read returns the original response, without missing or additional fields."""
     schema = odd_schema() if schema_name == "odd" else build_schema(schema_text())

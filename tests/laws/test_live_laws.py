@@ -12,6 +12,7 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import Any
 
+import pytest
 from hypothesis import HealthCheck, Phase, given, settings
 from hypothesis import strategies as st
 
@@ -196,6 +197,7 @@ def read_change(tenant: Tenant, position: int) -> Change:
 
 @laws
 @given(st.integers(0, 2**32))
+@pytest.mark.slow
 def test_no_change_is_missed(seed: int) -> None:
     """For any data, query, principal and commit: if the rows before and after it differ, it affects the footprint."""
     rng = random.Random(seed)
@@ -258,6 +260,7 @@ def row_texts(rows: Sequence[tuple[Any, ...]]) -> list[str]:
 
 @laws
 @given(st.integers(0, 2**32))
+@pytest.mark.slow
 def test_snapshot_and_deltas_equal_the_result_at_the_cursor(seed: int) -> None:
     """For any data, queries and commits, with several subscribers, a clock that advances, subscriptions that end and
     resume, and restarts. In the end every client has the current result."""

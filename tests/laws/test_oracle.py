@@ -59,6 +59,7 @@ def use_graph_store() -> Iterator[None]:
 @example(118_203)  # A retired item is two nodes of a match, and a lasting relation leads to one of them.
 @laws
 @given(st.integers(0, 2**32))
+@pytest.mark.slow
 def test_engine_and_oracle_return_the_same_rows(seed: int) -> None:
     """With all optimizer rules and with none, by columns and by items. Both refuse the same queries."""
     rng = random.Random(seed)
@@ -125,6 +126,7 @@ def test_bound_variables_are_matched_again_at_other_times(seed: int) -> None:
 
 @laws
 @given(st.integers(0, 2**32))
+@pytest.mark.slow
 def test_each_optimizer_rule_preserves_the_rows(seed: int) -> None:
     """Each rule runs alone, without the rules that usually run before and after it."""
     rng = random.Random(seed)
@@ -145,6 +147,7 @@ def test_each_optimizer_rule_preserves_the_rows(seed: int) -> None:
         tenant.read_sync(check, principal)
 
 
+@pytest.mark.slow
 def test_most_random_queries_are_valid() -> None:
     """At most one in twenty is refused, many of the others return rows, and optimizer rules change their plans."""
     rng = random.Random(7)

@@ -305,6 +305,7 @@ def check_paths(query: PathQuery, expected: dict[tuple[str, str], list[FoundPath
 
 
 @pytest.mark.parametrize("seed", range(GRAPH_COUNT))
+@pytest.mark.slow
 def test_path_search_equals_enumeration(tenant: Tenant, seed: int) -> None:
     """For every selector, quantifier, group and direction, whichever ends are bound, with and without optimizer
     rules."""

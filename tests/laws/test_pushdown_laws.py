@@ -66,6 +66,7 @@ STATISTICS = st.builds(
 @given(
     STEPS, st.lists(PATTERNS, min_size=1, max_size=4), st.lists(STATISTICS, min_size=1, max_size=3), st.integers(0, 3)
 )
+@pytest.mark.slow
 def test_statistics_do_not_change_the_rows(
     steps: list[Step], patterns: list[ChainPattern], random_statistics: list[Statistics], principal_index: int
 ) -> None:
@@ -207,6 +208,7 @@ def write_cycles(tenant: Tenant, rng: random.Random) -> None:
 
 @laws
 @given(st.lists(CYCLE_QUERIES, min_size=1, max_size=12), st.integers(0, 3), st.randoms(use_true_random=False))
+@pytest.mark.slow
 def test_graph_engine_matches_the_same_cycles_as_expansion(
     queries: list[str], principal_index: int, rng: random.Random
 ) -> None:
@@ -319,6 +321,7 @@ def test_graph_statement_contains_no_user_input(words: str) -> None:
 
 @pytest.mark.skipif(GRAPH == "ladybug", reason="this process already runs the tests on Ladybug")
 @pytest.mark.timeout(600)
+@pytest.mark.slow
 def test_cycles_are_also_matched_on_ladybug() -> None:
     """Runs in a process of its own, because the two graph engines cannot share one."""
     run_tests_with_ladybug(__file__, "-k", "cycle")
@@ -339,6 +342,7 @@ ALL_RELATIONS = Statistics(
 
 @laws
 @given(st.integers(0, 2**32))
+@pytest.mark.slow
 def test_relations_are_aggregated_the_same_in_the_order_of_their_rows(seed: int) -> None:
     """Also after some of them have ended, at earlier positions, and for principals who see a part of them."""
     rng = random.Random(seed)

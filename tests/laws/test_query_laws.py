@@ -291,6 +291,7 @@ RULE_TEST_QUERIES = (
 
 @laws
 @given(STEPS, st.integers(0, 3))
+@pytest.mark.slow
 def test_optimizer_rules_preserve_the_rows(steps: list[Step], principal_index: int) -> None:
     """Each rule alone and all of them, for clauses that the random patterns don't have."""
     principal = PRINCIPALS[principal_index]
@@ -345,6 +346,7 @@ EQUIVALENT_QUERIES = (
 
 @laws
 @given(STEPS, st.integers(0, 3))
+@pytest.mark.slow
 def test_subqueries_have_the_same_rows_as_plain_queries(steps: list[Step], principal_index: int) -> None:
     """Pattern comprehensions, subqueries in braces and CALL are compared with queries without them."""
     with open_world(steps) as tenant:

@@ -37,6 +37,7 @@ def use_graph_store() -> Iterator[None]:
 
 @laws
 @given(st.integers(0, 2**32))
+@pytest.mark.slow
 def test_results_are_the_same_after_all_stores_are_rebuilt(seed: int) -> None:
     """All stores are deleted, and the tenant is opened again with its journal alone."""
     rng = random.Random(seed)
@@ -56,6 +57,7 @@ def test_results_are_the_same_after_all_stores_are_rebuilt(seed: int) -> None:
 
 @laws
 @given(st.integers(0, 2**32))
+@pytest.mark.slow
 def test_results_as_of_a_position_do_not_change(seed: int) -> None:
     """Whatever is written afterwards, except erasures, which also change earlier positions."""
     rng = random.Random(seed)
@@ -72,6 +74,7 @@ def test_results_as_of_a_position_do_not_change(seed: int) -> None:
 
 @pytest.mark.skipif(importlib.util.find_spec("ladybug") is None, reason="Ladybug is not installed")
 @pytest.mark.timeout(600)
+@pytest.mark.slow
 def test_graph_engines_return_the_same_results() -> None:
     """Each engine runs in its own process, on the same journals."""
     for seed in range(max(2, EXAMPLES // 5)):

@@ -143,6 +143,7 @@ def test_live_graphs_equal_rebuilt_ones(steps: list[Step]) -> None:
 @laws
 @given(STEPS)
 @example([(0, 1, 0, 0)] * 3)  # Record an event, undo that, and undo the undo.
+@pytest.mark.slow
 def test_consolidation_creates_one_memory_for_each_event(steps: list[Step]) -> None:
     """Whatever is written, retired and erased meanwhile. The memories are stored like other items, and are not created
     again after the tenant is reopened."""
@@ -189,6 +190,7 @@ def count_memories_by_event(view: ReadView) -> Counter[str]:
 
 @laws
 @given(STEPS)
+@pytest.mark.slow
 def test_rebuilt_graphs_equal_the_live_ones_at_every_position(steps: list[Step]) -> None:
     """New stores apply the journal one record at a time."""
     world = CommandGenerator(with_erasures=False)
@@ -343,6 +345,7 @@ def test_stepping_clock_never_repeats() -> None:
 
 @pytest.mark.skipif(GRAPH_ENGINE == "ladybug", reason="this is the run with the other engine")
 @pytest.mark.timeout(600)
+@pytest.mark.slow
 def test_all_tests_pass_with_ladybug() -> None:
     """They run in a separate process, because two graph engines cannot share one."""
     run_tests_with_ladybug(__file__)

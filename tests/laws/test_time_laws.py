@@ -131,6 +131,7 @@ READ_TIMES = (
 
 @laws
 @given(STEPS, st.integers(0, 3), st.integers(0, 1_000), st.sampled_from(READ_TIMES))
+@pytest.mark.slow
 def test_time_on_each_clause_equals_the_time_on_the_query(
     steps: list[Step], principal_index: int, time_index: int, read_time: str
 ) -> None:
@@ -262,6 +263,7 @@ def chain_rows(versions: VisibleVersions, kinds: Sequence[str]) -> Counter[str]:
 @example([(0, 0, 0, 0), (48, 0, 1, 0), (92, 0, 0, 0)], 0, 1_000, False)  # A relation to an event that is erased.
 @laws
 @given(STEPS, st.integers(0, 3), st.integers(0, 1_000), st.booleans())
+@pytest.mark.slow
 def test_history_has_a_row_for_each_combination_of_overlapping_versions(
     steps: list[Step], principal_index: int, time_index: int, has_valid_time: bool
 ) -> None:

@@ -79,6 +79,7 @@ def test_no_tenant_is_restored_to_a_newer_log(release, tmp_path, data):
 
 @pytest.mark.slow
 @requires_etcd
+@pytest.mark.slow
 async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_path):
     from server.cluster.etcd_client import EtcdClient
 

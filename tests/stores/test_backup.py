@@ -83,6 +83,7 @@ def filler(size: int) -> Remember:
     return Remember(text="".join(map(chr, random.Random(size).choices(range(200, 1_000), k=size))))
 
 
+@pytest.mark.slow
 def test_backup_during_writes_has_every_read(tmp_path: Path, storage: BackupStorage) -> None:
     """Each backup is the state at one position: a restored tenant gives the same results as the original AS OF it."""
     with open_tenant(tmp_path / "t") as tenant:

@@ -276,6 +276,7 @@ def test_without_an_embedder_only_similarity_is_missing(open_world: Callable[...
     assert [len(world.links(kind)) for kind in ("DERIVED_FROM", "FOLLOWS", "MENTIONS")] == [3, 1, 2]
 
 
+@pytest.mark.slow
 def test_result_does_not_depend_on_batches(tmp_path: Path) -> None:
     """It depends neither on the batch size, nor on whether events are recorded before or during consolidation."""
     results = []

@@ -175,6 +175,7 @@ def test_data_directory_is_locked_for_one_process(tmp_path: Path) -> None:
 
 
 @pytest.mark.timeout(600)
+@pytest.mark.slow
 def test_tenants_are_isolated(tmp_path: Path) -> None:
     """64 tenants, 10,000 random operations and at most 24 open tenants: each tenant contains exactly its own items."""
     rng = random.Random(64)

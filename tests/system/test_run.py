@@ -165,8 +165,9 @@ def test_failed_embedder_installation_is_reported_at_each_start(installed_clone:
     assert result.stdout == "started serve --demo\n"
     consequence = "so searches use words alone. To try again: ./run embedder install\n"
     assert result.stderr == f"run: the embedder could not be installed, {consequence}"
-    result = run(installed_clone, tools)
-    assert result.stdout == "started serve --demo\n"
+    assert run(installed_clone, tools).stderr == ""  # The server says so itself.
+    result = run(installed_clone, tools, "search", "tea")
+    assert result.stdout == "started search tea\n"
     assert result.stderr == f"run: no embedder is installed, {consequence}"
     assert read_embedder_commands(installed_clone) == ["embedder install --wanted"]
 
@@ -194,7 +195,9 @@ def test_running_the_tests_installs_the_embedder(installed_clone: Path, tools: P
     (installed_clone / ".venv" / "bin" / "python").unlink()
     (installed_clone / ".venv" / "bin" / "python").write_text('#!/bin/sh\necho python "$@"\n')
     (installed_clone / ".venv" / "bin" / "python").chmod(0o755)
-    assert run(installed_clone, tools, "test", "-x").stdout == "python -m pytest -x\n"
+    command = run(installed_clone, tools, "test", "-x").stdout.splitlines()[-1]
+    assert command.startswith("python -m pytest --numprocesses auto ")
+    assert command.endswith(" -x")
     assert read_embedder_commands(installed_clone) == ["embedder install --wanted"]
 
 

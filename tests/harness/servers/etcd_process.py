@@ -1,6 +1,5 @@
 """Members of a real etcd, each in a process of its own, and the nodes of a cluster that uses them."""
 
-import shutil
 import signal
 import subprocess
 import time
@@ -17,9 +16,7 @@ from tests.harness.servers.free_ports import find_free_ports
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import MAX_SECONDS
 
-requires_etcd = pytest.mark.skipif(
-    shutil.which("etcd") is None, reason="etcd is not installed: apt-get install etcd-server"
-)
+requires_etcd = pytest.mark.needs_program("etcd", "apt-get install etcd-server")
 
 
 class EtcdCluster:

@@ -570,6 +570,7 @@ def _is_forbidden(response: Mapping[str, Any]) -> bool:
 
 @pytest.mark.timeout(300)
 @pytest.mark.parametrize("role", ["reader", "member", "curator"])
+@pytest.mark.slow
 async def test_responses_hide_private_items(open_server: Callable[..., Any], role: str) -> None:
     """Results, counts, ranks, plans and errors equal those of a tenant that never had the private items."""
     async with open_server(model=HashEmbedder(), requests=REQUEST_LIMITS, schema=shared_schema()) as server:
@@ -613,6 +614,7 @@ def compare(request: str, actual: Any, expected: Any) -> list[str]:
 
 
 @uses_shared_tenants
+@pytest.mark.slow
 async def test_administrator_sees_private_items(clients: tuple[TenantClient, TenantClient]) -> None:
     """This shows that the tenants differ, and that the tests above compare results and not errors: for an
     administrator, every field that returns items returns more in one tenant."""
@@ -647,6 +649,7 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
 
 
 @uses_shared_tenants
+@pytest.mark.slow
 async def test_pages_and_past_positions_hide_private_items(clients: tuple[TenantClient, TenantClient]) -> None:
     """Both tenants have the same pages, and the same items at each position at which a visible change was written."""
     pages_by_tenant = []

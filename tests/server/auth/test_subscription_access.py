@@ -248,6 +248,7 @@ def test_every_subscription_has_a_test_and_a_required_scope() -> None:
     assert root_fields("Subscription") - {"clusterChanged"} == ARGUMENTS.keys() == SELECTIONS.keys()
 
 
+@pytest.mark.slow
 async def test_only_administrators_of_the_server_watch_the_cluster(open_server: Callable[..., Any]) -> None:
     """Those of a tenant are refused before they learn that this server is alone."""
     document = "subscription { clusterChanged { __typename ... on Error { message } } }"
@@ -261,6 +262,7 @@ async def test_only_administrators_of_the_server_watch_the_cluster(open_server: 
 
 
 @pytest.mark.timeout(300)
+@pytest.mark.slow
 async def test_messages_hide_private_items(open_server: Callable[..., Any]) -> None:
     """This is checked over WebSocket and server-sent events, for live messages and for those of resumed
     subscriptions."""

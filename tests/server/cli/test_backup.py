@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 import httpx
+import pytest
 from typer.testing import CliRunner, Result
 
 from server.cli.main import app
@@ -34,6 +35,7 @@ def read_texts(data: Path, tenant: str, **environment: str) -> list[str]:
     return [row["text"] for row in rows]
 
 
+@pytest.mark.slow
 def test_running_server_is_backed_up_and_restored(tmp_path: Path) -> None:
     data, place = tmp_path / "data", tmp_path / "backup"
     with run_server(data) as url, httpx.Client(timeout=MAX_SECONDS) as http:

@@ -21,6 +21,7 @@ def test_missing_etcd_is_reported_with_instructions(tmp_path: Path, monkeypatch:
         assert instruction in result.stderr
 
 
+@pytest.mark.slow
 def test_processes_end_with_the_command_that_started_them(tmp_path: Path) -> None:
     """Also if that is killed."""
     program = """if True:

@@ -276,6 +276,7 @@ run_sync(sys.argv[1], sys.argv[2])
 """
 
 
+@pytest.mark.slow
 def test_python_functions_are_typed_and_work(workspace: Workspace, server: str) -> None:
     workspace.generate_code("python", "generated")
     (workspace.folder / "uses.py").write_text(USAGE, "utf-8")
@@ -382,6 +383,7 @@ def run_compiler(tsc: list[str], folder: Path) -> subprocess.CompletedProcess[st
     return run_command([*tsc, "-p", ".", "--outDir", "out", "--pretty", "false"], folder)
 
 
+@pytest.mark.slow
 def test_typescript_functions_are_typed_and_work(workspace: Workspace, server: str, tsc: list[str]) -> None:
     folder = workspace.generate_code("ts", "typescript")
     (folder / "uses.ts").write_text(TYPESCRIPT_USAGE, "utf-8")
@@ -391,6 +393,7 @@ def test_typescript_functions_are_typed_and_work(workspace: Workspace, server: s
     assert result.returncode == 0, result.stderr
 
 
+@pytest.mark.slow
 def test_compiler_finds_wrong_usage(workspace: Workspace, tsc: list[str]) -> None:
     """Each of the lines has one error."""
     folder = workspace.generate_code("ts", "invalid")

@@ -231,6 +231,7 @@ SEARCH_QUERY = """
 """
 
 
+@pytest.mark.slow
 def test_acknowledged_event_survives_a_crash(start_server: Callable[[], tuple[Any, str]]) -> None:
     """A search finds the event right after it was written, and again after `kill -9` and a restart."""
     process, url = start_server()

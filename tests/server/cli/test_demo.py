@@ -56,6 +56,7 @@ def run_query(url: str, query: str, tenant: str, key: str = "") -> Any:
     return httpx.post(f"{url}/graphql", json={"query": query}, headers=headers, timeout=30).json()
 
 
+@pytest.mark.slow
 def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dict[str, str]) -> None:
     """A second start prints the same commands and records nothing. If requests from this machine need a key too, the
     printed request sends one."""

@@ -417,6 +417,7 @@ def start_command(memql: CommandLine, *arguments: str, **files: int) -> ForkedPr
     return shared_fork_server().start("server.cli", *arguments, "--data", str(memql.data), **options)
 
 
+@pytest.mark.slow
 def test_killed_import_is_completed_by_a_second_run(memql: CommandLine) -> None:
     """No line is lost or recorded twice, wherever SIGKILL interrupts the import."""
     lines = [{"content": f"said {n}", "externalKey": f"k{n}", "stream": f"s{n % 7}"} for n in range(LINE_COUNT)]

@@ -55,6 +55,7 @@ async def start_application(data: Path, *options: str) -> AsyncIterator[Applicat
 
 
 @pytest.mark.asyncio
+@pytest.mark.slow
 async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None:
     """The first application starts a server, and a second one uses it. When both have ended, so has the server."""
     async with start_application(tmp_path) as first, start_application(tmp_path) as second:

@@ -28,6 +28,7 @@ def node() -> str:
     return find_node(AUDITS, "the audits of GraphQL over HTTP are not run")
 
 
+@pytest.mark.slow
 def test_all_audits_pass_if_their_documents_are_trusted(node: str, tmp_path: Path) -> None:
     manifest = tmp_path / "trusted.json"
     documents = {document_id(text): {"name": None, "text": text} for text in GET_DOCUMENTS}
@@ -37,6 +38,7 @@ def test_all_audits_pass_if_their_documents_are_trusted(node: str, tmp_path: Pat
     assert process.stdout.splitlines() == ["61 of 61"], process.stdout + process.stderr
 
 
+@pytest.mark.slow
 def test_by_default_only_optional_audits_of_get_fail(node: str, tmp_path: Path) -> None:
     """All requirements and recommendations are met. GET is optional, and is refused because a link on any website can
     cause it."""

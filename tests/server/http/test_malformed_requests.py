@@ -152,6 +152,7 @@ DOCUMENTS = {
 
 
 @pytest.mark.parametrize("type_name", DOCUMENTS)
+@pytest.mark.slow
 async def test_variable_values_cause_no_internal_error(
     open_server: Callable[..., Any], type_name: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:

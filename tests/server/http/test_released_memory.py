@@ -26,6 +26,7 @@ OPERATIONS = {
 
 @needs_owner
 @pytest.mark.parametrize("operation", OPERATIONS.values(), ids=OPERATIONS)
+@pytest.mark.slow
 async def test_requests_leave_no_reference_cycles(caller: Any, operation: str) -> None:
     await caller.do("remember", text="Ada has a cat.")
     await caller.ask(operation)

@@ -162,6 +162,7 @@ def test_wrong_weights_are_refused(target: Path, tmp_path: Path) -> None:
 
 @needs_model
 @pytest.mark.parametrize("last_step", ["copying model.safetensors", "copying tokenizer.json", "testing the model"])
+@pytest.mark.slow
 def test_interrupted_installation_leaves_no_model(target: Path, last_step: str) -> None:
     """At whichever step it ends, the next installation starts again."""
 

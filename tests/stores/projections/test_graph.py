@@ -101,6 +101,7 @@ def file_digest(path: Path) -> str:
 
 
 @pytest.mark.parametrize("seed", range(4))
+@pytest.mark.slow
 def test_live_and_rebuilt_graphs_equal_the_journal(open_graph: GraphFactory, seed: int) -> None:
     """For any division of the records into batches."""
     world = World(seed)
@@ -137,6 +138,7 @@ def test_single_revisions_do_not_accumulate_memory(tmp_path: Path) -> None:
         graph.close()
 
 
+@pytest.mark.slow
 def test_bulk_writes_equal_the_journal(open_graph: GraphFactory) -> None:
     """Copied, loaded and singly written rows are the same, and so are updates of thousands of nodes."""
     world = World(7)
@@ -390,6 +392,7 @@ def create_kill_world() -> World:
     return world
 
 
+@pytest.mark.slow
 def test_kill_at_any_moment_loses_no_record(tmp_path: Path) -> None:
     """Between transactions, during a copy and during a checkpoint: the reopened store is sealed or empty, and applies
     the rest of the journal."""
@@ -517,6 +520,7 @@ def test_unsupported_statement_is_refused(large_graph: GraphStore, statement: st
     )
 
 
+@pytest.mark.slow
 def test_reads_run_during_writes(open_graph: GraphFactory, tmp_path: Path) -> None:
     """Also during copies and seals, for which Kùzu needs exclusive access. Each read sees complete transactions."""
     world = World(14)
@@ -591,6 +595,7 @@ def test_closing_aborts_running_reads(open_graph: GraphFactory) -> None:
 
 
 @given(st.from_regex(PROPERTY_NAME, fullmatch=True), st.sampled_from(SCALARS))
+@pytest.mark.slow
 def test_column_name_identifies_the_property(name: str, type_name: str) -> None:
     """Each can be derived from the other, and names that differ only in case have different columns."""
     column = cypher.column_name(name, type_name)
@@ -632,6 +637,7 @@ def test_process_uses_only_one_engine(open_graph: GraphFactory, tmp_path: Path) 
 @needs_both
 @pytest.mark.skipif("MEMQL_TEST_GRAPH" in os.environ, reason="this is the run with the other engine")
 @pytest.mark.timeout(300)
+@pytest.mark.slow
 def test_all_tests_pass_with_the_other_engine() -> None:
     """They run in a separate process, with the same seeds."""
     run_tests_with_ladybug(__file__)

@@ -130,6 +130,7 @@ def open_and_read_stores(directory: Path) -> dict[str, object]:
 
 
 @pytest.mark.parametrize("store", STORES)
+@pytest.mark.slow
 def test_missing_store_is_rebuilt(
     tenant_copies: tuple[Path, Path, Path, dict[str, object]], copy_tenant: Callable[[], Path], store: str
 ) -> None:
@@ -145,6 +146,7 @@ def test_missing_store_is_rebuilt(
 
 @pytest.mark.parametrize("store", STORES)
 @pytest.mark.parametrize("damage", ["flip", "cut"])
+@pytest.mark.slow
 def test_damaged_store_does_not_change_results(
     tenant_copies: tuple[Path, Path, Path, dict[str, object]], copy_tenant: Callable[[], Path], store: str, damage: str
 ) -> None:

@@ -233,6 +233,7 @@ USES = (
 
 @settings(max_examples=int(os.environ.get("MEMQL_EXAMPLES", "25")) * 12, deadline=None)
 @given(EXPRESSIONS, st.sampled_from(USES), st.sampled_from([7, 1_000]))
+@pytest.mark.slow
 def test_expressions_are_the_same_with_and_without_columns(
     tenant: Tenant, expression: str, use: str, batch_rows: int
 ) -> None:

@@ -404,6 +404,7 @@ store.apply(t.records_of(*t.items(1, t.random_texts(2_000))))
 @pytest.mark.parametrize(
     ("killed_at", "restored_position"), [(100, 0), (300, 200), (800, 0), (900, 800), (1_700, 1_600)]
 )
+@pytest.mark.slow
 def test_kill_between_a_commit_and_its_seal_restores_the_last_seal(
     tmp_path: Path, killed_at: int, restored_position: int
 ) -> None:

@@ -349,6 +349,7 @@ os.kill(os.getpid(), signal.SIGKILL)
 
 
 @pytest.mark.parametrize(("killed_at", "restored_position"), [(4_001, 1_500), (4_002, 4_002)])
+@pytest.mark.slow
 def test_kill_restores_the_last_seal(tmp_path: Path, killed_at: int, restored_position: int) -> None:
     """What was written after it is removed and applied again. An erasure is sealed immediately."""
     program = [sys.executable, "-c", KILLED_PROGRAM, str(tmp_path), str(Path(__file__).parent), str(killed_at)]

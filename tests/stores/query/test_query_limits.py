@@ -107,6 +107,7 @@ def used_megabytes(name: str) -> float:
         (f"MATCH (m) WHERE {' AND '.join(['(m)--()'] * 40)} RETURN m", ""),
     ],
 )  # fmt: skip
+@pytest.mark.slow
 def test_resources_of_a_query_are_limited(tenant: Tenant, query: str, limit: str) -> None:
     """However the query is written. Without a `limit` it returns rows."""
     Path("/proc/self/clear_refs").write_text("5", "ascii")  # Reset the maximum.

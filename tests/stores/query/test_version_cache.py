@@ -113,6 +113,7 @@ def test_many_versions_are_read_as_each_by_itself(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("change", ["body = CAST(replace(body, 'text', 'test') AS BLOB)", "sum = 1"])
+@pytest.mark.slow
 def test_a_damaged_version_is_not_read(tmp_path: Path, change: str) -> None:
     with open_tenant(tmp_path) as tenant:
         for n in range(20):

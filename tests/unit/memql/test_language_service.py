@@ -338,6 +338,7 @@ def test_any_text_is_handled_at_any_position(text: str, fraction: float) -> None
 
 
 @pytest.mark.parametrize("query", CASE_QUERIES)
+@pytest.mark.slow
 def test_every_word_of_a_valid_query_is_offered(query: str) -> None:
     """Each name and keyword is among the completions after its first letter."""
     if any(each.severity == "error" for each in diagnose(query, Catalog())):
@@ -353,6 +354,7 @@ def test_every_word_of_a_valid_query_is_offered(query: str) -> None:
 
 @pytest.mark.parametrize("text", ["(" * 5_000, "-[" * 5_000, "a." * 5_000, "a:" * 5_000, "f(" * 5_000, "{" * 5_000,
                                   "[x IN " * 3_000, "UNWIND x AS a " * 2_000, "MATCH (a) " * 3_000])  # fmt: skip
+@pytest.mark.slow
 def test_very_long_or_nested_text_is_handled(text: str) -> None:
     """It does not overflow the stack, and takes little time."""
     complete(text, len(text), CATALOG)

@@ -1,9 +1,12 @@
 """The first diagnostic of a query with a typo has the location of the word and a fix for it."""
 
+import pytest
+
 from memql.language_service import diagnose
 from tests.soak.typos import CATALOG, apply_first_fix, is_same_query, measure_fixes, single_typos, valid_queries
 
 
+@pytest.mark.slow
 def test_first_fix_corrects_nine_of_ten_typos() -> None:
     """For each kind of word separately, with a sample of the typos in every query of the cases."""
     results = measure_fixes(valid_queries(), interval=23)

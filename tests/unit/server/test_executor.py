@@ -98,6 +98,7 @@ def execute(
     return result
 
 
+@pytest.mark.slow
 async def test_random_operations_match_graphql_core() -> None:
     """Data, error messages, paths and locations are compared. `python -m tests.soak.executor_diff` runs more
     cases."""
@@ -135,6 +136,7 @@ def find_compile_error(schema: GraphQLSchema, document: DocumentNode, operation:
     return None
 
 
+@pytest.mark.slow
 def test_operations_of_this_repository_are_compiled() -> None:
     """Those in the documentation, the commands, the tests and the benchmarks."""
     schema = make_schema(RequestLimits())._schema

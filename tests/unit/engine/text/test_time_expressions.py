@@ -76,6 +76,7 @@ def test_a_time_without_a_year_is_resolved_to_each_given_year() -> None:
         lambda text: extract_facts(Speech(f"I love {text}", "Ada", THURSDAY)),
     ],
 )
+@pytest.mark.slow
 def test_long_repetitive_texts_take_linear_time(parse: Callable[[str], list[object]], phrase: str) -> None:
     """A pattern that backtracks would take hours for 50,000 characters."""
     parse(phrase * (50_000 // len(phrase)))
