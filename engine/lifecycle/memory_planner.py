@@ -138,7 +138,12 @@ class _EntityLinker:
         self._add_author()
         text = compose(event_text(self._event))
         known_entities = list(find_entities(text, self._lexicons))
-        mentions = [(start, text[start:end], entity.name, entity.category) for start, end, entity in known_entities]
+        mentions = [
+            (start, text[start:end], entity.name, entity.category)
+            if self._may_use_words(entity, text[start:end])
+            else (start, text[start:end], text[start:end], None)
+            for start, end, entity in known_entities
+        ]
         # A part of a known name isn't a name of its own: no TOM in TOM OKAFOR.
         mentions += [
             (mention.start, mention.name, mention.name, mention.category)
@@ -155,6 +160,12 @@ class _EntityLinker:
                 self.names.setdefault(written_name, entity)
                 unique.setdefault((entity.id, entity.key), entity)
         return list(unique.values())
+
+    def _may_use_words(self, entity: EntityRef, written_name: str) -> bool:
+        """Return whether the entity's name and category may appear in what is derived from the event. A private item
+        takes no words from an item of somebody else, who could otherwise write into its owner's prompts."""
+        is_own = entity in (self._own_names.get(written_name), self._new_names.get(written_name))
+        return is_own or self._event.domain == ORGANIZATION or entity.named_by == self._event.owner
 
     def _add_author(self) -> None:
         author, role = self._event.properties.get("author"), self._event.properties.get("role")
@@ -182,24 +193,24 @@ class _EntityLinker:
             if entity := lexicon.get(name):
                 return None if entity is BLOCKED else entity
         shared_entity = self._shared_names.get(name) or self._new_shared_names.get(name)
-        if shared_entity is BLOCKED:
-            return None
-        if shared_entity is not None:
-            if event.domain == ORGANIZATION:
-                return shared_entity
+        if shared_entity is not None and event.domain == ORGANIZATION:
+            return None if shared_entity is BLOCKED else shared_entity
+        if shared_entity is BLOCKED:  # Whoever forgets a name of the organization doesn't decide that for others.
+            shared_entity = None
+        if shared_entity is not None and self._may_use_words(shared_entity, name):
             # It was found by an alias, but is created here under its own name.
             if fold_name(shared_entity.name) != fold_name(name):
                 return self._resolve_entity(shared_entity.name, shared_entity.category)
+            name, category = shared_entity.name, shared_entity.category
         key = external_key(name, event.domain)
         if not 0 < len(fold_name(name)) <= MAX_NAME_LENGTH or len(key) > self._limits.name_characters:
             return None
         valid_from = instant(event.valid_from)
-        category = shared_entity.category if shared_entity else category
         links = [Link(kind="DERIVED_FROM", target=event.id, valid_from=valid_from)]
         if shared_entity is not None:
             links.append(Link(kind="SAME_AS", target=shared_entity.reference, valid_from=valid_from))
         command = NameEntity(
-            name=shared_entity.name if shared_entity else name,
+            name=name,
             category=category,
             aliases=aliases or None,
             owner=event.owner,
@@ -209,7 +220,7 @@ class _EntityLinker:
             links=tuple(links),
         )
         self.commands.append(command)
-        entity = EntityRef(command.name, key=key, category=category)
+        entity = EntityRef(command.name, key=key, category=category, named_by=event.owner)
         for lexicon in (self._new_names, *((self._new_shared_names,) if event.domain == ORGANIZATION else ())):
             for alias in (command.name, *aliases):
                 lexicon.add(alias, entity)

@@ -8,6 +8,7 @@ from collections.abc import Sequence
 
 import numpy as np
 
+from engine.journal.provenance import read_creations
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers, Scope
@@ -120,7 +121,9 @@ class ConsolidationState:
         newest = newest[newest > 0]
         is_retired = columns.column("died")[newest] <= view.position
         retired, ended = newest[is_retired], newest[is_retired | (columns.column("valid_to")[newest] != FOREVER)]
-        self.gazetteer.update(view.items(newest.tolist()), _successors(view, columns.column("root")[ended]))
+        entities = view.items(newest.tolist())
+        successors = _successors(view, columns.column("root")[ended])
+        self.gazetteer.update(entities, successors, _find_changed_by_others(view, entities))
         unchanged = np.setdiff1d(self._entities, np.concatenate([retired_versions, newest]))
         unchanged = unchanged[~np.isin(columns.column("root")[unchanged], roots)]
         self._entities = np.union1d(unchanged, np.setdiff1d(newest, retired))
@@ -182,6 +185,13 @@ def _successors(view: ReadView, roots: Numbers) -> dict[int, int]:
     if isinstance(relations, Refusal):
         return {}
     return dict(zip(relations.origins.tolist(), relations.ends.tolist(), strict=True))
+
+
+def _find_changed_by_others(view: ReadView, entities: Sequence[ItemState]) -> set[int]:
+    """Return the roots of the organization's entities whose version somebody else than their owner wrote."""
+    revised = [entity for entity in entities if entity.domain == ORGANIZATION and entity.version > 1]
+    changes = read_creations(view.index.db, revised) if revised else {}
+    return {entity.root for entity in revised if changes[entity.dense].actor != entity.owner}
 
 
 def _last_memory(view: ReadView, stream: int) -> str:

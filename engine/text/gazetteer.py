@@ -5,7 +5,7 @@ Names are separate for each owner and domain; those of the organization are shar
 """
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from engine.model.references import ItemReference
@@ -36,12 +36,14 @@ _MAX_ACRONYM_LENGTH = 3
 
 @dataclass(frozen=True, slots=True)
 class EntityRef:
-    """An entity to link to: by its id, or by its external key if the same batch creates it."""
+    """An entity to link to: by its id, or by its external key if the same batch creates it. `named_by` is its owner,
+    unless somebody else has changed it."""
 
     name: str
     id: str | None = None
     key: str | None = None
     category: str | None = None
+    named_by: str | None = None
 
     @property
     def reference(self) -> ItemReference:
@@ -145,6 +147,7 @@ def find_entities(text: str, lexicons: Sequence[Lexicon]) -> Iterator[tuple[int,
 class _EntityVersion:
     state: ItemState
     successor: int
+    is_changed_by_others: bool
 
     @property
     def is_replaced(self) -> bool:
@@ -166,12 +169,16 @@ class Gazetteer:
     def __len__(self) -> int:
         return len(self._entities)
 
-    def update(self, states: Sequence[ItemState], successors: Mapping[int, int]) -> None:
+    def update(
+        self, states: Sequence[ItemState], successors: Mapping[int, int], changed_by_others: Collection[int] = ()
+    ) -> None:
         """Add the newest versions of entities. `successors` maps retired and superseded entities to those that replaced
-        them, by root."""
+        them, by root. `changed_by_others` are the roots of those whose version somebody else than the owner wrote."""
         for state in sorted(states, key=lambda state: state.root):
             is_new = state.root not in self._entities
-            entity = self._entities[state.root] = _EntityVersion(state, successors.get(state.root, 0))
+            entity = self._entities[state.root] = _EntityVersion(
+                state, successors.get(state.root, 0), state.root in changed_by_others
+            )
             for scope in _scopes(state):
                 roots = self._roots_by_scope.setdefault(scope, {})
                 last_root = next(reversed(roots), 0)
@@ -211,7 +218,10 @@ class Gazetteer:
         visited: set[int] = set()
         while entity.is_replaced and entity.successor in self._entities and entity.successor not in visited:
             visited.add(entity.successor)
-            entity = self._entities[entity.successor]
+            successor = self._entities[entity.successor]
+            if not _is_shared_with(successor.state, entity.state):
+                break
+            entity = successor
         if entity.state.retired:
             return BLOCKED
         state, category = entity.state, entity.state.properties.get("category")
@@ -219,6 +229,7 @@ class Gazetteer:
             str(state.properties.get("name", "")),
             id=state.id,
             category=category if isinstance(category, str) else None,
+            named_by=None if entity.is_changed_by_others else state.owner,
         )
 
 
@@ -237,6 +248,11 @@ def is_extracted(state: ItemState) -> bool:
     name = state.properties.get("name")
     key = external_key(name, state.domain) if isinstance(name, str) else None
     return state.version == 1 and state.properties.get("external_key") == key
+
+
+def _is_shared_with(successor: ItemState, entity: ItemState) -> bool:
+    """Return whether everybody who sees an entity sees its successor too."""
+    return successor.domain == ORGANIZATION or (entity.domain != ORGANIZATION and successor.owner == entity.owner)
 
 
 def _scopes(state: ItemState) -> list[tuple[str, str]]:

@@ -6,6 +6,7 @@ An event ends a fact too, such as leaving a company; the next fact about the sam
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
+from itertools import takewhile
 
 import numpy as np
 
@@ -92,7 +93,8 @@ def read_replaced_facts(view: ReadView, key: GroupKey, actor_of: ActorLookup) ->
         old, new = items[end], items[origin]
         was_ended = _topic(old) != _topic(new)
         successor = _find_next_fact(view, old) if was_ended else new
-        if successor and not (old.erased or successor.erased):
+        is_in_group = (old.owner, old.domain) == (key.owner, key.domain)  # Anybody can link two facts.
+        if successor and is_in_group and not (old.erased or successor.erased):
             pairs[successor.root, old.root] = old, successor, was_ended
     quotes = _read_quotes(view, {fact.root for old, new, _ in pairs.values() for fact in (old, new)})
 
@@ -104,9 +106,17 @@ def read_replaced_facts(view: ReadView, key: GroupKey, actor_of: ActorLookup) ->
     for _, (old, new, was_ended) in sorted(pairs.items(), key=lambda pair: pair[0]):
         subject = view.index.item(str(new.properties.get("subject")))
         if subject and not subject.erased:
-            name = str(subject.properties.get("name"))
+            # A private insight takes no words from an entity of somebody else.
+            is_foreign = key.domain != "organization" and subject.owner != key.owner
+            name = _name_in_text(new) if is_foreign else str(subject.properties.get("name"))
             replaced_facts.append(ReplacedFact(name, tell(old), tell(new), was_ended))
     return replaced_facts
+
+
+def _name_in_text(fact: ItemState) -> str:
+    """Return the capitalized words with which the text of a fact begins: its subject, if the server wrote the text."""
+    words = takewhile(lambda word: word[:1].isupper(), str(fact.properties.get("text")).split())
+    return " ".join(words).removesuffix(":").removesuffix("'s") or "Somebody"
 
 
 def _topic(fact: ItemState) -> str:

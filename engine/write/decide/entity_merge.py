@@ -38,6 +38,9 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
     if len(relations) > view.limits.merged_relations:
         raise RefusedError(over_limit("merged_relations", view.limits.merged_relations, len(relations), "id"))
     for relation in relations:
+        other = view.item_by_root(relation.source if relation.target == old.root else relation.target)
+        if new.domain != "organization" and other.owner != new.owner and other.domain != "organization":
+            continue  # Its owner can't see the new entity.
         if relation.kind == "SUBJECT" and relation.target == old.root:
             _move_fact(staged_view, view.item_by_root(relation.source), new, principal)
         else:
@@ -83,8 +86,11 @@ def _move_fact(view: StagedView, fact: ItemState, subject: ItemState, principal:
         for relation in view.relations_at(fact.root)
         if relation.kind == "DERIVED_FROM" and relation.source == fact.root
     ]
+    # A private fact takes no words from an entity of somebody else.
+    keeps_text = fact.domain != "organization" and fact.owner != subject.owner
     command = RememberFact.model_validate(
         {name: value for name, value in fact.properties.items() if name in _FACT_FIELDS}
+        | ({"text": fact.properties.get("text")} if keeps_text else {})
         | {
             "subject": subject.id,
             "object_entity": None if object_entity is None else view.item_by_root(object_entity).id,

@@ -56,7 +56,9 @@ def _record_fact(view: DecisionView, command: RememberFact, principal: Principal
     owner = find_owner(command.owner, principal, "owner")
     subject = _find_entity(view, command, "subject", owner, principal)
     object_entity = _find_entity(view, command, "object_entity", owner, principal) if command.object_entity else None
-    properties = _fact_properties(command, predicate, subject, object_entity)
+    subject_name = _name_in_fact(subject, command.subject, owner, command.domain)
+    object_name = _name_in_fact(object_entity, command.object_entity, owner, command.domain) if object_entity else ""
+    properties = _fact_properties(command, predicate, subject.id, subject_name, command.object or object_name)
     rivals = _find_rivals(view, properties, predicate, owner, command.domain)
     current = [rival for rival in rivals if rival.valid_from <= start < rival.valid_to]
     if same := next((rival for rival in current if _says_same(rival.properties, properties)), None):
@@ -112,15 +114,22 @@ def _find_entity(view: DecisionView, command: RememberFact, place: str, owner: s
     return entity
 
 
+def _name_in_fact(entity: ItemState, reference: ItemReference | None, owner: str, domain: str) -> str:
+    """Return what a fact calls an entity. A private fact keeps the caller's word for an entity of somebody else, who
+    could otherwise choose its text by giving that word to an entity as an alias."""
+    if reference and reference.key and domain != "organization" and entity.owner != owner:
+        return reference.key
+    return str(entity.properties.get("name", ""))
+
+
 def _fact_properties(
-    command: RememberFact, predicate: Predicate, subject: ItemState, object_entity: ItemState | None
+    command: RememberFact, predicate: Predicate, subject_id: str, subject_name: str, object_text: str
 ) -> dict[str, Value]:
-    object_text = command.object or (str(object_entity.properties.get("name", "")) if object_entity else "")
     properties: dict[str, Value] = {
-        "subject": subject.id,
+        "subject": subject_id,
         "predicate": command.predicate,
         "object": object_text,
-        "text": command.text or describe_fact(str(subject.properties.get("name", "")), command, object_text),
+        "text": command.text or describe_fact(subject_name, command, object_text),
     }
     if predicate.category:
         properties["category"] = predicate.category
