@@ -24,6 +24,9 @@ class Limits(BaseModel):
     """Relations created together with one new item: they are part of the same record."""
     merged_relations: int = Field(10_000, ge=1)
     """Relations that an entity takes over when it supersedes another one: they are part of one record."""
+    dependent_items: int = Field(20_000, ge=1)
+    """Items that are forgotten because their stream or their source is: they are part of one record, and other writers
+    wait for it."""
     state_per_command: int = Field(10_000, ge=1)
     """Items in one command that changes state values: they form one record."""
     erased_items: int = Field(2_000, ge=1)

@@ -11,7 +11,7 @@ from dataclasses import dataclass
 import numpy as np
 import structlog
 
-from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
 from engine.model.commands import AcceptProposal, Link, Propose, SupersedeItem
 from engine.model.key_scopes import item_scope
 from engine.model.record_format import Receipt
@@ -25,7 +25,7 @@ from engine.text.nicknames import addresses, is_other_name, short_forms
 log = structlog.get_logger(__name__)
 
 _CATEGORY = "alias"
-_REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", "RETIRED", "ERASED", "NOT_FOUND")
+_REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", "RETIRED", "NOT_FOUND", *GONE_SOURCE_CODES)
 """Refusals of a proposal that was made before, or of one that is no longer possible."""
 _MAX_EVIDENCE = 200
 """The last mentions of a name that are read."""

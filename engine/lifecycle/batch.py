@@ -21,10 +21,13 @@ from engine.tenant_interface import TenantInterface
 from engine.text.fact_extractor import FactExtractor, ModelUsage
 from engine.text.gazetteer import EntityRef
 from engine.text.noise_filter import Noise
+from engine.write.decide.dependents import WITHDRAWN_CODE
 from memql.errors import Reason, Refusal
 
 WORKER = Principal(CONSOLIDATION_ID, admin=True)
 """The principal of everything that consolidation writes."""
+GONE_SOURCE_CODES = ("ERASED", WITHDRAWN_CODE)
+"""Refusals of what was derived from an event that was erased, forgotten or corrected meanwhile. They are no errors."""
 
 
 @dataclass(frozen=True, slots=True)

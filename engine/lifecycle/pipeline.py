@@ -15,7 +15,16 @@ import structlog
 from engine.embedding.contract import Embedder
 from engine.embedding.passage_embedding import embed_texts
 from engine.lifecycle.alias_proposals import propose_aliases
-from engine.lifecycle.batch import WORKER, Batch, EventPlan, PendingEvent, StepContext, event_text, is_temporary
+from engine.lifecycle.batch import (
+    GONE_SOURCE_CODES,
+    WORKER,
+    Batch,
+    EventPlan,
+    PendingEvent,
+    StepContext,
+    event_text,
+    is_temporary,
+)
 from engine.lifecycle.fact_planner import plan_facts
 from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.runs import count_results, start_run
@@ -108,7 +117,7 @@ def write_memories(context: StepContext, batch: Batch) -> None:
             state.set_last_memory(event)
         elif is_temporary(result):
             raise RefusedError(result)
-        elif code != "ERASED":  # if the event was erased meanwhile, there is nothing to remember
+        elif code not in GONE_SOURCE_CODES:
             state.attempts[event.id] += 1
             if state.attempts[event.id] < MAX_ATTEMPTS:
                 state.forget_last_memories([plan.event for plan in batch.plans])
@@ -126,7 +135,7 @@ def _count_written_facts(plan: EventPlan, results: Sequence[Receipt | Refusal]) 
             count += 1
         elif is_temporary(result):
             raise RefusedError(result)
-        elif result.problems[0].code != "ERASED":
+        elif result.problems[0].code not in GONE_SOURCE_CODES:
             log.warning("fact not recorded", id=plan.event.id, predicate=fact.predicate, problem=str(result))
     return count
 

@@ -4,7 +4,7 @@ from collections.abc import Iterator
 
 import structlog
 
-from engine.lifecycle.batch import WORKER, Batch, StepContext, event_text
+from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext, event_text
 from engine.model.commands import AddTask, Propose
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
@@ -15,7 +15,7 @@ from memql.errors import Reason, Refusal
 log = structlog.get_logger(__name__)
 
 _CATEGORY = "commitment"
-_REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", "ERASED")
+_REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", *GONE_SOURCE_CODES)
 """Refusals of a proposal that was made before, perhaps rejected since, or whose event was erased meanwhile."""
 
 

@@ -255,6 +255,7 @@ class ReviseItem(ItemCommand):
     if_version: int | None = None
     reason: str | None = None
     embedding: Embedding | None = None
+    keep_derived: bool = False
 
 
 class SupersedeItem(ItemCommand):
@@ -266,8 +267,11 @@ class SupersedeItem(ItemCommand):
 
 
 class RetireItem(ItemCommand):
+    """Forget an item and, unless `keep_derived` is set, what was derived from it alone."""
+
     if_version: int | None = None
     reason: str | None = None
+    keep_derived: bool = False
 
 
 class AcceptProposal(ItemCommand):
@@ -411,12 +415,14 @@ CONSOLIDATION_ID = "memql:consolidation"
 @dataclass(frozen=True, slots=True)
 class Principal:
     """The identity that runs a command or a read. It sees the organization's items, its own and those of `owners`, an
-    administrator all. It may erase its own and those of `owners`; with `has_erase_scope`, all that it sees."""
+    administrator all. It may erase its own and those of `owners`; with `has_erase_scope`, all that it sees. An end
+    user (`is_end_user`) changes nothing of the organization."""
 
     id: str
     owners: frozenset[str] = frozenset()
     admin: bool = False
     has_erase_scope: bool = False
+    is_end_user: bool = False
 
     def owns(self, owner: str) -> bool:
         return owner == self.id or owner in self.owners
@@ -424,9 +430,12 @@ class Principal:
     def can_see(self, owner: str, domain: str) -> bool:
         return self.admin or domain == "organization" or self.owns(owner)
 
-    def can_erase(self, owner: str) -> bool:
-        """Return whether the principal may erase items of `owner`. Seeing them is not enough: erasure is permanent."""
-        return self.admin or self.has_erase_scope or self.owns(owner)
+    def can_change(self, owner: str, domain: str) -> bool:
+        return self.can_see(owner, domain) and not (self.is_end_user and domain == "organization")
+
+    def can_erase(self, owner: str, domain: str) -> bool:
+        """Return whether the principal may erase such items. Changing them is not enough: erasure is permanent."""
+        return self.can_change(owner, domain) and (self.admin or self.has_erase_scope or self.owns(owner))
 
 
 @dataclass(frozen=True, slots=True)

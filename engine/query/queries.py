@@ -144,7 +144,8 @@ def _read_result(
             measurement.rows = len(result.rows)
         if compiled.required_stores and not is_past and compiled.statement.prefix != "live":
             # A live query runs for each change, whether or not somebody looks at it.
-            tenant.count_use(item.id for item in collect_items(result.rows))
+            items = collect_items(result.rows)
+            tenant.count_use(item.id for item in items if request.principal.can_change(item.owner, item.domain))
         yield query_view, result
 
 

@@ -1,7 +1,7 @@
 """Find what tells the same as an item: other memories and facts that come from the same sentence.
 
-Whoever forgets a fact wants answers without it. The memory that quotes the sentence still contains it, and so does the
-fact if only the memory is forgotten."""
+Whoever forgets a fact wants answers without it. The memory that quotes the sentence still contains it, and so may a
+memory that a client derived from the same event."""
 
 from collections.abc import Mapping, Sequence
 
@@ -12,7 +12,7 @@ from engine.read.read_view import ReadView
 from memql.errors import Refusal
 
 _KINDS = ("Memory", "Fact")
-_MAX_DESCRIBED, _MAX_TEXT_LENGTH = 5, 60
+MAX_LISTED_ITEMS, _MAX_TEXT_LENGTH = 5, 60
 
 
 def find_restatements(view: ReadView, roots: Sequence[int]) -> Mapping[int, Sequence[ItemState]] | Refusal:
@@ -70,14 +70,18 @@ def _may_be_equal(item: ItemState, other: ItemState) -> bool:
 
 def describe_restatements(view: ReadView, items: Sequence[ItemState]) -> str:
     """Return a notice that these items stay, with the statement that forgets them too."""
-    first = items[:_MAX_DESCRIBED]
-    names = [f"{item.kind} “{_shorten(view.catalog.text_of(item.kind, item.properties))}”" for item in first]
-    names += [f"{len(items) - len(first):,} more"] if len(items) > len(first) else []
+    first = items[:MAX_LISTED_ITEMS]
     ids = ", ".join(f"'{item.id}'" for item in first)
     return (
-        f"what comes from the same sentence may tell the same, and stays: {', '.join(names)}. "
+        f"what comes from the same sentence may tell the same, and stays: {list_items(view, first, len(items))}. "
         f"To forget it too: MATCH (m) WHERE m.id IN [{ids}] FORGET m"
     )
+
+
+def list_items(view: ReadView, first_items: Sequence[ItemState], count: int) -> str:
+    """Return the kinds and texts of the first of `count` items, for a notice."""
+    names = [f"{item.kind} “{_shorten(view.catalog.text_of(item.kind, item.properties))}”" for item in first_items]
+    return ", ".join(names + ([f"{count - len(first_items):,} more"] if count > len(first_items) else []))
 
 
 def _shorten(text: str) -> str:

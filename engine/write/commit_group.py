@@ -18,7 +18,7 @@ from engine.model.item_names import NameQuery
 from engine.model.record_format import Receipt, Record, StoredRecord, create_receipt, decode_record, encode_record
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.projections.columns.adjacency import Adjacency
-from engine.projections.columns.visibility import Columns
+from engine.projections.columns.visibility import Columns, isin_codes
 from engine.read.version_cache import VersionCache
 from engine.write.decide.decision import Decision
 from engine.write.decide.dispatch import decide, find_skipped_events
@@ -118,9 +118,24 @@ class CommitGroup:
         return self.vectors.find(item, self.record)
 
     def content_positions(self, root: int) -> tuple[int, ...]:
-        versions = self.index.items(self.index.versions(root)).values()
+        versions = self.recorded_versions(root)
         positions = {version.born for version in versions} | {v.died for v in versions if v.retired}
         return tuple(sorted(positions.union(self.vectors.added_positions(root, self.record))))
+
+    def recorded_versions(self, root: int) -> list[ItemState]:
+        return [state for _, state in sorted(self.index.items(self.index.versions(root)).items())]
+
+    def stream_events(self, stream: int) -> list[int]:
+        columns = self.columns
+        versions = np.flatnonzero(columns.column("stream") == stream)
+        is_event = isin_codes(columns.column("kind")[versions], [columns.codes.get("Event", -1)])
+        uncommitted = (
+            event.root
+            for record in self.records
+            for event in record.events
+            if isinstance(event, ItemRecorded) and event.kind == "Event" and event.stream == stream
+        )
+        return sorted({*columns.column("root")[versions[is_event]].tolist(), *uncommitted})
 
     def current_neighbours(
         self, kind: str, root: int, direction: Literal["out", "in"] = "out"

@@ -28,6 +28,7 @@ from engine.write.decide import facts, tasks
 from engine.write.decide.cycles import check_cycle
 from engine.write.decide.decision import Decision, DecisionView, create_version
 from engine.write.decide.items import check_reason
+from engine.write.decide.own_items import check_own_items
 from engine.write.decide.staged_view import StagedView
 from engine.write.erasure.stored_items import StoredItems
 from engine.write.undone_records import select_records, unknown_record
@@ -242,5 +243,7 @@ def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, 
                 raise RefusedError(conflict("RETIRED", message, "position", f"undo position {end.died} first"))
             if kind and kind.acyclic:
                 check_cycle(result, event.kind, source, target)
+    if refusal := check_own_items(view, result.events, principal):
+        raise RefusedError(refusal)
     if violation := tasks.find_violation(view, result.events, principal):
         raise RefusedError(violation[1])

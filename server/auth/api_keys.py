@@ -71,7 +71,7 @@ class Key:
 
     @property
     def identity(self) -> Identity:
-        principal = make_principal(self.principal, self.owners, self.scopes)
+        principal = make_principal(self.principal, self.owners, self.scopes, self.role)
         return Identity(principal, self.scopes, self.tenant, self.expires_at, f"key:{self.id}", self.role, self.kind)
 
 

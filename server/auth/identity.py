@@ -31,7 +31,9 @@ class Role(Enum):
 
     READER = "reader"
     CONTRIBUTOR = "contributor"
+    USER = "user"
     MEMBER = "member"
+    SERVICE = "service"
     CURATOR = "curator"
     ADMIN = "admin"
 
@@ -39,11 +41,14 @@ class Role(Enum):
 ROLES: Mapping[Role, frozenset[Scope]] = {
     Role.READER: frozenset({Scope.READ}),
     Role.CONTRIBUTOR: frozenset({Scope.READ, Scope.PROPOSE}),
+    Role.USER: frozenset({Scope.READ, Scope.PROPOSE, Scope.WRITE}),
     Role.MEMBER: frozenset({Scope.READ, Scope.PROPOSE, Scope.WRITE}),
+    Role.SERVICE: frozenset({Scope.READ, Scope.PROPOSE, Scope.WRITE}),
     Role.CURATOR: frozenset({Scope.READ, Scope.PROPOSE, Scope.WRITE, Scope.ERASE, Scope.AUDIT}),
     Role.ADMIN: frozenset(Scope),
 }
-"""The scopes of each role. Each role includes those of the one before it."""
+"""The scopes of each role, from the least rights to the most. Three roles have the same scopes: a user writes only
+private items of their own, a member also those of the organization, and a service may also act as any user."""
 
 
 class PrincipalKind(Enum):
@@ -58,8 +63,8 @@ class Identity:
     """An authenticated caller.
 
     `tenant` is the only tenant it may access (None for all). `expires_at` is in microseconds since 1970 (None for
-    never). `key` identifies the caller in rate limits and quotas. `role` is informative; permissions depend on `scopes`
-    only. `session_id` is set if the caller signed in from a browser, and `credentials` are those that it used then.
+    never). `key` identifies the caller in rate limits and quotas. `scopes` are those of the `role`, or some of them.
+    `session_id` is set if the caller signed in from a browser, and `credentials` are those that it used then.
     """
 
     principal: Principal
@@ -104,10 +109,12 @@ def is_principal_name(name: object) -> bool:
     )  # fmt: skip
 
 
-def make_principal(id_: str, owners: frozenset[str], scopes: frozenset[Scope]) -> Principal:
+def make_principal(id_: str, owners: frozenset[str], scopes: frozenset[Scope], role: Role) -> Principal:
     """Return the principal with the permissions that the engine itself checks."""
     admin = Scope.ADMIN in scopes
-    return Principal(id_, owners, admin=admin, has_erase_scope=admin or Scope.ERASE in scopes)
+    return Principal(
+        id_, owners, admin=admin, has_erase_scope=admin or Scope.ERASE in scopes, is_end_user=role is Role.USER
+    )
 
 
 UNAUTHENTICATED, FORBIDDEN = "UNAUTHENTICATED", "FORBIDDEN"

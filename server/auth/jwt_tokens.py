@@ -103,7 +103,7 @@ class TokenVerifier:
             return "this token expires after the year 9999"
         expires = (int(claims["exp"]) + settings.leeway_seconds) * 1_000_000
         scopes = ROLES[Role(role)]
-        acting_principal = make_principal(principal, frozenset(owners), scopes)
+        acting_principal = make_principal(principal, frozenset(owners), scopes, Role(role))
         return Identity(acting_principal, scopes, tenant, expires, f"token:{tenant}/{principal}", Role(role), kind)
 
 

@@ -79,7 +79,8 @@ def erase(
 
     With [bold]--import[/bold], give the file that was imported, with the same --stream and --owner.
 
-    Exit codes: 0 done · 1 refused · 2 wrong usage · 4 something stays that you may not erase, or a file still holds it.
+    Exit codes: 0 done · 1 refused, or nothing matches · 2 wrong usage · 4 something stays that you may not erase,
+    or a file still holds it.
 
     [bold]memql erase evt_01J9ZQ4T6N --dry-run[/bold]
 
@@ -98,13 +99,18 @@ def erase(
         )
 
     async def run(client: "Client") -> "_Erasure | Refusal":
-        from memql.errors import Refusal
+        from memql.errors import Refusal, invalid
 
         arguments: dict[str, Any] = {"selection": selection, "keepMentionedEntities": bool(imported)}
         if imported:
             imported_ids = await _find_imported_items(client, connection, imported, stream, owner)
             if isinstance(imported_ids, Refusal):
                 return imported_ids
+            if not imported_ids:
+                hint = "give the --stream, --owner and --tenant of the import"
+                return invalid(
+                    "NOTHING_SELECTED", "nothing was erased: no item comes from these files", "--import", hint
+                )
             arguments["selection"] = {"ids": imported_ids}
         response = await client.execute(PREVIEW_QUERY, **arguments, first=MAX_EFFECTS)
         if isinstance(response, Refusal):
@@ -191,9 +197,10 @@ def _print_notes(erasure: _Erasure) -> ExitCode:
     if erasure.remaining is None:
         if total > MAX_EFFECTS:
             print_note(f"note: these are the first {MAX_EFFECTS:,} of {total:,} effects")
-        print_note("nothing was erased")
+        print_note("nothing was erased" if total else "nothing was erased, and there is nothing to erase")
         return ExitCode.OK
-    print_note(f"erased at position {erasure.position}")
+    is_new = not erasure.preview["isEmpty"]
+    print_note(f"erased at position {erasure.position}" if is_new else "nothing was left to erase")
     if effects and not has_forbidden_items:
         print_note(f"note: {len(effects):,} items stay that may repeat it; the same command with --dry-run lists them")
     if has_forbidden_items:

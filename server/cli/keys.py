@@ -24,10 +24,11 @@ def create_key(
     name: Annotated[str, typer.Argument(metavar="NAME", help="What the key is used for; shown in the list of keys.")],
     principal: Annotated[str, typer.Option(metavar="NAME", help="The principal that acts with the key.")],
     role: Annotated[
-        Literal["reader", "contributor", "member", "curator", "admin"],
+        Literal["reader", "contributor", "user", "member", "service", "curator", "admin"],
         typer.Option(
-            help="reader: reads. contributor: also proposes changes that others accept. member: also writes. curator: "
-            "also erases and reads the audit log. admin: everything."
+            help="reader: reads. contributor: also proposes changes that others accept. user: also writes private "
+            "items of their own. member: also writes those of the organization. service: a member that may act as any "
+            "user (--as). curator: a member that also erases and reads the audit log. admin: everything."
         ),
     ] = "member",
     user: Annotated[bool, typer.Option("--user", help="The principal is a person. Default: an agent.")] = False,
@@ -65,7 +66,7 @@ def create_key(
         "name": name,
         "principal": principal,
         "role": role.upper(),
-        "kind": "USER" if user else "AGENT",
+        "kind": "USER" if user or role == "user" else "AGENT",
         "owners": owner or [],
         "scopes": [each.upper() for each in scope] if scope else None,
         "expiresAt": expires,

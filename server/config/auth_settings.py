@@ -37,7 +37,7 @@ class Jwt(BaseModel):
     principal_claim: str = Field("sub", min_length=1)
     """Claim with the principal."""
     role_claim: str = Field("role", min_length=1)
-    """Claim with the role: reader, contributor, member, curator or admin."""
+    """Claim with the role: reader, contributor, user, member, service, curator or admin."""
     owners_claim: str = Field("owners", min_length=1)
     """Claim with the owners whose items the principal acts for. Without it the principal acts only for itself."""
     agent_claim: str = Field("agent", min_length=1)

@@ -17,6 +17,7 @@ from engine.cancellation import Cancellation, current_cancellation, start_in_thr
 from engine.journal.record_log import NOT_OWNER
 from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt
+from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
@@ -161,11 +162,11 @@ class Context:
             raise RefusalError(result)
         return result
 
-    async def count_use(self, ids: Iterable[str]) -> None:
-        """Count that a search has returned these items."""
+    async def count_use(self, items: Iterable[ItemState]) -> None:
+        """Count that a search has returned these items. An end user changes nothing that others read, not even this."""
         tenant = await self._get_tenant()
         if isinstance(tenant, Tenant):
-            tenant.count_use(ids)
+            tenant.count_use(item.id for item in items if self.principal.can_change(item.owner, item.domain))
 
     async def wait_for_memories(self, options: ReadOptions, *, for_write: bool = False) -> ReadOptions | Refusal:
         """Wait until the memories that a read includes exist. Return the options for reading them.

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from itertools import count
 from typing import Any, Literal
 
+from engine.journal.provenance import read_endings
 from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.lifecycle.insights.insight import SUCCESSOR_MARK, ActorLookup, Category, DerivedInsight
 from engine.model.commands import (
@@ -27,6 +28,7 @@ from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState, RelationState
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from engine.write.decide.dependents import FOLLOWED_SOURCE
 
 METHOD = "extractive"
 STATEMENT = "updateInsights"
@@ -62,11 +64,15 @@ class Reconciler:
         """Yield the changes after which the stored insights of a category are equal to `insights`. Those that no longer
         follow are retired for `end_reason`."""
         view, prefix = self.view, f"{category}:"
-        current = {
-            str(item.properties.get("external_key")).partition(SUCCESSOR_MARK)[0]: item
+        stored = [
+            item
             for item in view.items(group_versions(view, self.key, "Insight").tolist())
             if str(item.properties.get("external_key")).startswith(prefix)
-        }
+        ]
+        current = {str(item.properties.get("external_key")).partition(SUCCESSOR_MARK)[0]: item for item in stored}
+        # An undo can bring an insight back beside its successor. The one that was written last stays.
+        current_roots = {item.root for item in current.values()}
+        duplicates = [item for item in stored if item.root not in current_roots]
         for insight in insights:
             if item := current.pop(f"{prefix}{insight.key}", None):
                 if steps := list(self._plan_revision(item, insight)):
@@ -74,7 +80,7 @@ class Reconciler:
             elif external_key := self._find_free_key(f"{prefix}{insight.key}"):
                 steps = list(self._plan_creation(category, insight, external_key))
                 yield self._create_change("created", category, None, insight, steps)
-        for item in current.values():
+        for item in (*current.values(), *duplicates):
             text, tags = str(item.properties.get("text")), item.properties.get("tags")
             command = RetireItem(id=item.id, if_version=item.version, reason=end_reason)
             yield InsightChange(
@@ -90,7 +96,7 @@ class Reconciler:
             if not root:
                 return external_key
             item = next(iter(self.view.last_known_items([root])), None)
-            if item is None or not item.retired or self.actor_of(item.died) != CONSOLIDATION_ID:
+            if item is None or not item.retired or not find_retired_by_server(self.view, [item]):
                 return None
             external_key = f"{external_key.partition(SUCCESSOR_MARK)[0]}{SUCCESSOR_MARK}{number}"
         return None
@@ -117,7 +123,7 @@ class Reconciler:
 
     def _plan_revision(self, item: ItemState, insight: DerivedInsight) -> Iterator[Command]:
         """Yield what changes a stored insight. If somebody else wrote its last version, only the evidence changes."""
-        if self.actor_of(item.born) == CONSOLIDATION_ID:
+        if self._has_derived_text(item):
             if changes := _changed_properties(item, insight):
                 yield ReviseItem(id=item.id, set=changes, if_version=item.version)
             sources = {source for _, source in self._read_relations(item, "DERIVED_FROM")}
@@ -126,12 +132,33 @@ class Reconciler:
                     yield Relate(source=item.id, kind="DERIVED_FROM", target=source)
         yield from _update_evidence(item.id, insight.evidence, self._read_relations(item, "SUPPORTS"))
 
+    def _has_derived_text(self, item: ItemState) -> bool:
+        """Return whether the server wrote this version of the insight, or an equal one that an undo restored."""
+        if self.actor_of(item.born) == CONSOLIDATION_ID:
+            return True
+        versions = self.view.index.items(self.view.index.versions(item.root)).values()
+        return any(
+            version.properties == item.properties and self.actor_of(version.born) == CONSOLIDATION_ID
+            for version in versions
+        )
+
     def _read_relations(self, item: ItemState, kind: str) -> list[tuple[RelationState, str]]:
         """Return the relations of an insight with the ids of their other ends."""
         steps = unwrap(self.view.expand([item.root], "in" if kind == "SUPPORTS" else "out", [kind]))
         ends = {end.root: end.id for end in self.view.last_known_items(steps.ends.tolist())}
         relations = self.view.relations(steps.rows)
         return [(relation, ends[end]) for relation, end in zip(relations, steps.ends.tolist(), strict=True)]
+
+
+def find_retired_by_server(view: ReadView, insights: Sequence[ItemState]) -> list[ItemState]:
+    """Return those of the retired insights that no person chose to forget: an update retired them, or they followed a
+    source."""
+    endings = read_endings(view.index.db, insights) if insights else {}
+    return [
+        item
+        for item in insights
+        if endings[item.dense].actor == CONSOLIDATION_ID or endings[item.dense].reason == FOLLOWED_SOURCE
+    ]
 
 
 def _support(memory: str, insight: str, weight: float) -> Relate:

@@ -5,9 +5,9 @@ from collections.abc import Sequence
 import numpy as np
 
 from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.insights.insight import ActorLookup, DerivedInsight
+from engine.lifecycle.insights.insight import DerivedInsight
+from engine.lifecycle.insights.reconciliation import find_retired_by_server
 from engine.lifecycle.themes.theme import Theme
-from engine.model.commands import CONSOLIDATION_ID
 from engine.model.key_scopes import item_scope
 from engine.model.references import DOMAINS
 from engine.read.read_view import ReadView
@@ -22,9 +22,9 @@ def describe_theme(view: ReadView, theme: Theme) -> DerivedInsight:
     )  # fmt: skip
 
 
-def find_ended_communities(view: ReadView, key: GroupKey, actor_of: ActorLookup) -> set[int]:
-    """Return the numbers of a group's communities whose themes ended because they had too few memories. If they grow
-    again, they are other themes."""
+def find_ended_communities(view: ReadView, key: GroupKey) -> set[int]:
+    """Return the numbers of a group's communities whose themes ended because they had too few memories, or lost one
+    that they quoted. If they grow again, they are other themes."""
     columns, count = view.scope.columns, view.scope.count
     state = dict(columns.state.get("community", {}))
     is_included = columns.column("domain")[:count] == DOMAINS.index(key.domain)
@@ -33,7 +33,7 @@ def find_ended_communities(view: ReadView, key: GroupKey, actor_of: ActorLookup)
     roots = np.unique(columns.column("root")[:count][is_included])
     newest = columns.newest_versions(roots[np.isin(roots, list(state))], view.position)
     ended = view.items(newest[columns.column("died")[newest] <= view.position].tolist())
-    return {int(state[item.root]) for item in ended if not item.erased and actor_of(item.died) == CONSOLIDATION_ID}
+    return {int(state[item.root]) for item in find_retired_by_server(view, ended) if not item.erased}
 
 
 def find_communities_of_insights(view: ReadView, key: GroupKey, themes: Sequence[Theme]) -> dict[str, int]:

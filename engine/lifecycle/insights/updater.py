@@ -96,7 +96,7 @@ class InsightUpdater:
 
     def _plan_themes(self, group: GroupData) -> "_ThemePlan":
         view, limits = group.view, self.tenant.limits
-        reserved = find_ended_communities(view, group.key, self._actor_of)
+        reserved = find_ended_communities(view, group.key)
         analysis = analyze_group(group.memories, limits.theme_memories, limits.theme_evidence, reserved)
         insights = (describe_theme(view, theme) for theme in analysis.themes)
         reconciler = Reconciler(view, group.key, self._actor_of)

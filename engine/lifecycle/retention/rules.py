@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from engine.model.commands import Curate, Principal, RetireItem
+from engine.model.events import Event, ItemRetired
 from engine.model.state import ItemState
 from engine.query.queries import collect_items, compile_cached, execute
 from engine.read.read_options import ReadOptions
@@ -65,10 +66,17 @@ def apply_rule(tenant: TenantInterface, rule: RetentionRule) -> Iterator[int]:
         items, position = find_items(tenant, rule)
         if not items:
             return
-        reason = f"retention rule: {rule.name}"
-        command = Curate(
-            statement=rule.query, read_at=position, read=tuple(item.id for item in items),
-            steps=tuple(RetireItem(id=item.id, reason=reason) for item in items),
-        )  # fmt: skip
-        unwrap(tenant.write_sync(command, rule.principal))
-        yield len(items)
+        receipt = unwrap(tenant.write_sync(create_command(rule, items, position), rule.principal))
+        record = tenant.record(receipt.position)
+        yield len(list_retired_ids(record.events)) if record else len(items)
+
+
+def create_command(rule: RetentionRule, items: Sequence[ItemState], position: int) -> Curate:
+    """Return the command that forgets the items which a rule has found at a position."""
+    steps = tuple(RetireItem(id=item.id, reason=f"retention rule: {rule.name}") for item in items)
+    return Curate(statement=rule.query, read_at=position, read=tuple(item.id for item in items), steps=steps)
+
+
+def list_retired_ids(events: Sequence[Event]) -> list[str]:
+    """Return the items that such a command forgets: those of the rule, and what was derived from them alone."""
+    return [event.id for event in events if isinstance(event, ItemRetired)]

@@ -5,7 +5,7 @@ the same key, a statement writes nothing. It reads again at its original positio
 """
 
 import re
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -14,7 +14,7 @@ import orjson
 
 from engine.clock import Clock
 from engine.model.commands import Command, Curate, Principal, RetireItem, SupersedeItem
-from engine.model.events import Event, StatementExecuted
+from engine.model.events import Event, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
 from engine.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
 from engine.query.execution import QueryExecution
@@ -24,8 +24,9 @@ from engine.query.run_result import collect_rows, run_or_refuse
 from engine.query.write_summary import count_actions, format_preview, preview_changes
 from engine.query.writes.draft import Draft, build_draft, locate_refusal
 from engine.read.read_view import ReadView
-from engine.read.restatements import describe_restatements, find_restatements
+from engine.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
 from engine.write.decide.decision import Decision
+from engine.write.decide.dependents import FOLLOWED_SOURCE
 from memql.compiler import CompiledQuery
 from memql.errors import Problem, Reason, Refusal
 from memql.explain.plan_tree import explain_query, plan_tree
@@ -108,20 +109,25 @@ def draft_statement(statement: WriteStatement, view: ReadView) -> Draft | Refusa
     execution = statement.create_execution(view, view.scope.valid_at or 0)
     draft = run_or_refuse(lambda: build_draft(execution, statement.write_operator))
     statement.costs.update({key: (cost.rows, cost.seconds) for key, cost in execution.costs.items()})
-    if isinstance(draft, Draft) and (notice := _restatement_notice(view, draft)):
-        draft.notices = (*draft.notices, notice)
     return draft
 
 
-def _restatement_notice(view: ReadView, draft: Draft) -> str | None:
-    """Return a notice if memories or facts stay that tell the same as what the statement forgets."""
+def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> Iterator[str]:
+    """Yield notices of what a statement forgets without naming it, and of memories and facts that stay although they
+    tell the same as what it forgets."""
+    dependents = [event for event in events if isinstance(event, ItemRetired) and event.reason == FOLLOWED_SOURCE]
+    if dependents:
+        first_items = view.last_known_items([event.root for event in dependents[:MAX_LISTED_ITEMS]])
+        yield f"forgotten too, since nothing else supports it: {list_items(view, first_items, len(dependents))}"
     ended_ids = {command.id for command in draft.commands if isinstance(command, RetireItem | SupersedeItem)}
+    ended_ids |= {event.id for event in dependents}
     forgotten_ids = [command.id for command in draft.commands if isinstance(command, RetireItem) and command.id]
     restatements = find_restatements(view, sorted(view.roots_of(forgotten_ids).values()))
     if isinstance(restatements, Refusal):  # There are too many relations. The statement itself is valid.
-        return None
+        return
     remaining = {item.id: item for items in restatements.values() for item in items if item.id not in ended_ids}
-    return describe_restatements(view, list(remaining.values())) if remaining else None
+    if remaining:
+        yield describe_restatements(view, list(remaining.values()))
 
 
 def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult | Refusal:
@@ -142,7 +148,7 @@ def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult 
     first, counts = preview_changes(view, events), count_actions(events)
     text = f"{explain_query(compiled)}\n\n{format_preview(counts, first)}"
     return replace(
-        _empty_result(statement, view, draft.position, draft.notices, text),
+        _empty_result(statement, view, draft.position, (*draft.notices, *_describe_effects(view, draft, events)), text),
         plan=plan_tree(compiled.plan),
         changes=first,
         change_count=sum(counts),
@@ -212,6 +218,7 @@ def build_result(
     events = _recorded_events(record, draft) if receipt else ()
     if not events:
         result = replace(result, notices=(*result.notices, NOTHING_CHANGED if receipt else NOTHING_MATCHED))
+    result = replace(result, notices=(*result.notices, *_describe_effects(view, draft, events)))
     execution = statement.create_execution(view, view.scope.valid_at or 0)
     if isinstance(compiled.plan, operators.Write):
         rows: list[tuple[Any, ...]] | Refusal = [count_actions(events)]

@@ -7,7 +7,7 @@ from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, Vector
 from engine.model.item_names import NameQuery
-from engine.model.record_format import SkippedEvent
+from engine.model.record_format import Record, SkippedEvent
 from engine.model.state import ItemState, RelationState
 from engine.refusals import RefusedError
 from memql.catalog.catalog import Catalog
@@ -46,6 +46,16 @@ class DecisionView(Protocol):
 
     def content_positions(self, root: int) -> tuple[int, ...]:
         """Return the positions of the records that hold content of the item."""
+        ...
+
+    def recorded_versions(self, root: int) -> list[ItemState]:
+        """Return the versions of an item that earlier records hold, oldest first."""
+        ...
+
+    def record(self, position: int) -> Record: ...
+
+    def stream_events(self, stream: int) -> list[int]:
+        """Return the roots of the events of the stream with that root, also of retired ones."""
         ...
 
     def current_neighbours(

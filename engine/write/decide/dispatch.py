@@ -1,6 +1,8 @@
 """Decide what a command does: return the events to record, or a refusal. All functions are pure; the `DecisionView`
 passed to them is their only access to the tenant's data. They raise `RefusedError`; `decide` returns its refusal."""
 
+from dataclasses import replace
+
 from engine.model.catalog_commands import (
     DeclareKind,
     DeclareLabel,
@@ -10,6 +12,7 @@ from engine.model.catalog_commands import (
     SetCatalog,
 )
 from engine.model.commands import (
+    CONSOLIDATION_ID,
     AcceptProposal,
     Command,
     CommandRequest,
@@ -33,6 +36,7 @@ from engine.model.record_format import SkippedEvent
 from engine.refusals import RefusedError
 from engine.write.decide import (
     declarations,
+    dependents,
     entity_merge,
     facts,
     items,
@@ -43,19 +47,34 @@ from engine.write.decide import (
     tasks,
 )
 from engine.write.decide.decision import Decision, DecisionView
+from engine.write.decide.own_items import check_own_items
 from memql.errors import Refusal
 
 
 def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
     """Decide a request on the state in `view`. Writes nothing; the committer records the events."""
     command, principal = request.command, request.principal
+    sources: list[int] = []
+
+    def decide_step(step_view: DecisionView, step: Command, step_principal: Principal) -> Decision:
+        step_decision = _decide_command(step_view, step, step_principal, decide_step)
+        if source := dependents.find_changed_source(step, step_decision):
+            sources.append(source)
+        return step_decision
+
     try:
         if isinstance(command, Curate):
-            decision = statements.decide_statement(view, command, principal, _decide_command)
+            decision = statements.decide_statement(view, command, principal, decide_step)
         else:
-            decision = _decide_command(view, command, principal)
+            decision = decide_step(view, command, principal)
+        # Consolidation revises its insights all the time, which says nothing about what people concluded from them.
+        if sources and principal.id != CONSOLIDATION_ID:
+            changes = dependents.follow_sources(view, decision.events, sources, principal)
+            decision = replace(decision, events=(*decision.events, *changes))
     except RefusedError as error:
         return error.refusal
+    if refusal := check_own_items(view, decision.events, principal):
+        return refusal
     if violation := tasks.find_violation(view, decision.events, principal):
         id_, refusal = violation
         is_step = isinstance(command, Curate) and id_ in decision.ids
@@ -71,7 +90,11 @@ def find_skipped_events(view: DecisionView, request: CommandRequest) -> tuple[Sk
     return () if isinstance(decision, Refusal) else decision.skipped_events
 
 
-def _decide_command(view: DecisionView, command: Command, principal: Principal) -> Decision:
+def _decide_command(
+    view: DecisionView, command: Command, principal: Principal, decide_step: statements.DecideStep
+) -> Decision:
+    if principal.id == CONSOLIDATION_ID and isinstance(command, NewItem):
+        dependents.check_sources(view, command)
     match command:
         case RecordEvents():
             return streams.record_events(view, command, principal)
@@ -82,13 +105,14 @@ def _decide_command(view: DecisionView, command: Command, principal: Principal) 
         case Propose():
             return proposals.propose(view, command, principal)
         case AcceptProposal():
-            return proposals.accept_proposal(view, command, principal, _decide_command)
+            return proposals.accept_proposal(view, command, principal, decide_step)
         case RejectProposal():
             return proposals.reject_proposal(view, command, principal)
         case NewItem():
             return items.create_item(view, command, principal)
         case ReviseItem():
             decision = items.revise_item(view, command, principal)
+            proposals.check_revision(view, command, decision, principal)
             facts.check_revision(view, decision)
             return decision
         case RetireItem():

@@ -48,16 +48,22 @@ def _find_target(view: DecisionView, reference: ItemReference, principal: Princi
     return item
 
 
-def _find_editable_relation(
-    view: DecisionView, id_: str, principal: Principal, if_version: int | None
-) -> RelationState:
+def find_visible_relation(view: DecisionView, id_: str, principal: Principal, place: str) -> RelationState:
+    """Return the relation with that id, if the principal sees both of its ends."""
     relation = view.relation(id_)
     if relation is None:
-        raise RefusedError(not_found("relation", id_, "id"))
+        raise RefusedError(not_found("relation", id_, place))
     for root in (relation.source, relation.target):
         item = view.item_by_root(root)
         if not principal.can_see(item.owner, item.domain):
-            raise RefusedError(not_found("relation", id_, "id"))
+            raise RefusedError(not_found("relation", id_, place))
+    return relation
+
+
+def _find_editable_relation(
+    view: DecisionView, id_: str, principal: Principal, if_version: int | None
+) -> RelationState:
+    relation = find_visible_relation(view, id_, principal, "id")
     if relation.retired:
         raise RefusedError(conflict("RETIRED", f"`{id_}` was retired", "id", "create a new relation"))
     if if_version is not None and if_version != relation.version:

@@ -13,6 +13,9 @@ from memql.types.values import Value
 def check_rule(validator: Validator, properties: Mapping[str, Value], owner: str, principal: Principal) -> None:
     """Add the problems of a rule. Raise `RefusedError` if the principal may not decide what it applies to: the items
     that its owner sees, or all."""
+    if principal.is_end_user:
+        message = "a retention rule can forget items of the organization, so the role `user` can have none"
+        raise RefusedError(forbidden("FORBIDDEN", message, "kind", "give your items a `validTo`, or forget them"))
     if not principal.admin and not principal.owns(owner):
         message = "a retention rule forgets items of its owner, so nobody else can change it"
         raise RefusedError(forbidden("FORBIDDEN", message, "id", "add a rule of your own"))

@@ -7,6 +7,7 @@ from typing import Literal
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired, Vector
 from engine.model.item_names import NameQuery, item_names, normalize_name
 from engine.model.key_scopes import scoped_key
+from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState, RelationState, create_item_state
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.relation_changes import RelationChanges
@@ -114,6 +115,16 @@ class StagedView:
 
     def content_positions(self, root: int) -> tuple[int, ...]:
         return self._view.content_positions(root)
+
+    def recorded_versions(self, root: int) -> list[ItemState]:
+        return self._view.recorded_versions(root)
+
+    def record(self, position: int) -> Record:
+        return self._view.record(position)
+
+    def stream_events(self, stream: int) -> list[int]:
+        staged = (root for root, item in self._items.items() if item.kind == "Event" and item.stream == stream)
+        return sorted({*self._view.stream_events(stream), *staged})
 
     def current_neighbours(
         self, kind: str, root: int, direction: Literal["out", "in"] = "out"

@@ -16,12 +16,13 @@ from engine.model.events import (
 )
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, create_version
+from engine.write.decide.reopened_facts import reopen_facts
 from engine.write.decide.validation import Validator
 from engine.write.erasure.plan import ErasurePlan, ReducedEntity
 from engine.write.erasure.planner import plan_erasure
-from engine.write.erasure.reopened_facts import reopen_facts
+from engine.write.erasure.selection import select_items
 from engine.write.erasure.stored_items import StoredItems
-from memql.errors import Refusal
+from memql.errors import Problem, Reason, Refusal, forbidden
 
 
 def decide_erasure(
@@ -37,8 +38,25 @@ def decide_erasure(
         plan = plan_erasure(data, command, principal, view.limits.erased_items)
     except RefusedError as error:
         return error.refusal
+    if not plan.erased and (refusal := _check_selection(data, command, principal)):
+        return refusal
     events = tuple(_create_events(view, data, plan, command.reason or ""))
     return Decision(events, tuple(erased_item.item.id for erased_item in plan.erased))
+
+
+def _check_selection(data: StoredItems, command: EraseItem, principal: Principal) -> Refusal | None:
+    """Refuse an erasure by author or owner that has erased nothing, now or before: success would say that their data is
+    gone, although the name may be mistyped or the data out of reach."""
+    place, name = ("author", command.author) if command.author else ("owner", command.owner)
+    selection = select_items(data, command, principal)
+    if not name or len(selection.roots) or len(selection.erased_before):
+        return None
+    if len(selection.not_permitted):
+        message = f"you may erase none of the {len(selection.not_permitted):,} items of the {place} `{name[:80]}`"
+        return forbidden("NOT_YOURS", message, place, "ask a curator or an administrator to erase them")
+    message = f"nothing was erased: no item that you can see has the {place} `{name[:80]}`"
+    hint = "check the spelling and the tenant; if they were erased before, nothing is left to do"
+    return Refusal(Reason.NOT_FOUND, (Problem("NOTHING_SELECTED", message, place, hint),))
 
 
 def _create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, reason: str) -> Iterator[Event]:
@@ -54,7 +72,9 @@ def _create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, rea
         positions = {data.position_of(dense) for dense in entity.versions}
         yield VersionsErased(entity.item.id, entity.item.root, entity.versions, tuple(sorted(positions)))
     erased_roots = {erased_item.item.root for erased_item in plan.erased}
-    yield from reopen_facts(view, data, erased_roots, next_dense, reason)
+    sources, targets = data.current_relations(erased_roots, "SUPERSEDES")
+    ended_roots = targets[np.isin(sources, list(erased_roots))].tolist()
+    yield from reopen_facts(view, ended_roots, erased_roots, next_dense, reason)
     for first_version in data.index.relations(plan.written_relations).values():
         relation = data.index.relation(first_version.id)
         if relation and not relation.retired:

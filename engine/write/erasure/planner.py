@@ -134,7 +134,7 @@ class _Planner:
         return event is not None and event.kind == "Event" and bool(self._is_erased[event.root])
 
     def _may_erase(self, item: ItemState) -> bool:
-        return self._principal.can_see(item.owner, item.domain) and self._principal.can_erase(item.owner)
+        return self._principal.can_erase(item.owner, item.domain)
 
     # Entities
 
@@ -161,6 +161,9 @@ class _Planner:
         erased_roots: list[int] = []
         for root in sorted(self._entities.keys() - self._reduced.keys() - self._erased.keys()):
             versions = self._data.versions(root)
+            if self._principal.is_end_user and not self._may_erase(versions[-1]):
+                self._reduced[root] = None  # It took nothing from what an end user wrote, and others read it.
+                continue
             find_names = partial(self._remaining_names.find, versions[-1])
             entity = reduce_entity(versions, self._find_affected_properties, find_names)
             # A retired item gets no new version.

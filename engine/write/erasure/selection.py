@@ -5,6 +5,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from engine.model.commands import EraseItem, Principal
+from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.refusals import RefusedError
@@ -34,6 +35,11 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
     if sum(bool(getattr(command, name)) for name in _SELECTORS) != 1:
         hint = "to erase several things, send a request for each"
         raise RefusedError(invalid("ONE_OF", "one of `ids`, `author` and `owner` is expected", "selection", hint))
+    if command.owner and not (principal.admin or principal.owns(command.owner)):
+        # Whether or not there are any items: the refusal must not tell.
+        message = f"you do not act for `{command.owner[:80]}`, so you can't see or erase their private items"
+        hint = "use a key that acts for this owner, or an administrator's; visible items can be erased by id"
+        raise RefusedError(forbidden("NOT_YOURS", message, "owner", hint))
     ids = command.ids or ((command.id,) if command.id else ())
     if ids:
         named_items = [_find_item(data, id_, principal, _place(command, index)) for index, id_ in enumerate(ids)]
@@ -59,7 +65,7 @@ def _find_item(data: StoredItems, id_: str, principal: Principal, place: str) ->
     item = data.index.item(id_)
     if item is None or not principal.can_see(item.owner, item.domain):
         raise RefusedError(not_found("item", id_, place))
-    if not item.erased and not principal.can_erase(item.owner):
+    if not item.erased and not principal.can_erase(item.owner, item.domain):
         message = f"`{id_}` is not yours, and erasure is permanent"
         raise RefusedError(forbidden("NOT_YOURS", message, place, "forget it, or ask a curator to erase it"))
     return item
@@ -87,5 +93,8 @@ def _events_of(data: StoredItems, streams: list[int]) -> Numbers:
 def _permitted_mask(data: StoredItems, roots: Numbers, principal: Principal) -> Mask:
     """Return which of these visible items the principal may erase."""
     names, owners = data.columns.names, data.columns.column("owner")[roots]
-    permitted_codes = [code for code in np.unique(owners).tolist() if principal.can_erase(names[code])]
-    return isin_codes(owners, permitted_codes)
+    is_permitted: Mask = np.zeros(len(roots), np.bool_)
+    for number, domain in enumerate(DOMAINS):
+        codes = [code for code in np.unique(owners).tolist() if principal.can_erase(names[code], domain)]
+        is_permitted |= isin_codes(owners, codes) & (data.columns.column("domain")[roots] == number)
+    return is_permitted

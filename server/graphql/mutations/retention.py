@@ -2,8 +2,15 @@
 
 import strawberry
 
-from engine.lifecycle.retention.rules import RetentionRule, apply_rule, find_items, read_rules
-from engine.refusals import RefusedError
+from engine.lifecycle.retention.rules import (
+    RetentionRule,
+    apply_rule,
+    create_command,
+    find_items,
+    list_retired_ids,
+    read_rules,
+)
+from engine.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.context import ResolverInfo
@@ -25,7 +32,10 @@ class ApplyRetentionRulesInput:
 class RetentionResult:
     id: strawberry.ID = field("ID of the rule.")
     name: str = field("Name of the rule.")
-    item_count: int = field("Number of items that it forgot, or would forget: at most `limits.retention_items` then.")
+    item_count: int = field(
+        "Number of items that it forgot, with what was derived from them alone. A dry run counts only the first "
+        "`limits.retention_items` that the rule returns, and what was derived from them."
+    )
     items: list[strawberry.ID] = field("In a dry run: the IDs of these items.")
     problem: str | None = field("Why the rule could not be applied; null if it was.")
 
@@ -57,7 +67,9 @@ def _apply_rule(tenant: Tenant, rule: RetentionRule, dry_run: bool, deadline: fl
     count, ids, problem = 0, list[strawberry.ID](), None
     try:
         if dry_run:
-            ids = [strawberry.ID(item.id) for item in find_items(tenant, rule)[0]]
+            items, position = find_items(tenant, rule)
+            decision = unwrap(tenant.preview(create_command(rule, items, position), rule.principal))
+            ids = list(map(strawberry.ID, list_retired_ids(decision.events)))
             count = len(ids)
         elif tenant.clock.monotonic() < deadline:
             for forgotten in apply_rule(tenant, rule):

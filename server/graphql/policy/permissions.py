@@ -26,7 +26,7 @@ from strawberry.schema_directive import Location
 from strawberry.types.base import StrawberryObjectDefinition
 from strawberry.utils.str_converters import to_camel_case
 
-from server.auth.identity import FORBIDDEN, ROLES, Identity, Scope
+from server.auth.identity import FORBIDDEN, ROLES, Identity, Role, Scope
 
 _READ, _ADMIN = Scope.READ, Scope.ADMIN
 
@@ -119,7 +119,7 @@ def check_scopes(scopes: Mapping[Scope, FieldNode], identity: Identity) -> Graph
     for scope, field in scopes.items():
         if identity.has_scope(scope):
             continue
-        role = next(role.value for role, role_scopes in ROLES.items() if scope in role_scopes)
+        role = next(role.value for role, role_scopes in ROLES.items() if scope in role_scopes and role is not Role.USER)
         message = f"`{field.name.value}` needs the scope `{scope.value}`, which you do not have"
         hint = f"ask with a key of the role {role}, or ask an administrator of the tenant for one"
         if scope is Scope.WRITE and identity.has_scope(Scope.PROPOSE):

@@ -26,7 +26,17 @@ class RoleName(Enum):
         "contributor",
         "Reads, and proposes changes that others accept: for sources without trust. Scopes: read, propose.",
     )
+    USER = member(
+        "user",
+        "An end user: reads their own items and those of the organization, and writes only private items of their own. "
+        "Scopes: read, propose, write.",
+    )
     MEMBER = member("member", "Reads and writes: the usual role of an agent. Scopes: read, propose, write.")
+    SERVICE = member(
+        "service",
+        "A member that may also act as any end user, with the role `USER`, by the header `X-MemQL-Principal`. Scopes: "
+        "read, propose, write.",
+    )
     CURATOR = member("curator", "Maintains what others wrote. Scopes: read, propose, write, erase, audit.")
     ADMIN = member("admin", "Has full access to the tenant. All scopes.")
 

@@ -125,7 +125,10 @@ MUTATIONS: Sequence[MutationEntry] = (
         {"kind": "Name of the kind, which must be declared."},
     ),
     MutationEntry(
-        "correctItem", ReviseItem, "Changes an item by adding a version to it. Its ID and its history stay.", _ITEM,
+        "correctItem", ReviseItem,
+        "Changes an item by adding a version to it. Its ID and its history stay. What was derived from a changed "
+        "sentence alone is forgotten.",
+        _ITEM,
         {"labels": "The new labels, which replace the current ones.", **_NEW_VALIDITY},
     ),
     MutationEntry(
@@ -136,7 +139,10 @@ MUTATIONS: Sequence[MutationEntry] = (
         _ITEM,
     ),
     MutationEntry(
-        "forgetItem", RetireItem, "Forgets an item: reads no longer return it, but its history stays.", _ITEM,
+        "forgetItem", RetireItem,
+        "Forgets an item, and what was derived from it alone: reads no longer return them, but their history stays. A "
+        "stream includes its events.",
+        _ITEM,
     ),
     MutationEntry(
         "propose", Propose, "Proposes a change, which somebody has to accept or reject.", _new_item(Proposal),

@@ -455,7 +455,7 @@ def test_field_without_scope_requires_admin() -> None:
     (operation,) = document.definitions
     assert isinstance(operation, OperationDefinitionNode)
     for role in Role:
-        identity = Identity(make_principal("x", frozenset(), ROLES[role]), ROLES[role])
+        identity = Identity(make_principal("x", frozenset(), ROLES[role], role), ROLES[role])
         assert (check_scopes(required_scopes(schema, document, operation), identity) is None) is (role is Role.ADMIN)
 
 

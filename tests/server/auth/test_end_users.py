@@ -44,6 +44,33 @@ async def test_service_acts_only_for_its_own_users(caller: Any, principal: str) 
     assert response.json()["errors"][0]["extensions"]["code"] == "WRONG_PRINCIPAL"
 
 
+async def test_service_key_acts_as_any_end_user(caller: Any) -> None:
+    """Without the header it sees no user's items. With it, it can change nothing of the organization."""
+    key = await create_service(caller, role="SERVICE", owners=[])
+
+    async def ask(query, user=None):
+        headers = key | ({HEADER: user} if user else {})
+        return (await caller.http.post("/graphql", json={"query": query}, headers=headers)).json()
+
+    assert [node["text"] for node in (await ask(ME_QUERY))["data"]["memories"]["nodes"]] == ["known to all"]
+    data = (await ask(ME_QUERY, "cat"))["data"]
+    assert data["me"] == {"principal": "cat", "owners": [], "role": "USER", "scopes": ["READ", "PROPOSE", "WRITE"]}
+    assert [node["text"] for node in data["memories"]["nodes"]] == ["a secret of cat", "known to all"]
+    remember = 'mutation { remember(input: {text: "x", domain: %s}) { __typename ... on Error { message } } }'
+    assert (await ask(remember % "USER", "newcomer"))["data"]["remember"]["__typename"] == "RememberPayload"
+    assert (await ask(remember % "ORGANIZATION", "cat"))["data"]["remember"]["__typename"] == "Forbidden"
+    assert (await ask("{ keys { id } }"))["errors"][0]["extensions"]["code"] == "FORBIDDEN"
+    assert (await ask(ME_QUERY, "local"))["errors"][0]["extensions"]["code"] == "WRONG_PRINCIPAL"
+
+
+async def test_end_user_gains_nothing_by_the_header(caller: Any) -> None:
+    key = await create_service(caller, role="USER", principal="ann", owners=[])
+    response = await caller.http.post("/graphql", json={"query": ME_QUERY}, headers=key | {HEADER: "ann"})
+    assert response.json()["data"]["me"]["role"] == "USER"
+    response = await caller.http.post("/graphql", json={"query": ME_QUERY}, headers=key | {HEADER: "bob"})
+    assert response.status_code == 403
+
+
 async def test_name_is_read_as_utf8(caller: Any) -> None:
     """Other bytes are refused, since they would stand for another user."""
     body = {"query": "{ me { principal } }"}

@@ -17,6 +17,7 @@ export type Action =
 /** Return what a caller may do with an item, in the order of the menu. */
 export function availableActions(item: CuratedItemFragment, caller: Caller): Action[] {
   if (!caller.scopes.includes("WRITE") || item.erased) return [];
+  if (caller.role === "USER" && item.domain === "ORGANIZATION") return [];
   const isOwn = item.owner === caller.principal || caller.owners.includes(item.owner);
   const erase: Action[] = isOwn || caller.scopes.includes("ERASE") ? ["erase"] : [];
   if (item.retiredAt) return ["restore", ...erase];

@@ -98,7 +98,8 @@ export const text = {
   // Forget
   forgetTitle: "Forget",
   forget: "Forget",
-  forgetHint: "Searches and queries no longer find it. Its history stays, and it can be restored.",
+  forgetHint:
+    "Searches and queries no longer find it, nor what was derived from it alone. Its history stays, and it can be restored.",
   forgetRestatements: "These come from the same sentence, so answers may still contain it. Forget them too?",
 
   // Undo and restore

@@ -45,7 +45,8 @@ export function proposalGroup({ category, command }: ProposedChange): ProposalGr
   return GROUP_BY_CATEGORY[category ?? ""] ?? GROUP_BY_COMMAND[command ?? ""] ?? "others";
 }
 
-const REFERENCES = ["id", "by", "source", "target", "subject", "objectEntity", "partOf"];
+const REFERENCES = ["id", "by", "source", "target", "subject", "objectEntity", "partOf", "stream"];
+const STREAM_ID = /^str_[0-9A-Z]{26}$/;
 
 /** Return the id or the key in a reference, which the input of a proposal has as text or as an object. */
 export function referenceText(value: unknown): string | undefined {
@@ -75,6 +76,24 @@ export function addedTexts({ command, input }: ProposedChange): string[] {
   }
   const text = fields.text ?? fields.title ?? fields.name;
   return command?.startsWith("remember") && typeof text === "string" ? [text] : [];
+}
+
+/** Return to whom the items that a proposal creates would belong, and who would see them; null if it creates none, or if
+ * an existing stream decides that. */
+export function resultOwnership(
+  proposal: ProposedChange & { owner: string },
+): { owner: string; domain: string } | null {
+  const fields = inputFields(proposal.input);
+  const isRecording = proposal.command === "recordEvents";
+  if (!isRecording && !proposal.command?.startsWith("remember")) return null;
+  const stream = inputFields(fields.stream);
+  if (isRecording && (stream.id || STREAM_ID.test(String(fields.stream)))) return null;
+  const owner = isRecording ? stream.owner : fields.owner;
+  const domain = stream.domain ?? fields.domain;
+  return {
+    owner: typeof owner === "string" ? owner : proposal.owner,
+    domain: typeof domain === "string" ? domain.toUpperCase() : "USER",
+  };
 }
 
 /** Return the ids of all items that a proposal changes or leads to. */

@@ -153,7 +153,7 @@ async def search_items(info: ResolverInfo, input_: Search, first: First = 10, af
     result = await info.context.read(read_page, options, needs=("texts", "vectors"))
     result.notices += notices
     if input_.as_of is None and after is None:
-        await info.context.count_use(edge.node.state.id for edge in result.edges)
+        await info.context.count_use(edge.node.state for edge in result.edges)
     return result
 
 

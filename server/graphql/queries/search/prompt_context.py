@@ -105,7 +105,7 @@ async def read_prompt_context(info: ResolverInfo, input_: Search, max_tokens: Ma
     result = await info.context.read(read, options, needs=("texts", "vectors"))
     result.notices += notices
     if input_.as_of is None:
-        await info.context.count_use(edge.node.state.id for edge in result.hits)
+        await info.context.count_use(edge.node.state for edge in result.hits)
     return result
 
 

@@ -1,7 +1,7 @@
 import { Fragment, type ReactNode } from "react";
 import type { OpenProposalFragment, ProposedItemsQuery } from "../../api/operations";
 import { itemText } from "../../domain/kinds";
-import { addedTexts, describedFields, inputFields, referenceText } from "../../domain/proposals";
+import { addedTexts, describedFields, inputFields, referenceText, resultOwnership } from "../../domain/proposals";
 import { propertyDifferences } from "../../domain/versions";
 import { Differences } from "../../ui/Differences";
 import { Time } from "../../ui/Time";
@@ -49,6 +49,17 @@ export function ChangeSentence({ proposal, items }: ChangeProps) {
       );
     }
   }
+}
+
+/** Whose memory a proposal would change, and who would see the result. */
+export function Ownership({ proposal, items }: ChangeProps) {
+  const fields = inputFields(proposal.input);
+  const target = fields.stream ?? fields.source ?? fields.id;
+  const ownership = resultOwnership(proposal) ?? items.get(referenceText(target) ?? "");
+  const named = inputFields(target ?? fields);
+  const owner = ownership?.owner ?? (typeof named.owner === "string" ? named.owner : proposal.owner);
+  const domain = ownership?.domain ?? (typeof named.domain === "string" ? named.domain.toUpperCase() : null);
+  return <span className={styles.hint}>{text.ownership(owner, domain)}</span>;
 }
 
 function Sentence({ parts, items }: { parts: readonly string[]; items: ReactNode[] }) {

@@ -5,7 +5,7 @@ import { addedTexts } from "../../domain/proposals";
 import { Button } from "../../ui/Button";
 import { Checkbox, TextField } from "../../ui/Field";
 import { Time } from "../../ui/Time";
-import { ChangedValues, ChangeSentence, type ProposedItems } from "./Change";
+import { ChangedValues, ChangeSentence, Ownership, type ProposedItems } from "./Change";
 import { Evidence } from "./Evidence";
 import styles from "./review.module.css";
 import { text } from "./text";
@@ -45,7 +45,7 @@ export function Proposal(props: ProposalProps) {
           onClick={onOpen}
         >
           <span>
-            <ChangeSentence proposal={proposal} items={items} />
+            <ChangeSentence proposal={proposal} items={items} /> <Ownership proposal={proposal} items={items} />
           </span>
           <Time value={proposal.recordedAt} />
         </button>

@@ -40,6 +40,8 @@ export const text = {
   moreEvidence: (count: number) => `and ${count.toLocaleString()} more sources`,
   in: "in",
   by: "proposed by",
+  ownership: (owner: string, domain: string | null) =>
+    `Owner: ${owner}${domain ? `, domain: ${domain.toLowerCase()}` : ""}`,
   consolidation: "proposed by MemQL",
   change: "What it would change",
   confidence: (value: number) => `${Math.round(value * 100).toLocaleString()} % sure`,

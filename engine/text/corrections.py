@@ -1,0 +1,29 @@
+"""Compare a text with its correction, sentence by sentence."""
+
+import re
+
+_SENTENCE = re.compile(r"\S.*?(?:[.!?…]+(?=\s|\Z)|[。！？]|(?=\n)|\Z)")
+_WORD = re.compile(r"[-+]?\w+[+#]*|[?%$€£<>]")
+"""A word or a sign that changes the meaning. Case, spaces and other punctuation don't."""
+
+
+def still_says(correction: str, original: str, span: tuple[int, int] | None = None) -> bool:
+    """Return whether the correction has the sentences of the original: all, or those that overlap the characters
+    `span`. "I live in Porto! I like tea." still says the first sentence of "I live in Porto. I like jazz."
+    """
+    start, end = span or (0, len(original))
+    sentences = {_words(match[0]) for match in _SENTENCE.finditer(correction)}
+    return all(
+        _words(match[0]) in sentences
+        for match in _SENTENCE.finditer(original)
+        if match.start() < end and start < match.end() and _words(match[0])
+    )
+
+
+def has_phrase(text: str, phrase: str) -> bool:
+    """Return whether the text has the words of the phrase, in a row."""
+    return bool(_words(phrase)) and f" {_words(phrase)} " in f" {_words(text)} "
+
+
+def _words(text: str) -> str:
+    return " ".join(_WORD.findall(text.casefold()))
