@@ -5,7 +5,7 @@ from typing import Annotated, Any, Literal
 import typer
 
 from server.cli.options import AsOf, ConnectionOptions, ValidAt, Wait, parse_as_of, parse_json_object
-from server.cli.output import print_json, print_note
+from server.cli.output import print_json, print_note, replace_control_characters
 from server.cli.search import MinRelevance, search_memory
 
 CONTEXT_QUERY = """
@@ -59,7 +59,7 @@ def print_context(
         print_json(result)
         return
     if result["text"]:
-        typer.echo(result["text"])
+        typer.echo(replace_control_characters(result["text"]))
     omitted = f", no space for {result['omittedCount']} more" if result["omittedCount"] else ""
     hits = "1 hit" if len(result["hits"]) == 1 else f"{len(result['hits'])} hits"
     print_note(f"{hits}, about {result['tokens']} tokens{omitted}")

@@ -13,7 +13,7 @@ import typer
 from server.cli.data_directory import show_progress
 from server.cli.expected_hits import find_expected_hits
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
-from server.cli.output import FormatOption, print_json, print_note, print_rows
+from server.cli.output import CSV_FORMATS, FormatOption, print_json, print_note, print_rows
 from server.cli.search import MinRelevance, Weights, parse_weights
 
 if TYPE_CHECKING:
@@ -86,7 +86,7 @@ def evaluate(
     if previous:
         rows = list(_find_differences(previous["results"], results))
     columns = ["before", *COLUMNS] if previous else COLUMNS
-    if output_format == "csv":
+    if output_format in CSV_FORMATS:
         print_rows(rows, output_format, columns)
         return
     print_rows(

@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Annotated, Any, NoReturn, TypeVar
 import orjson
 import typer
 
+from server.cli.output import replace_control_characters
 from server.json_errors import find_json_problem
 
 if TYPE_CHECKING:
@@ -221,5 +222,5 @@ def parse_json_object(text: str, option: str) -> dict[str, Any]:
 def exit_with_problems(problems: "Sequence[Problem | str]", code: ExitCode = ExitCode.FAILED) -> NoReturn:
     """Exit with `code`, after one line on stderr for each problem."""
     for problem in problems:
-        typer.echo(f"memql: {problem}", err=True)
+        typer.echo(replace_control_characters(f"memql: {problem}"), err=True)
     raise typer.Exit(code)

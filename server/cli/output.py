@@ -5,13 +5,13 @@ however long, for `grep` and `less`.
 """
 
 import csv
-import io
 import os
 import re
 import sys
 from collections.abc import Mapping, Sequence
 from itertools import compress
 from pathlib import Path
+from types import SimpleNamespace
 from typing import TYPE_CHECKING, Annotated, Any, Literal
 
 import orjson
@@ -20,14 +20,23 @@ import typer
 if TYPE_CHECKING:
     from rich.progress import Progress, ProgressColumn
 
-_CONTROL_CHARACTERS = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f]")
+_CONTROL_CHARACTERS = re.compile(r"[\x00-\x08\x0b-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069]")
+"""Characters that a terminal executes, or that change the order in which it shows the others."""
+_FORMULA = re.compile(r"\s*[=+\-@＝＋－＠]|[\t\r]")
+"""The start of a text that a spreadsheet would run."""
 
 SHORT_CELL = 24
 """Characters up to which a cell is not wrapped, and the least width of a column that is."""
 
-OutputFormat = Literal["table", "json", "csv"]
+OutputFormat = Literal["table", "json", "csv", "raw-csv"]
+CSV_FORMATS = ("csv", "raw-csv")
 FormatOption = Annotated[
-    OutputFormat, typer.Option("--format", help="Output format: table for people, json or csv for programs.")
+    OutputFormat,
+    typer.Option(
+        "--format",
+        help="Output format: table for people, csv for spreadsheets, json or raw-csv for programs. In csv, a text that "
+        "could be a formula begins with an apostrophe, and control characters are replaced.",
+    ),
 ]
 
 
@@ -37,10 +46,14 @@ def print_rows(rows: Sequence[Mapping[str, Any]], output_format: OutputFormat, c
         print_json(rows)
         return
     names = list(columns) or list(rows[0] if rows else ())
-    if output_format == "csv":
-        typer.echo(_format_csv(names, rows), nl=False)
+    if output_format in CSV_FORMATS:
+        # With `color`, escape sequences in the texts are not removed on the way to a file.
+        typer.echo(_format_csv(names, rows, is_raw=output_format == "raw-csv"), nl=False, color=True)
     elif rows:
-        _print_table(names, [[_format_cell(row.get(name)) for name in names] for row in rows], rows)
+        numbers = [all(_is_number(row.get(name)) for row in rows) for name in names]
+        _print_table(
+            [*map(_format_cell, names)], [[_format_cell(row.get(name)) for name in names] for row in rows], numbers
+        )
 
 
 def is_wrapped() -> bool:
@@ -48,17 +61,19 @@ def is_wrapped() -> bool:
 
 
 def print_json(value: object) -> None:
-    typer.echo(orjson.dumps(value, default=str, option=orjson.OPT_INDENT_2))
+    text = orjson.dumps(value, default=str, option=orjson.OPT_INDENT_2).decode()
+    typer.echo(_CONTROL_CHARACTERS.sub(lambda match: f"\\u{ord(match[0]):04x}", text).encode())
 
 
-def _format_csv(names: Sequence[str], rows: Sequence[Mapping[str, Any]]) -> str:
+def _format_csv(names: Sequence[str], rows: Sequence[Mapping[str, Any]], *, is_raw: bool) -> str:
     """Format rows by RFC 4180, but with plain line feeds. Values other than texts and numbers are written as JSON."""
-    buffer = io.StringIO()
-    writer = csv.writer(buffer, lineterminator="\n")
-    if names:
-        writer.writerow(names)
-    writer.writerows([_format_csv_field(row.get(name)) for name in names] for row in rows)
-    return buffer.getvalue()
+    lines: list[str] = []
+    # With another line ending, the writer would not quote a field that has a carriage return.
+    writer = csv.writer(SimpleNamespace(write=lines.append), lineterminator="\r\n")
+    for values in [names, *([row.get(name) for name in names] for row in rows)] if names else ():
+        fields = map(_format_csv_field, values)
+        writer.writerow(fields if is_raw else map(_protect_csv_field, fields))
+    return "".join(line.removesuffix("\r\n") + "\n" for line in lines)
 
 
 def _format_csv_field(value: object) -> object:
@@ -67,8 +82,14 @@ def _format_csv_field(value: object) -> object:
     return "" if value is None else value
 
 
-def _print_table(names: Sequence[str], cells: Sequence[Sequence[str]], rows: Sequence[Mapping[str, Any]]) -> None:
-    numbers = [all(_is_number(row.get(name)) for row in rows) for name in names]
+def _protect_csv_field(field: object) -> object:
+    """Keep a text a text in a spreadsheet and on a terminal: it may come from anybody."""
+    if not isinstance(field, str):
+        return field
+    return ("'" if _FORMULA.match(field) else "") + replace_control_characters(field)
+
+
+def _print_table(names: Sequence[str], cells: Sequence[Sequence[str]], numbers: Sequence[bool]) -> None:
     widths = [max(map(len, column)) for column in zip(names, *cells, strict=True)]
     if is_wrapped():
         _print_wrapped_table(names, cells, numbers)
@@ -127,8 +148,13 @@ def _format_cell(value: object) -> str:
 
 
 def replace_control_characters(text: str) -> str:
-    """Replace control characters, which a terminal would execute. Line breaks stay."""
-    return _CONTROL_CHARACTERS.sub("�", text)
+    """Replace each control character, which a terminal would execute, by its symbol, such as ␛, or else by �. Line
+    breaks stay."""
+    return _CONTROL_CHARACTERS.sub(_find_symbol, text.replace("\r\n", "\n"))
+
+
+def _find_symbol(match: re.Match[str]) -> str:
+    return chr(ord("␀") + ord(match[0])) if match[0] < " " else "�"
 
 
 def print_note(text: str) -> None:

@@ -8,7 +8,7 @@ import typer
 
 from server.cli.expected_hits import find_expected_hits
 from server.cli.options import AsOf, ConnectionOptions, ValidAt, Wait, parse_as_of, parse_json_object
-from server.cli.output import FormatOption, format_time, print_json, print_note, print_rows, summarize_item
+from server.cli.output import CSV_FORMATS, FormatOption, format_time, print_json, print_note, print_rows, summarize_item
 
 if TYPE_CHECKING:
     from memql.errors import Refusal
@@ -129,11 +129,11 @@ def search(
     if output_format == "json":
         print_json(_to_json(text, result, rows, explain) | ({"expected": expected_rows} if expected else {}))
         return
-    if explain and output_format == "csv":
+    if explain and output_format in CSV_FORMATS:
         scored_rows = [row | part for row, part in _pair_with_scores(rows, result)]
         print_rows(scored_rows, output_format, [*HIT_COLUMNS, *SCORE_COLUMNS])
     else:
-        has_facts = output_format == "csv" or any(row["facts"] for row in rows)
+        has_facts = output_format in CSV_FORMATS or any(row["facts"] for row in rows)
         print_rows(rows, output_format, HIT_COLUMNS if has_facts else HIT_COLUMNS[:-1])
     if explain and output_format == "table":
         typer.echo()

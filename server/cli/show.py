@@ -9,6 +9,7 @@ import typer
 
 from server.cli.options import AsOf, ConnectionOptions, ValidAt, parse_as_of
 from server.cli.output import (
+    CSV_FORMATS,
     FormatOption,
     format_time,
     is_wrapped,
@@ -112,7 +113,7 @@ def show(
     node = connection.run("show", lambda client: _load_node(client, variables))
     if output_format == "json":
         print_json(node)
-    elif output_format == "csv":
+    elif output_format in CSV_FORMATS:
         print_rows(list(_to_rows(node)), output_format, COLUMNS)
     else:
         for line in _format_node(node):
@@ -207,7 +208,7 @@ def _format_node(node: Mapping[str, Any]) -> Iterator[str]:
         | ({"stream": item["stream"]} if item["stream"] else {})
     )
     provenance = node["provenance"]
-    reason = f" ({provenance['reason']})" if provenance["reason"] else ""
+    reason = replace_control_characters(f" ({provenance['reason']})") if provenance["reason"] else ""
     yield f"  valid: {_format_valid_time(node)}; owner: {node['owner']} ({node['domain'].lower()})"
     author = f"by {provenance['actor']} ({provenance['command']}), position {provenance['position']}{reason}"
     yield f"  recorded: {format_time(provenance['recordedAt'])} {author}"
@@ -228,7 +229,7 @@ def _format_history(node: Mapping[str, Any]) -> Iterator[str]:
     """Yield the earlier versions, newest first, each with its differences from the next one."""
     for version, next_version in reversed(list(itertools.pairwise(node["history"]))):
         change = next_version["provenance"]
-        reason = f" ({change['reason']})" if change["reason"] else ""
+        reason = replace_control_characters(f" ({change['reason']})") if change["reason"] else ""
         yield f"  version {version['version']}: until {format_time(version['retiredAt'])}, by {change['actor']}{reason}"
         for name, value in version["properties"].items():
             if value != next_version["properties"].get(name):

@@ -17,7 +17,7 @@ from memql.language_service.property_docs import properties_of
 from memql.types.expression_types import Type
 from memql.types.values import iso
 from server.cli.options import parse_parameter
-from server.cli.output import OutputFormat, print_json, print_note, print_rows
+from server.cli.output import OutputFormat, print_json, print_note, print_rows, replace_control_characters
 from server.cli.query import EXPLAIN_PREFIX
 from server.cli.shell.screen import page_output, print_error, print_refusal
 from server.cli.shell.script import split_statements
@@ -87,7 +87,7 @@ async def _describe_catalog(session: Session) -> bool:
         typer.echo()
         print_rows(relation_kinds, session.output_format, ("relation", "count", "description"))
         if catalog.labels and session.output_format == "table":
-            typer.echo(f"\nlabels: {', '.join(sorted(catalog.labels))}")
+            typer.echo(replace_control_characters(f"\nlabels: {', '.join(sorted(catalog.labels))}"))
     return True
 
 
@@ -107,7 +107,7 @@ async def _describe_kind(session: Session, name: str) -> bool:
     description = (catalog.kinds.get(kind) or catalog.relations[kind]).description
     with page_output(session.is_interactive):
         if session.output_format == "table":
-            typer.echo(f"{kind}: {description}" if description else kind)
+            typer.echo(replace_control_characters(f"{kind}: {description}" if description else kind))
         print_rows(rows, session.output_format, ("property", "type", "of", "description"))
     return True
 
@@ -326,7 +326,7 @@ COMMANDS: dict[str, Command] = {
     "set": Command("\\set NAME VALUE", "set a parameter for queries; the value is JSON or else text", _set),
     "unset": Command("\\unset NAME", "remove a parameter", _unset),
     "params": Command("\\params", "list the parameters", _params),
-    "format": Command("\\format table|json|csv", "set the output format", _format),
+    "format": Command("\\format table|json|csv|raw-csv", "set the output format", _format),
     "timing": Command("\\timing [on|off]", "print how long each query takes", _timing),
     "explain": Command("\\explain [QUERY]", "show the plan of a query, by default the last one", _explain),
     "watch": Command("\\watch [SECONDS] [TIMES]", "run the last query repeatedly, until Ctrl-C", _watch),

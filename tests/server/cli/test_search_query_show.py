@@ -409,7 +409,7 @@ def test_unreachable_server_is_reported(workspace: Workspace) -> None:
 
 def test_control_characters_are_replaced() -> None:
     """Stored text must not be able to control the terminal."""
-    assert replace_control_characters("a\x1b[2Jb\x9b\n\u200d") == "a�[2Jb�\n\u200d"
+    assert replace_control_characters("a\x1b[2Jb\x9b\n\u200d") == "a␛[2Jb�\n\u200d"
 
 
 @pytest.mark.parametrize(
