@@ -78,6 +78,7 @@ CODES: Mapping[str, str] = MappingProxyType(
         "Q912": "a comparison that is never true: with null, or of values that are never equal or have no order",
         "Q913": "paths without a maximum length, of which there may be very many",
         "Q914": "a UNION of which only the last part is sorted or limited",
+        "Q915": "a relation whose arrow points the other way than it usually does between these kinds",
         "Q920": "a live query that depends on the current time: it is not updated when only time passes",
     }
 )

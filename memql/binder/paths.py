@@ -5,6 +5,8 @@ from collections.abc import Iterable, Sequence, Set
 from memql import ir
 from memql.binder.names import plain_kinds
 from memql.binder.scope import BindingContext, VariableScope
+from memql.catalog.catalog import USUAL_ENDS
+from memql.errors import Span
 from memql.ir import Variable, visitor
 from memql.syntax import ast
 
@@ -30,6 +32,27 @@ def check_group_names(
             hint = f"use another name, and compare the two: WHERE {name.name}2 = {name.name}"
             message = f"`{name.name}` is already bound {place}; a group needs new variables"
             context.add_problem("Q321", message, name.span, hint)
+
+
+def warn_if_reversed(context: BindingContext, step: ir.RelationStep, span: Span) -> None:
+    """Warn if the nodes fit a relation only with its arrow turned around: `(:Entity)-[:SUBJECT]->(:Fact)`."""
+    if step.direction not in ("out", "in") or not step.kinds or not all(kind in USUAL_ENDS for kind in step.kinds):
+        return
+    source, target = (step.left, step.right) if step.direction == "out" else (step.right, step.left)
+    ends = [pair for kind in step.kinds for pair in USUAL_ENDS[kind]]
+
+    def fits(start: Variable, end: Variable) -> bool:
+        return any(_may_be(start, sources) and _may_be(end, targets) for sources, targets in ends)
+
+    if fits(target, source) and not fits(source, target):
+        names = ["|".join(sorted(node.type.kinds or ())) for node in (target, source)]
+        start, end = (f"(:{name})" if name else "()" for name in names)
+        message = f"this arrow points the other way than usual: {start}-[:{'|'.join(step.kinds)}]->{end}"
+        context.add_warning("Q915", message, span, "turn it around, or leave out its head to match both directions")
+
+
+def _may_be(node: Variable, kinds: Set[str]) -> bool:
+    return node.type.kinds is None or not kinds.isdisjoint(node.type.kinds)
 
 
 def warn_if_unbounded(context: BindingContext, path: ast.PathPattern) -> None:

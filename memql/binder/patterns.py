@@ -20,6 +20,7 @@ from memql.binder.paths import (
     check_group_not_empty,
     check_selector,
     variable_names,
+    warn_if_reversed,
     warn_if_unbounded,
 )
 from memql.binder.read_times import bind_times, check_history_support, clause_time, version_overlap_conditions
@@ -162,6 +163,7 @@ def _bind_path(
             steps.append(replace(_bind_group(context, builder, syntax, left, right, optional), acyclic=acyclic))
         else:
             step = _bind_relation(context, builder, syntax, left, right, optional)
+            warn_if_reversed(context, step, syntax.span)
             elements.append((syntax, step.element or step.variable))
             steps.append(replace(step, acyclic=acyclic))
     builder.nodes += nodes

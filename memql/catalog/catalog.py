@@ -5,7 +5,7 @@ them.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Set
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
@@ -56,8 +56,9 @@ class Kind:
         return self.text or "text"
 
     def graph_properties(self) -> list[Property]:
-        """Return the declared scalar properties that the graph store holds. The long text is only in the text index."""
-        return [p for p in self.properties.values() if p.type in SCALARS and p.name != self.text]
+        """Return the declared scalar properties that the graph store holds. The long text is only in the text index,
+        and graphs of earlier releases have no column for `utc_offset`."""
+        return [p for p in self.properties.values() if p.type in SCALARS and p.name not in (self.text, "utc_offset")]
 
 
 @dataclass(frozen=True, slots=True)
@@ -121,6 +122,7 @@ KINDS = (
             author="string",
             importance="float",
             reply_to="string",
+            utc_offset="integer",
             **_SOURCE_PROPERTIES,
         ),
         "a message or an action, stored unchanged",
@@ -137,6 +139,7 @@ KINDS = (
             tags="string[]",
             importance="float",
             confidence="float",
+            utc_offset="integer",
             **_TIME_PROPERTIES,
             **_SOURCE_PROPERTIES,
         ),
@@ -270,6 +273,21 @@ RELATIONS = (
 )
 LASTING = frozenset(relation.name for relation in RELATIONS if relation.lasting)
 """Relation kinds whose other end stays visible after it was retired or became invalid."""
+
+_STATEMENTS = frozenset({"Memory", "Fact", "Insight", "Goal", "Task", "Proposal"})
+_EVIDENCE = frozenset({"Event", "Memory", "Fact"})
+USUAL_ENDS: Mapping[str, tuple[tuple[Set[str], Set[str]], ...]] = {
+    **dict.fromkeys(("MENTIONS", "ABOUT"), ((_STATEMENTS | {"Event"}, {"Entity"}),)),
+    **dict.fromkeys(("SUBJECT", "OBJECT"), (({"Fact"}, {"Entity"}),)),
+    "DERIVED_FROM": (
+        (_STATEMENTS | {"Entity"}, _EVIDENCE),
+        ({"Insight", "Goal", "Task", "Proposal"}, _STATEMENTS),
+    ),
+    **dict.fromkeys(("SUPPORTS", "CONTRADICTS"), ((_EVIDENCE, _STATEMENTS), ({"Insight"}, {"Insight"}))),
+    "PART_OF": (({"Goal", "Task"}, {"Goal"}), ({"Task"}, {"Task"})),
+}
+"""Between which built-in kinds these relations usually lead: sets of sources, each with its targets. Others can be
+linked too."""
 
 STATUSES = ("open", "active", "blocked", "done", "abandoned")
 """Values of the property `status` of goals and tasks."""
