@@ -12,6 +12,7 @@ import numpy as np
 from engine.lifecycle.batch import WORKER, Batch, EventPlan, StepContext
 from engine.model.commands import Link, RememberFact
 from engine.model.item_names import normalize_name
+from engine.model.local_time import known_from
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
@@ -141,14 +142,15 @@ class _FactPlanner:
 def _create_command(
     event: ItemState, fact: ExtractedFact, subject: EntityRef, object_entity: EntityRef | None
 ) -> RememberFact:
-    valid_from = instant(event.valid_from if fact.valid_from is None else fact.valid_from)
+    start = event.valid_from if fact.valid_from is None else fact.valid_from
+    valid_from = instant(known_from(event) if start == event.valid_from else start)
     happened_from, happened_to, valid_to = (
         None if time is None else instant(time) for time in (fact.happened_from, fact.happened_to, fact.valid_to)
     )
     source = Link(
         kind="DERIVED_FROM",
         target=event.id,
-        valid_from=min(valid_from, instant(event.valid_from)),
+        valid_from=min(valid_from, instant(known_from(event))),
         properties={"start": fact.start, "end": fact.end},
     )
     command = RememberFact(

@@ -10,9 +10,11 @@ from collections import defaultdict
 from engine.lifecycle.batch import Batch, EventPlan, PendingEvent, StepContext, event_text
 from engine.limits import Limits
 from engine.model.commands import Link, NameEntity, Remember, Time
+from engine.model.local_time import known_from, local_time, utc_offset
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.text.analyzer import compose
+from engine.text.control_characters import remove_control_characters
 from engine.text.entity_patterns import MAX_NAME_LENGTH, find_mentions
 from engine.text.gazetteer import (
     BLOCKED,
@@ -63,7 +65,7 @@ class _BatchPlanner:
         self._new_names: defaultdict[tuple[str, str], Lexicon] = defaultdict(Lexicon)
 
     def plan_event(self, pending: PendingEvent) -> EventPlan:
-        event, valid_from = pending.event, instant(pending.event.valid_from)
+        event, valid_from = pending.event, instant(known_from(pending.event))
         links = [Link(kind="DERIVED_FROM", target=event.id, valid_from=valid_from)]
         linker = _EntityLinker(event, self._lexicons(event), self._limits)
         if not pending.without_links:
@@ -97,7 +99,7 @@ class _BatchPlanner:
 
 def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from: Time) -> Remember:
     event = pending.event
-    happened = _find_time(event_text(event), valid_from)
+    happened = _find_time(remove_control_characters(event_text(event)), local_time(event))
     author, importance = event.properties.get("author"), event.properties.get("importance")
     return Remember(
         text=event_text(event),
@@ -109,6 +111,7 @@ def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from
         happened_from=instant(happened.start) if happened else None,
         happened_to=instant(happened.end) if happened else None,
         external_key=event.id,
+        properties={"utc_offset": offset} if (offset := utc_offset(event)) else {},
         links=links,
         embedding=pending.embedding,
     )
@@ -136,7 +139,7 @@ class _EntityLinker:
         """Return the entities in the order of their first mention. The author is added before, so that a greeting by
         name finds them."""
         self._add_author()
-        text = compose(event_text(self._event))
+        text = compose(remove_control_characters(event_text(self._event)))
         known_entities = list(find_entities(text, self._lexicons))
         mentions = [
             (start, text[start:end], entity.name, entity.category)
@@ -205,7 +208,7 @@ class _EntityLinker:
         key = external_key(name, event.domain)
         if not 0 < len(fold_name(name)) <= MAX_NAME_LENGTH or len(key) > self._limits.name_characters:
             return None
-        valid_from = instant(event.valid_from)
+        valid_from = instant(known_from(event))
         links = [Link(kind="DERIVED_FROM", target=event.id, valid_from=valid_from)]
         if shared_entity is not None:
             links.append(Link(kind="SAME_AS", target=shared_entity.reference, valid_from=valid_from))

@@ -2,14 +2,21 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from datetime import datetime
+from datetime import UTC, datetime
 from typing import Annotated, Any, ClassVar, Literal, Self
 
-from pydantic import BeforeValidator, Field, SerializerFunctionWrapHandler, model_serializer, model_validator
+from pydantic import (
+    BeforeValidator,
+    Field,
+    PlainSerializer,
+    SerializerFunctionWrapHandler,
+    model_serializer,
+    model_validator,
+)
 
 from engine.model.references import Domain, FrozenModel, ItemReference, Reference
 from memql.catalog.catalog import PROPERTY_NAME, STATE
-from memql.types.values import ValueMismatch, instant, parse_instant
+from memql.types.values import ValueMismatch, instant, parse_instant, read_utc_offset
 
 
 def _parse_time(value: object) -> object:
@@ -22,7 +29,19 @@ def _parse_time(value: object) -> object:
     return instant(parsed_value)
 
 
+def _parse_local_time(value: object) -> object:
+    """Convert ISO 8601 text to a datetime at the offset from UTC with which it is written."""
+    time = _parse_time(value)
+    return datetime.fromisoformat(value) if isinstance(value, str) and read_utc_offset(value) else time
+
+
+def _to_utc(time: datetime) -> datetime:
+    return time.astimezone(UTC) if time.utcoffset() else time
+
+
 Time = Annotated[datetime, BeforeValidator(_parse_time)]
+LocalTime = Annotated[datetime, BeforeValidator(_parse_local_time), PlainSerializer(_to_utc)]
+"""A time that keeps its offset. Digests of requests have it in UTC, as those of earlier releases do."""
 Values = Mapping[str, Any]
 
 
@@ -86,7 +105,7 @@ class EventInput(FrozenModel):
     content: str
     role: str | None = None
     author: str | None = None
-    occurred_at: Time | None = None
+    occurred_at: LocalTime | None = None
     external_key: str | None = None
     importance: float | None = None
     metadata: Values | None = None

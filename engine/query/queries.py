@@ -25,7 +25,13 @@ from engine.query.operators.scan import FIRST_BATCH_ROWS, MAX_BATCH_ROWS
 from engine.query.parameters import bind_parameters
 from engine.query.plan_cache import PlanCache
 from engine.query.plan_runner import run_operator
-from engine.query.read_times import ResolvedReadTime, early_read_notice, resolve_read_time, view_at
+from engine.query.read_times import (
+    ResolvedReadTime,
+    early_read_notice,
+    future_events_notice,
+    resolve_read_time,
+    view_at,
+)
 from engine.query.result import Column, QueryResult, collect_items, json_rows, result_columns
 from engine.query.run_result import collect_rows, run_or_refuse
 from engine.query.writes.statement import (
@@ -281,6 +287,8 @@ def execute(
         required_variables=compiled.required_columns, analysis_cache=compiled.runtime_cache,
     )  # fmt: skip
     if past and (notice := early_read_notice(view)):
+        execution.add_notice(notice)
+    if compiled.required_stores and (notice := future_events_notice(view)):
         execution.add_notice(notice)
     rows = run_or_refuse(lambda: collect_rows(execution, compiled.plan, compiled.columns))
     if isinstance(rows, Refusal):

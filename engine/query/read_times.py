@@ -8,6 +8,7 @@ from dataclasses import dataclass, replace
 
 import numpy as np
 
+from engine.model.local_time import MAX_CLOCK_SKEW
 from engine.query.parameters import to_microseconds
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
@@ -68,6 +69,25 @@ def early_read_notice(view: ReadView) -> str | None:
     return (
         f"AS OF reads what had been recorded by then, and nothing was before {first}; "
         "VALID AT reads what was true at a time"
+    )
+
+
+def future_events_notice(view: ReadView) -> str | None:
+    """Return a notice for a search that leaves out events because they were recorded with a time in the future, or
+    None."""
+    scope = view.scope
+    if scope.valid_at is None:
+        return None
+    upcoming = np.flatnonzero(scope.columns.column("exists_from")[: scope.count] > scope.valid_at)
+    times, recorded_at, kinds = (scope.columns.column(name)[upcoming] for name in ("valid_from", "recorded_at", "kind"))
+    is_future = (kinds == scope.columns.codes.get("Event", -1)) & (times > recorded_at + MAX_CLOCK_SKEW)
+    times = times[is_future & scope.current_mask[upcoming]]
+    if not len(times):
+        return None
+    events = "1 event has" if len(times) == 1 else f"{len(times):,} events have"
+    return (
+        f"{events} a time in the future, up to {iso(int(times.max()))}; "
+        "what they say is only found from then on, or at a later valid time"
     )
 
 

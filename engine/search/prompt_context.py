@@ -6,31 +6,39 @@ The best hits that fit are included, in the order in which things happened:
     [1] Ben: Slate or tin for the shed?
     [2] Ada: Tin. The beams would not carry slate.
 
-The numbers let the answer cite its sources. All other lines of a text are indented, so that no text can pass for
-another hit or for a heading.
+The numbers let the answer cite its sources. Further lines of a text are indented and marked as quoted, so that no text
+can pass for another hit, a heading or a note.
 """
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from datetime import date
 
-from memql.types.values import iso
+from engine.model.local_time import to_local
+from engine.text.control_characters import remove_control_characters
 
 BYTES_PER_TOKEN = 3
 """UTF-8 bytes of a token, for estimates. In English there are about four, so that a text rarely has more tokens."""
 _INDENT = "    "
+NO_LONGER_TRUE, CORRECTED = "no longer true", "corrected"
+"""The words with which notes begin."""
+_NOTE_START = re.compile(rf"[(（]\s*({NO_LONGER_TRUE.replace(' ', '.')}|{CORRECTED})\s*[:：]", re.IGNORECASE)
+_INVISIBLE = re.compile("[\x80-\x84\x86-\x9f\u200b\u202a-\u202e\u2060\u2066-\u2069\ufeff]")
+"""Characters that could hide a note, or show its words in another order to whoever reads the prompt."""
 
 
 @dataclass(frozen=True, slots=True)
 class PromptEntry:
-    """What a prompt says about a hit. `time` is in microseconds since 1970. `notes` say what else is known about the
-    text, such as that a fact in it was corrected."""
+    """What a prompt says about a hit. `time` is in microseconds since 1970, and `utc_offset` the seconds by which
+    the speaker's time was ahead of UTC. `notes` say what else is known about the text, such as that a fact in it was
+    corrected."""
 
     time: int
     text: str
     stream: str = ""
     speaker: str = ""
     notes: tuple[str, ...] = ()
+    utc_offset: int = 0
 
 
 def estimate_prompt_tokens(text: str) -> int:
@@ -82,20 +90,21 @@ def _format_lines(entries: Sequence[PromptEntry]) -> Iterator[str]:
 
 def _format_entry(number: int, entry: PromptEntry) -> str:
     speaker = f"{_join_lines(entry.speaker)}: " if entry.speaker else ""
-    text = f"\n{_INDENT}".join(entry.text.splitlines())
+    text = f"\n{_INDENT}> ".join(_quote(entry.text).splitlines())
     notes = "".join(f"\n{_INDENT}({_join_lines(note)})" for note in entry.notes)
     return f"[{number}] {speaker}{text}{notes}"
 
 
 def _heading(entry: PromptEntry) -> str:
-    day = _day(entry)
-    heading = f"{day} {date.fromisoformat(day):%A}"
+    day = to_local(entry.time, entry.utc_offset).date()
+    heading = f"{day} {day:%A}"
     return f"{heading}, {_join_lines(entry.stream)}" if entry.stream else heading
 
 
-def _day(entry: PromptEntry) -> str:
-    return iso(entry.time)[:10]
+def _quote(text: str) -> str:
+    """Return a text of a user for the prompt: without control characters, and with what looks like a note in quotes."""
+    return _NOTE_START.sub(r"(“\1”", _INVISIBLE.sub("", remove_control_characters(text)))
 
 
 def _join_lines(text: str) -> str:
-    return " ".join(text.split())
+    return " ".join(_quote(text).split())

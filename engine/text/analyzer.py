@@ -14,6 +14,8 @@ from dataclasses import dataclass
 from functools import cache
 from itertools import pairwise
 
+from engine.text.control_characters import remove_control_characters
+
 STOP_WORDS = (
     "a about after also am an and any are as at be been before being but by can could d did do does doing don during "
     "each few for from further had has have having he her here hers him his how i if in into is it its itself just ll "
@@ -125,7 +127,7 @@ _CHARACTER = re.compile(f"[^{_ATTACHED}][{_ATTACHED}]*|[{_ATTACHED}]+")
 
 def separate_words(text: str) -> str:
     """Return the words of a text, folded and separated by spaces."""
-    words = compose(text).translate(_FOLDED_WORDS)
+    words = compose(remove_control_characters(text)).translate(_FOLDED_WORDS)
     return words if words.isascii() else _UNSPACED_RUN.sub(_split_run, words)
 
 

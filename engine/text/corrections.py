@@ -2,6 +2,8 @@
 
 import re
 
+from engine.text.control_characters import remove_control_characters
+
 _SENTENCE = re.compile(r"\S.*?(?:[.!?…]+(?=\s|\Z)|[。！？]|(?=\n)|\Z)")
 _WORD = re.compile(r"[-+]?\w+[+#]*|[?%$€£<>]")
 """A word or a sign that changes the meaning. Case, spaces and other punctuation don't."""
@@ -26,4 +28,4 @@ def has_phrase(text: str, phrase: str) -> bool:
 
 
 def _words(text: str) -> str:
-    return " ".join(_WORD.findall(text.casefold()))
+    return " ".join(_WORD.findall(remove_control_characters(text).casefold()))

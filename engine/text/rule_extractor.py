@@ -9,7 +9,9 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from engine.model.commands import EndedFact
+from engine.model.local_time import known_from, local_time
 from engine.model.state import ItemState
+from engine.text.control_characters import blank_control_characters
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
 from engine.text.facts import Fact, Speech, extract_facts, extract_procedures, find_antecedents
 from engine.text.time_expressions import DAY
@@ -65,7 +67,7 @@ def _create_speech(event: ItemState, context: Sequence[ItemState], names: Collec
     author = _text(event, "author")
     participants = {_text(other, "author") for other in context} - {author, ""}
     addressee = participants.pop() if len(participants) == 1 else None
-    return Speech(_text(event, "content"), author, instant(event.valid_from), addressee, names)
+    return Speech(blank_control_characters(_text(event, "content")), author, local_time(event), addressee, names)
 
 
 def _text(event: ItemState, name: str) -> str:
@@ -111,6 +113,6 @@ def _find_ended_facts(event: ItemState, fact: Fact) -> tuple[EndedFact, ...]:
     if fact.time and fact.time.time_span.end - fact.time.time_span.start < DAY:
         return ()
     change = _find_change(event, fact)
-    at = instant(event.valid_from if change is None else change)
+    at = instant(known_from(event) if change is None or change == event.valid_from else change)
     ended_facts = (ended.partition(" ") for ended in fact.ends)
     return tuple(EndedFact(predicate=name, object=ending or None, at=at) for name, _, ending in ended_facts)

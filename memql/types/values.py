@@ -91,6 +91,12 @@ def parse_instant(text: str) -> int | ValueMismatch:
     return us
 
 
+def read_utc_offset(text: str) -> int:
+    """Return the offset from UTC, in seconds, of a time that `parse_instant` accepts."""
+    offset = None if text.endswith("Z") else datetime.fromisoformat(text).utcoffset()
+    return int(offset.total_seconds()) if offset else 0
+
+
 def _is_date(text: str) -> bool:
     try:
         date.fromisoformat(text)
@@ -100,18 +106,22 @@ def _is_date(text: str) -> bool:
 
 
 def check_text(text: str) -> ValueMismatch | None:
-    """Return why a string cannot be stored: control characters and lone surrogates cannot be stored, displayed or
-    searched."""
-    if text.isprintable():  # Texts of a single line are, unless they have one of these characters.
-        return None
+    """Return why a string cannot be stored: a lone surrogate has no encoding."""
     if not text.isascii():
         try:
             text.encode()
         except UnicodeEncodeError as error:
             return ValueMismatch(f"lone surrogate at character {error.start + 1}")
+    return None
+
+
+def check_printable(text: str) -> ValueMismatch | None:
+    """Return why a string cannot be a name, or stand in a query: it has a control character, or cannot be stored."""
+    if text.isprintable():  # Texts of a single line are, unless they have one of these characters.
+        return None
     if match := _CONTROL_CHARACTER.search(text):
         return ValueMismatch(f"control character U+{ord(match[0]):04X} at character {match.start() + 1}")
-    return None
+    return check_text(text)
 
 
 def convert_value(value: object, expected_type: str) -> "Value | ValueMismatch":

@@ -64,7 +64,7 @@ class RandomData:
                 relation |= {"validFrom": "2026-02-01", "validTo": rng.choice(("2026-02-02", "2098-01-01"))}
             await self.caller.ask(document, None, i=relation)
         for id_ in rng.sample(self.ids, 4):
-            await self.caller.do("forgetItem", id=id_)
+            await self.caller.do("forgetItem", id=id_, keepDerived=True)
 
     # Random conditions, each as an input of GraphQL and as a MemQL expression
 

@@ -203,13 +203,14 @@ def test_changes_of_entities_apply_to_later_events(world: World) -> None:
 
 
 def test_organization_entity_has_a_counterpart_in_other_domains(world: World) -> None:
-    """The two are linked by SAME_AS. Events of the organization mention its own entity, whoever the author is."""
+    """The two are linked by SAME_AS. Events of the organization mention its own entity, whoever the author is.
+    Private entities keep their owner's words, since the shared one belongs to somebody else."""
     kestrel = world.write(NameEntity(name="Kestrel Yard", aliases=("the yard",), domain="organization"), BO)
     world.record("The yard is closed.", stream="board", domain="organization")
     world.record("I walked past the yard.", "And Kestrel Yard was closed.")
     entities = [(item.owner, item.domain, item.id == kestrel) for item in world.items_of_kind("Entity")]
-    assert entities == [("usr_bo", "organization", True), ("usr_ada", "user", False)]
-    assert world.links("SAME_AS") == [("Kestrel Yard", "Kestrel Yard")]
+    assert entities == [("usr_bo", "organization", True), *[("usr_ada", "user", False)] * 2]
+    assert world.links("SAME_AS") == [("the yard", "Kestrel Yard"), ("Kestrel Yard", "Kestrel Yard")]
     assert world.links("MENTIONS", BO) == [("The yard is closed.", "Kestrel Yard")]
     assert len(world.links("MENTIONS", ADA)) == 3
 

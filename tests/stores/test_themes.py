@@ -23,6 +23,7 @@ from engine.model.commands import (
     Remember,
     RetireItem,
     ReviseItem,
+    Undo,
 )
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
@@ -226,10 +227,27 @@ def test_forgotten_evidence_ends_a_theme(world: World) -> None:
     ids = world.remember(tell_stories())
     world.update()
     for text in SUBJECTS["choir"][:7]:
-        world.write(RetireItem(id=ids[text]))
+        world.write(RetireItem(id=ids[text], keep_derived=True))
     changes = world.update()
     assert [change.action for change in changes if change.action == "retired"] == ["retired"]
     assert subjects(world.themes()) == ["boat", "greenhouse", "telescope"]
+
+
+def test_theme_is_forgotten_with_a_memory_that_it_quotes_and_derived_again(world: World) -> None:
+    ids = world.remember(tell_stories())
+    world.update()
+    all_subjects = subjects(world.themes())
+    texts = " ".join(str(theme.properties["text"]) for theme in world.themes())
+    quoted = next(text for text in SUBJECTS["choir"] if text in texts)
+    world.write(RetireItem(id=ids[quoted]))
+    position = world.tenant.position
+    assert subjects(world.themes()) == ["boat", "greenhouse", "telescope"]
+    world.update()
+    assert subjects(world.themes()) == all_subjects
+    assert not [theme for theme in world.themes() if quoted in theme.properties["text"]]
+    world.write(Undo(position=position))
+    world.update()
+    assert subjects(world.themes()) == all_subjects
 
 
 def test_erased_words_leave_a_theme(world: World) -> None:

@@ -10,6 +10,7 @@ import numpy as np
 
 from engine.lifecycle.themes.memory_graph import Numbers, Vectors
 from engine.lifecycle.themes.theme import GroupMemory, MemoryGroup
+from engine.model.local_time import utc_offset
 from engine.model.references import DOMAINS, Domain
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Scope
@@ -105,11 +106,12 @@ def read_group(view: ReadView, key: GroupKey) -> MemoryGroup:
 
 def _find_day(memory: ItemState) -> int:
     """Return the day of which a memory tells: that on which something happened if it names one, else that on which it
-    was said."""
+    was said. It is a day of the speaker's time zone."""
     start, end = (memory.properties.get(name) for name in ("happened_from", "happened_to"))
+    offset = utc_offset(memory) * 1_000_000
     if isinstance(start, datetime) and isinstance(end, datetime) and micros(end) - micros(start) <= DAY:
-        return micros(start) // DAY
-    return memory.valid_from // DAY
+        return (micros(start) + offset) // DAY
+    return (memory.valid_from + offset) // DAY
 
 
 def _text(item: ItemState, name: str) -> str:

@@ -4,7 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
-from memql.types.values import instant
+from engine.model.local_time import to_local
 
 Category = Literal["theme", "pattern", "change", "contradiction", "question"]
 SUCCESSOR_MARK = "~"
@@ -41,13 +41,14 @@ class Quote:
     time: int
     sentence: str
     memory: str | None = None
+    utc_offset: int = 0
+
+    @property
+    def day(self) -> str:
+        """The speaker's day in words: "14 June 2026"."""
+        moment = to_local(self.time, self.utc_offset)
+        return f"{moment.day} {moment:%B %Y}"
 
     def __str__(self) -> str:
         speaker = f"{self.author}, " if self.author else ""
-        return f"{speaker}{format_day(self.time)}: “{self.sentence}”"
-
-
-def format_day(time: int) -> str:
-    """Return the day of a time in words, in UTC: "14 June 2026"."""
-    moment = instant(time)
-    return f"{moment.day} {moment:%B %Y}"
+        return f"{speaker}{self.day}: “{self.sentence}”"

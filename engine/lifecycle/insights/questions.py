@@ -12,13 +12,13 @@ import numpy as np
 
 from engine.lifecycle.insights.group_data import GroupData
 from engine.lifecycle.insights.groups import group_versions
-from engine.lifecycle.insights.insight import DerivedInsight, format_day
+from engine.lifecycle.insights.insight import DerivedInsight
 from engine.lifecycle.insights.replaced_facts import quote_event
 from engine.lifecycle.themes.theme_text import informative_words
+from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.text.questions import question_share
 from engine.text.time_expressions import DAY, find_time_expressions
-from memql.types.values import instant
 
 _MAX_AGE = 90 * DAY
 """Age after which nobody waits for an answer any more."""
@@ -59,7 +59,7 @@ def find_open_questions(group: GroupData) -> Iterator[DerivedInsight]:
             quote = quote_event(view, event, sentence)
             yield DerivedInsight(
                 event.id,
-                f"Nobody has answered {quote.author or 'this question'} since {format_day(quote.time)}: “{sentence}”",
+                f"Nobody has answered {quote.author or 'this question'} since {quote.day}: “{sentence}”",
                 _CONFIDENCE,
                 sources=[event.id],
                 evidence={quote.memory: 1.0} if quote.memory else {},
@@ -77,7 +77,7 @@ def _find_question(event: ItemState, present: int) -> str | None:
     text = ""
     while sentences and len(informative_words(text)) < _MIN_SUBJECT_WORDS:
         text = f"{sentences.pop()} {text}".strip()
-    times = find_time_expressions(text, instant(event.valid_from))
+    times = find_time_expressions(text, local_time(event))
     is_complete = len(informative_words(text)) >= _MIN_SUBJECT_WORDS and len(text) <= _MAX_QUOTE
     return text if is_complete and all(time.time_span.end > present for time in times) else None
 

@@ -14,6 +14,7 @@ from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.lifecycle.insights.insight import ActorLookup, DerivedInsight, Quote
 from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.key_scopes import item_scope
+from engine.model.local_time import utc_offset
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
@@ -160,5 +161,5 @@ def quote_event(view: ReadView, event: ItemState, sentence: str) -> Quote:
     memories = view.items(dense for dense in view.scope.visible_versions(np.array([root], np.int64)) if dense)
     return Quote(
         event.id, author if isinstance(author, str) else "", event.valid_from, sentence.strip(),
-        memories[0].id if memories else None,
+        memories[0].id if memories else None, utc_offset(event),
     )  # fmt: skip

@@ -17,6 +17,7 @@ from engine.journal.item_index import ItemIndex, author_of
 from engine.journal.journal import JournalError
 from engine.model.commands import Principal
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFolded, VersionsErased
+from engine.model.local_time import MAX_CLOCK_SKEW
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER
@@ -88,7 +89,8 @@ class Columns:
     added, and a `died` that is set later is greater than every position that was read before.
 
     `exists_from` is from when reads at an earlier valid time return an item. Entities existed before somebody mentioned
-    or imported them, so theirs is unlimited, unless `valid_from` was in the future when it was recorded.
+    or imported them, so theirs is unlimited, unless `valid_from` was in the future when it was recorded. An event
+    whose time is only a little ahead of the server's clock exists from when it was recorded.
     """
 
     def __init__(self, index: ItemIndex, position: int) -> None:
@@ -112,8 +114,10 @@ class Columns:
         self.names = index.read_names()
         self.codes = {name: code for code, name in self.names.items()}
         valid_from, is_entity = self._columns["valid_from"], self._columns["kind"] == self.codes.get("Entity", -1)
-        self._columns["exists_from"] = np.where(
-            is_entity & (valid_from <= self._columns["recorded_at"]), _ALWAYS, valid_from
+        recorded_at, is_event = self._columns["recorded_at"], self._columns["kind"] == self.codes.get("Event", -1)
+        is_ahead = is_event & (recorded_at < valid_from) & (valid_from <= recorded_at + MAX_CLOCK_SKEW)
+        self._columns["exists_from"] = np.select(
+            [is_entity & (valid_from <= recorded_at), is_ahead], [np.int64(_ALWAYS), recorded_at], valid_from
         )
         self.author_codes = set(np.flatnonzero(np.bincount(self.column("author"))).tolist()) - {0}
         """All authors that items ever had. Copy it before iterating: the committer's thread adds to it."""
@@ -184,7 +188,8 @@ class Columns:
         columns["born"][dense] = record.position
         columns["died"][dense] = NEVER
         is_older = event.kind == "Entity" and event.valid_from <= record.recorded_at
-        columns["exists_from"][dense] = _ALWAYS if is_older else event.valid_from
+        is_ahead = event.kind == "Event" and 0 < event.valid_from - record.recorded_at <= MAX_CLOCK_SKEW
+        columns["exists_from"][dense] = _ALWAYS if is_older else record.recorded_at if is_ahead else event.valid_from
         columns["valid_from"][dense] = event.valid_from
         columns["valid_to"][dense] = event.valid_to
         columns["recorded_at"][dense] = record.recorded_at

@@ -33,7 +33,7 @@ from engine.write.decide.tasks import inherited_relations
 from engine.write.decide.validation import Validator
 from memql.catalog.catalog import NAME, RULE_KIND, RUN_KIND, STATUSES, WORK_KINDS, Property, RelationKind
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
-from memql.types.values import Value
+from memql.types.values import Value, check_printable
 
 ENTITY_RELATIONS = ("MENTIONS", "ABOUT")
 """Relations that lead from an item to the entities that it concerns."""
@@ -150,6 +150,8 @@ def _check_values(validator: Validator, kind: str, text: str, properties: Mappin
         text and kind in ("Memory", "Fact", "Insight", "Goal", "Task", "Entity", "Proposal", "SavedQuery", RULE_KIND)
     ):
         validator.check_text(main_text if isinstance(main_text, str) else "", text)
+    if kind == "Entity" and isinstance(main_text, str) and (mismatch := check_printable(main_text)):
+        validator.add_problem("BAD_CHARACTER", mismatch.message, text, "remove it")
     for name in FRACTION_PROPERTIES:
         value = properties.get(name)
         if isinstance(value, int | float):

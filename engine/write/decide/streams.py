@@ -169,6 +169,8 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
     for name in ("role", "author", "external_key", "importance"):
         if (value := getattr(entry, name)) is not None:
             properties[name] = value
+    if entry.occurred_at and (offset := entry.occurred_at.utcoffset()):
+        properties["utc_offset"] = int(offset.total_seconds())
     if entry.metadata:
         declared_properties = view.catalog.kinds["Event"].properties
         properties |= validator.check_properties("Event", declared_properties, {"metadata": entry.metadata}, "")

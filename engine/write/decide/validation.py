@@ -17,7 +17,16 @@ from engine.model.events import Vector
 from engine.refusals import RefusedError
 from memql.catalog.catalog import PROPERTY_NAME, RESERVED, Catalog, Property
 from memql.errors import Problem, Reason, Refusal, over_limit, suggest_name
-from memql.types.values import FOREVER, Value, ValueMismatch, check_text, convert_value, micros, to_json
+from memql.types.values import (
+    FOREVER,
+    Value,
+    ValueMismatch,
+    check_printable,
+    check_text,
+    convert_value,
+    micros,
+    to_json,
+)
 
 MAX_PROBLEMS = 20
 """Maximum number of problems that one refusal reports."""
@@ -54,7 +63,7 @@ class Validator:
         return bool(count <= maximum)
 
     def check_text(self, text: str, place: str) -> None:
-        """Check a text for people to read and search: not empty, of limited length, without control characters."""
+        """Check a text for people to read and search: not empty, and of limited length."""
         if not text or text.isspace():
             self.add_problem("EMPTY", "there is no text here", place, "write something, or omit the entry")
         elif self.check_limit("text_characters", len(text), place) and (mismatch := check_text(text)):
@@ -67,7 +76,7 @@ class Validator:
         if not name.strip():
             self.add_problem("EMPTY", "a name is expected", place, "give one, or omit it")
         elif self.check_limit("name_characters", len(name), place):
-            mismatch = check_text(name)
+            mismatch = check_printable(name)
             if mismatch or "\n" in name or "\r" in name or "\t" in name:
                 message = mismatch.message if mismatch else "a name must be a single line"
                 self.add_problem("BAD_CHARACTER", message, place, "remove it")

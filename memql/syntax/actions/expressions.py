@@ -9,7 +9,7 @@ from memql.errors import Span
 from memql.syntax import ast
 from memql.syntax.actions.rule import ACTIONS, Action, Role, RuleResult, action, role_value, syntax_error
 from memql.syntax.lexer import Token
-from memql.types.values import check_text
+from memql.types.values import check_printable
 
 _QUANTIFIERS = frozenset({"all", "any", "none", "single"})
 _ESCAPES = {"b": "\b", "f": "\f", "n": "\n", "r": "\r", "t": "\t"}
@@ -255,7 +255,7 @@ def float_(parts: list[RuleResult], span: Span) -> RuleResult:
 @action()
 def string(parts: list[RuleResult], span: Span) -> RuleResult:
     text = _ESCAPE.sub(lambda match: _unescape(match, span), parts[0].text[1:-1])
-    if mismatch := check_text(text):
+    if mismatch := check_printable(text):
         raise syntax_error("Q003", f"this string contains a {mismatch.message}", "remove it", span)
     return ast.Literal(text, span=span)
 

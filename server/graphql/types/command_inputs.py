@@ -29,12 +29,13 @@ from engine.model.commands import (
     RecordEvents,
     RememberFact,
 )
+from engine.model.local_time import to_local
 from engine.model.references import ItemReference
 from memql.types.values import instant
 from server.graphql.execution.input_conversion import use_fast_conversion
 from server.graphql.types.mutations import MUTATIONS, convert_field_names, journal_command_name
 from server.graphql.types.references import REFERENCE_FIELDS, ItemReferenceInput
-from server.graphql.types.scalars import Domain, OnError, Position, PropertyType, Status, Timestamp
+from server.graphql.types.scalars import Domain, LocalTimestamp, OnError, Position, PropertyType, Status, Timestamp
 
 HIDDEN_FIELDS: Mapping[type[BaseModel], frozenset[str]] = {
     RecordEvents: frozenset({"domain"}),
@@ -83,7 +84,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "name": "The name.",
     "negated": "Whether the fact denies this.",
     "object_entity": "The entity that `object` names.",
-    "occurred_at": "When it happened. Default: now.",
+    "occurred_at": "When it happened. Default: now. Write it with the speaker's offset from UTC, such as `-07:00`: "
+    'that decides which day "yesterday" is.',
     "on_error": "What to do if an event has an error. If the whole command has one, nothing is recorded either way.",
     "open": "Whether the tenant accepts names that were not declared.",
     "owner": "Principal that owns it. Default: you.",
@@ -229,7 +231,9 @@ def to_plain_data(input_: Any, model: type[BaseModel]) -> dict[str, Any]:
         for name, annotation in _field_annotations(model)
         if (value := getattr(input_, name)) is not None
     }
-    if model is Propose:
+    if model is EventInput and isinstance(input_.occurred_at, LocalTimestamp):
+        data["occurred_at"] = to_local(input_.occurred_at, input_.occurred_at.utc_offset)
+    elif model is Propose:
         data["command"] = journal_command_name(data["command"])
         data["input"] = convert_field_names(data["input"], to_snake_case)
     return data

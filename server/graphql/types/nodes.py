@@ -269,6 +269,9 @@ class Event(Item):
     role: str | None = property_field("Role of the author: user, assistant, tool and so on; null if unknown.")
     author: str | None = property_field("Who said or did it; null if unknown.")
     importance: float | None = property_field("Importance, from 0 to 1; null if not set.")
+    utc_offset: int | None = property_field(
+        "Seconds by which the local time of its `occurredAt` was ahead of UTC; null if it was written in UTC."
+    )
     stream: Stream = strawberry.field(resolver=resolve_loaded, description="The stream of the event.", metadata=SHARED)
     reply_to: "Event | None" = strawberry.field(
         resolver=resolve_loaded,

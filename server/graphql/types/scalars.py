@@ -7,7 +7,7 @@ import strawberry
 from graphql import GraphQLError
 from strawberry.types.scalar import ScalarDefinition
 
-from memql.types.values import ValueMismatch, iso, parse_instant
+from memql.types.values import ValueMismatch, iso, parse_instant, read_utc_offset
 
 Position = NewType("Position", int)
 Timestamp = NewType("Timestamp", int)
@@ -22,12 +22,21 @@ def parse_position(value: object) -> int:
     return value
 
 
+class LocalTimestamp(int):
+    """A time in microseconds that was written with an offset from UTC, `utc_offset` seconds."""
+
+    utc_offset: int
+
+
 def _parse_timestamp(value: object) -> int:
     timestamp = (
         parse_instant(value) if isinstance(value, str) else ValueMismatch("a time is text like 2026-03-14T09:26:53Z")
     )
     if isinstance(timestamp, ValueMismatch):
         raise GraphQLError(timestamp.message)
+    if offset := read_utc_offset(str(value)):
+        timestamp = LocalTimestamp(timestamp)
+        timestamp.utc_offset = offset
     return timestamp
 
 

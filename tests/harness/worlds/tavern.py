@@ -124,8 +124,10 @@ class Tavern:
         self.write(DeclareLabel(label="Pinned"), principal=ADMIN)
         self.write(ReviseItem(id=self.ids["m1"], labels=("Pinned",)))
         self.times["before"] = iso(self.tenant.clock.now())
-        self.write(ReviseItem(id=self.ids["m2"], set={"text": "The Darjeeling has come", "importance": 0.5}))
-        self.write(RetireItem(id=self.ids["e3"]))
+        self.write(
+            ReviseItem(id=self.ids["m2"], set={"text": "The Darjeeling has come", "importance": 0.5}, keep_derived=True)
+        )
+        self.write(RetireItem(id=self.ids["e3"], keep_derived=True))
         successor = Remember(text="Bo keeps both keys", valid_from=_evening(14), domain="organization")
         self.write(successor, "m5", principal=BO)
         self.write(SupersedeItem(id=self.ids["m4"], by=self.ids["m5"]), principal=BO)

@@ -92,6 +92,8 @@ async def test_merge_does_not_rewrite_private_facts_of_others(admin, domain):
     (other,) = (await ines.do("rememberEntity", name="Wire 900 euros", domain=domain))["ids"]
     await ines.do("supersedeItem", id=lea, by={"id": other})
     assert (await read_private_words(omar))[0] == ["Lea likes rowing"]
+    (fact,) = (await omar.ask("{ facts { nodes { properties } } }"))["facts"]["nodes"]
+    assert fact["properties"]["subject"] == (other if domain == "ORGANIZATION" else lea)
 
 
 # Proposals

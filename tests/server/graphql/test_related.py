@@ -105,7 +105,7 @@ async def test_only_provenance_leads_to_retired_items(caller: Any) -> None:
     links = [{"kind": "DERIVED_FROM", "target": {"id": ids["m3"]}}, {"kind": "MENTIONS", "target": {"id": ids["Tea"]}}]
     await caller.do("remember", text="m4", links=links)
     for name in ("m3", "Tea"):
-        await caller.do("forgetItem", id=ids[name])
+        await caller.do("forgetItem", id=ids[name], keepDerived=True)
     for kind, name, expected in (("DERIVED_FROM", "m3", "m4"), ("MENTIONS", "Tea", "")):
         where = {"relations": {"kinds": [kind], "some": {"other": {"text": {"eq": name}}}}}
         assert await find_texts(caller, where) == expected

@@ -32,7 +32,8 @@ async def test_a_language_model_without_write_access_proposes(caller: Any) -> No
     crawler = caller.acting_as(Principal("crawler"), ROLES[Role.CONTRIBUTOR])
     server = create_mcp_server(lambda document, **variables: crawler.ask(document, None, **variables))
     (memory,) = (await caller.do("remember", text="tea", domain="ORGANIZATION"))["ids"]
-    await server.call_tool("remember", {"text": "Offer Ada tea", "sources": [memory]})
+    (source,) = (await caller.do("rememberInsight", text="Ada is thirsty", domain="ORGANIZATION"))["ids"]
+    await server.call_tool("remember", {"text": "Offer Ada tea", "sources": [source]})
     await server.call_tool("correct", {"item": memory, "properties": {"text": "green tea"}, "reason": "more precise"})
     proposals = (await caller.ask("{ proposals { nodes { id text command sources { id } } } }"))["proposals"]["nodes"]
     assert [(each["text"], each["command"]) for each in proposals] == [

@@ -50,7 +50,7 @@ def test_erased_content_is_not_exported(ledger: Ledger) -> None:
         (lambda lines: lines[2]["item"].update(validFrom="soon"), "line 3: INVALID_VALUE at item.validFrom"),
         (lambda lines: lines[2]["item"].pop("owner"), "line 3: MISSING at item.owner"),
         (lambda lines: lines[2]["item"].update(kind="Evnt"), "line 3: UNKNOWN_KIND at item.kind"),
-        (lambda lines: lines[2]["item"]["properties"].update(a="\0"), "line 3: INVALID_VALUE at item.properties.a"),
+        (lambda lines: lines[2]["item"]["properties"].update(a=2**63), "line 3: INVALID_VALUE at item.properties.a"),
         (lambda lines: lines[7]["item"].update(version=3), "line 8: INVALID_VALUE at item.version"),
     ],
 )

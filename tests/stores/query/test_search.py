@@ -339,7 +339,7 @@ def test_sources_are_found_through_a_retired_memory(world: World) -> None:
     world.add_conversation("a", ("Ada", "the fence is red"))
     memory = world.ids["the fence is red"]
     insight = world.write(DeriveInsight(text="red it is", links=(Link(kind="DERIVED_FROM", target=memory),)))
-    world.write(RetireItem(id=memory))
+    world.write(RetireItem(id=memory, keep_derived=True))
 
     def read_sources(view: ReadView) -> list[str]:
         item = view.item(insight.ids[0])

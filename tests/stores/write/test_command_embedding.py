@@ -105,7 +105,7 @@ async def test_command_is_refused_if_its_text_cannot_be_embedded(tenant: Tenant,
 
 
 def test_invalid_text_is_refused_before_it_is_embedded(tenant: Tenant, embedder: HashEmbedder) -> None:
-    for text, code in ((" ", "EMPTY"), ("nul\x00", "INVALID_TYPE"), ("x" * 1_000_001, "LIMIT_EXCEEDED")):
+    for text, code in ((" ", "EMPTY"), ("half \ud800", "INVALID_TYPE"), ("x" * 1_000_001, "LIMIT_EXCEEDED")):
         refusal = tenant.write_sync(Remember(text=text), ME)
         assert isinstance(refusal, Refusal)
         assert refusal.problems[0].code == code

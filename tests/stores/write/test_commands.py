@@ -449,7 +449,7 @@ INVALID_COMMANDS: list[tuple[Command, list[tuple[str, str]]]] = [
     (RecordEvents(stream="s", events=()), [("EMPTY", "events")]),
     (events_command(""), [("EMPTY", "events[0].content")]),
     (events_command("ok", " \n"), [("EMPTY", "events[1].content")]),
-    (events_command("nul\x00"), [("BAD_CHARACTER", "events[0].content")]),
+    (events_command("x", stream="nul\x00"), [("BAD_CHARACTER", "stream.key")]),
     (events_command("half \ud800"), [("BAD_CHARACTER", "events[0].content")]),
     (events_command("x", stream=""), [("EMPTY", "stream.key")]),
     (events_command("x", stream="two\nlines"), [("BAD_CHARACTER", "stream.key")]),

@@ -62,7 +62,7 @@ def test_merge_that_would_close_a_cycle_is_refused(ledger: Ledger) -> None:
 
 
 def test_facts_move_to_the_successor(ledger: Ledger, melanie: tuple[str, str]) -> None:
-    """Also those of owners whom the principal can't see. A fact that both have gets the sources of both."""
+    """Unless their owner can't see it. A fact that both have gets the sources of both."""
     new, old = melanie
     events = ledger.write(RecordEvents(stream="s", events=(EventInput(content="a"), EventInput(content="b")))).ids
     for subject, event in zip((new, old), events, strict=True):
@@ -74,7 +74,9 @@ def test_facts_move_to_the_successor(ledger: Ledger, melanie: tuple[str, str]) -
     ledger.write(RememberFact(subject=old, predicate="has", object="a secret"), other)
     ledger.write(SupersedeItem(id=old, by=new))
     assert neighbours(ledger, new, "SUBJECT") == [
-        "Melanie has a secret", "Melanie likes tea", "Melanie lives in Porto", "Melanie lives in Rome",
-    ]  # fmt: skip
-    assert neighbours(ledger, old, "SUBJECT") == []
+        "Melanie likes tea",
+        "Melanie lives in Porto",
+        "Melanie lives in Rome",
+    ]
+    assert neighbours(ledger, old, "SUBJECT") == ["Mel has a secret"]
     assert neighbours(ledger, events[0], "DERIVED_FROM") == neighbours(ledger, events[1], "DERIVED_FROM")

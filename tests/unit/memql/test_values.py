@@ -80,7 +80,7 @@ def test_value_is_converted_to_the_type(value: object, type_name: str, expected:
         (10**400, "float", ""),
         ("soon", "datetime", ""),
         (NOON, "date", ""),
-        ("a\x00", "string", ""),
+        ("a\udc00", "string", ""),
         ("\ud800", "string", ""),
         (["a", 1], "string[]", "[1]"),
         ("a", "string[]", ""),

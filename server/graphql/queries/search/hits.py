@@ -14,7 +14,7 @@ from strawberry import Private
 
 from engine.lifecycle.insights.groups import find_themes
 from engine.projections.columns.visibility import Mask
-from engine.query.read_times import early_read_notice
+from engine.query.read_times import early_read_notice, future_events_notice
 from engine.read import lookup
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
@@ -297,7 +297,10 @@ def _build_connection(
         total_count=0 if builder.refusal else sum(1 for _ in visible_indexes(builder, ranking)),
         position=Position(builder.view.position),
         embedder=ranking.embedder,
-        notices=[*ranking.notices, *filter(None, [early_read_notice(builder.view)])],
+        notices=[
+            *ranking.notices,
+            *filter(None, [early_read_notice(builder.view), future_events_notice(builder.view)]),
+        ],
     )
 
 

@@ -1,18 +1,25 @@
 """The field `promptContext`: what a search finds, as text for the prompt of a language model."""
 
 from collections.abc import Mapping, Sequence, Set
-from typing import Annotated, Any
+from typing import Annotated, Any, NamedTuple
 
 import numpy as np
 import strawberry
 
+from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
-from engine.query.read_times import early_read_notice
+from engine.query.read_times import early_read_notice, future_events_notice
 from engine.read.read_view import ReadView
 from engine.search.passages import find_passages
-from engine.search.prompt_context import PromptEntry, estimate_prompt_tokens, format_entries, select_entries
+from engine.search.prompt_context import (
+    CORRECTED,
+    NO_LONGER_TRUE,
+    PromptEntry,
+    estimate_prompt_tokens,
+    format_entries,
+    select_entries,
+)
 from memql.errors import invalid
-from memql.types.values import iso
 from server.graphql.connections.field_loaders import find_told_facts
 from server.graphql.connections.pages import query_checksum
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -98,7 +105,10 @@ async def read_prompt_context(info: ResolverInfo, input_: Search, max_tokens: Ma
             omitted_count=len(omitted_indexes),
             position=Position(builder.view.position),
             embedder=ranking.embedder,
-            notices=[*ranking.notices, *filter(None, [early_read_notice(builder.view)])],
+            notices=[
+                *ranking.notices,
+                *filter(None, [early_read_notice(builder.view), future_events_notice(builder.view)]),
+            ],
         )
 
     options, notices = await prepare_read(info.context, input_)
@@ -120,24 +130,39 @@ def _create_entries(builder: ResponseBuilder, states: Sequence[ItemState], texts
             text=text,
             stream=str(streams[state.stream].properties.get("name", "")) if state.stream in streams else "",
             speaker=_describe_speaker(state),
-            notes=tuple(notes[root] for root in told_facts.get(state.root, ()) if root in notes),
+            notes=tuple(
+                notes[root].format(utc_offset(state)) for root in told_facts.get(state.root, ()) if root in notes
+            ),
+            utc_offset=utc_offset(state),
         )
         for state, text in zip(states, texts, strict=True)
     ]
 
 
-def _describe_changes(view: ReadView, roots: Set[int]) -> Mapping[int, str]:
+class _Note(NamedTuple):
+    """A fact that was corrected, or that has ended at `ended_at`."""
+
+    text: str
+    ended_at: int | None
+
+    def format(self, offset: int) -> str:
+        if self.ended_at is None:
+            return f"{CORRECTED}: {self.text}"
+        return f"{NO_LONGER_TRUE}: {self.text}, until {to_local(self.ended_at, offset).date()}"
+
+
+def _describe_changes(view: ReadView, roots: Set[int]) -> Mapping[int, _Note]:
     """Say which of these facts are no longer true, or are other ones since somebody corrected them."""
-    notes: dict[int, str] = {}
+    notes: dict[int, _Note] = {}
     facts = list(view.last_known_items(roots))
     first_versions = {state.root: state for state in view.items([fact.root for fact in facts if fact.version > 1])}
     for fact in facts:
         text = view.catalog.text_of("Fact", fact.properties)
         first = first_versions.get(fact.root, fact)
         if view.scope.valid_at is not None and fact.valid_to <= view.scope.valid_at:
-            notes[fact.root] = f"no longer true: {text}, until {iso(fact.valid_to)[:10]}"
+            notes[fact.root] = _Note(text, fact.valid_to)
         elif text != view.catalog.text_of("Fact", first.properties):
-            notes[fact.root] = f"corrected: {text}"
+            notes[fact.root] = _Note(text, None)
     return notes
 
 
