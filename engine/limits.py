@@ -191,6 +191,14 @@ class Limits(BaseModel):
     named_words: int = Field(5_000_000, ge=1)
     """Words of searched properties that a tenant keeps in memory: a few hundred megabytes."""
 
+    # Imports
+    import_zip_depth: int = Field(3, ge=1, le=100)
+    """Archives inside each other that `memql import` opens: the export of OpenAI's privacy portal has two, and a user
+    may pack it again."""
+    import_zip_bytes: int = Field(21_474_836_480, ge=1)
+    """Bytes that `memql import` unpacks from one .zip: years of conversations with their pictures. Archives inside it
+    take this space in the folder for temporary files."""
+
     # Writes in MemQL
     curated_rows: int = Field(1_000, ge=1)
     """Rows that the reading part of a writing statement may return: a mistake in a pattern should not retire all
