@@ -6,9 +6,19 @@ can open a connection gets one.
 
 import ipaddress
 from collections import OrderedDict
+from dataclasses import dataclass
 
 WINDOW_SECONDS = 60
 """A count expires this long after its first attempt."""
+
+
+@dataclass(frozen=True, slots=True)
+class InvalidCredentials:
+    """Why a key or token is refused. `is_genuine` if it was issued as it is, and has expired, for example: whoever
+    sends it is not guessing, so it is no failed attempt."""
+
+    reason: str
+    is_genuine: bool = False
 
 
 class AttemptCounter:
@@ -45,5 +55,6 @@ def peer_network(peer: str) -> str:
     except ValueError:
         return peer
     if isinstance(address, ipaddress.IPv6Address):
-        return str(ipaddress.ip_network((address, 64), strict=False))
+        # A listener of IPv6 sees all addresses of IPv4 in one such network.
+        return str(address.ipv4_mapped or ipaddress.ip_network((address, 64), strict=False))
     return peer

@@ -1,7 +1,7 @@
 """Authenticate requests.
 
 Credentials always take precedence: an API key, a JWT where a provider is configured, or a session. A request without
-credentials is accepted only from this machine, while the server listens to no other, and not through a proxy.
+credentials is accepted only from a person at this machine (`local_access`).
 
 A cookie alone is never accepted, since browsers also send it for other pages. Requests of a session need its header
 `Authorization: Session …` too, whose value only this server's own pages can read.
@@ -17,27 +17,29 @@ from engine.clock import Clock
 from memql.errors import Problem, Reason, Refusal
 from server.auth import api_key_format
 from server.auth.api_keys import Key, KeyStore
-from server.auth.attempt_limiter import AttemptCounter, peer_network
+from server.auth.attempt_limiter import AttemptCounter, InvalidCredentials, peer_network
 from server.auth.identity import LOCAL, Identity, RateLimitRefusal, unauthenticated
-from server.auth.origins import is_cross_site, is_forwarded, is_marked_cross_site
+from server.auth.local_access import find_remote_sign
+from server.auth.origins import is_marked_cross_site
 from server.auth.session_cookie import read_session_token
 from server.auth.sessions import Session, SessionStore
 from server.config.auth_settings import Auth
-from server.config.listener import is_host_accepted, is_local
 
 if TYPE_CHECKING:
     from server.auth.jwt_tokens import TokenVerifier
 
+_UNKNOWN_KEY = InvalidCredentials("this is not a key of this server")
+
 
 class Authenticator:
-    """Determines the identity of a connection. `local_only` is True if the server accepts connections from this machine
-    only."""
+    """Determines the identity of a connection. `key_requirement` says why callers from this machine need a key;
+    it is None if they need none."""
 
-    def __init__(self, settings: Auth, keys: KeyStore, clock: Clock, *, local_only: bool) -> None:
+    def __init__(self, settings: Auth, keys: KeyStore, clock: Clock, *, key_requirement: str | None) -> None:
         self._keys = keys
         self.sessions = SessionStore(keys.database, clock, settings)
         self._clock = clock
-        self._trusts_local = local_only and settings.local
+        self._key_requirement = key_requirement
         self._tokens: TokenVerifier | None = None
         if settings.jwt.keys:
             from server.auth import jwt_tokens  # Its libraries take a tenth of a second to import.
@@ -50,7 +52,8 @@ class Authenticator:
     async def __call__(self, connection: HTTPConnection, credentials: str | None) -> Identity | Refusal:
         header = credentials if credentials is not None else connection.headers.get("authorization")
         if header is None:
-            return self.local_identity(connection) or unauthenticated("credentials are required")
+            reason = self._key_requirement or find_remote_sign(connection)
+            return unauthenticated(f"credentials are required, since {reason}") if reason else LOCAL
         scheme, _, secret = header.strip().partition(" ")
         secret = secret.strip()
         if scheme.lower() == "session":
@@ -62,15 +65,29 @@ class Authenticator:
             return unauthenticated("credentials must be `Bearer`, a space, and a key or token")
         if identity := self._cached_identity(secret):
             return self._apply_rate_limit(identity)
-        peer = peer_network(connection.client.host if connection.client else "")
-        if seconds := self._failures.retry_after(peer, self._clock.monotonic()):
-            message = "too many failed attempts from this address (`auth.failed_attempts`)"
-            return _rate_limit_refusal("TOO_MANY_ATTEMPTS", message, seconds)
+        return await self._verify_attempt(secret, peer_network(connection.client.host if connection.client else ""))
+
+    async def _verify_attempt(self, secret: str, peer: str) -> Identity | Refusal:
+        """Verify credentials that are not cached, and count a failure for the peer.
+
+        Above its limit, keys are refused unseen, since each lookup reads the database. Tokens are still verified: they
+        are renewed all the time, so one client could otherwise lock out all others with its address.
+        """
+        if api_key_format.has_key_prefix(secret) and (refusal := self._check_failures(peer)):
+            return refusal
         result = await self._verify(secret)
-        if isinstance(result, str):
+        if not isinstance(result, InvalidCredentials):
+            return self._apply_rate_limit(result) if isinstance(result, Identity) else result
+        if not result.is_genuine:
+            if refusal := self._check_failures(peer):
+                return refusal
             self._failures.add_attempt(peer, self._clock.monotonic())
-            return unauthenticated(result)
-        return self._apply_rate_limit(result) if isinstance(result, Identity) else result
+        return unauthenticated(result.reason)
+
+    def _check_failures(self, peer: str) -> Refusal | None:
+        seconds = self._failures.retry_after(peer, self._clock.monotonic())
+        message = "too many failed attempts from this address (`auth.failed_attempts`)"
+        return _rate_limit_refusal("TOO_MANY_ATTEMPTS", message, seconds) if seconds else None
 
     async def find_session(self, connection: HTTPConnection) -> Session | Refusal | None:
         """Return the session that the browser's cookie names; None if there is none. This doesn't authenticate."""
@@ -84,8 +101,8 @@ class Authenticator:
         if session is None:
             return unauthenticated("this session has ended: sign in again")
         identity = self._cached_identity(session.credentials) or await self._verify(session.credentials)
-        if isinstance(identity, str):
-            return unauthenticated(f"this session has ended: {identity}")
+        if isinstance(identity, InvalidCredentials):
+            return unauthenticated(f"this session has ended: {identity.reason}")
         if isinstance(identity, Refusal):
             return identity
         return self._apply_rate_limit(
@@ -109,16 +126,17 @@ class Authenticator:
         key = self._keys.get_cached(secret)
         return self._record_use(key) if key and not key.end_reason(self._clock.now()) else None
 
-    async def _verify(self, secret: str) -> Identity | Refusal | str:
+    async def _verify(self, secret: str) -> Identity | Refusal | InvalidCredentials:
         if not api_key_format.has_key_prefix(secret):
-            return await self._tokens.verify(secret) if self._tokens else "this is not a key of this server"
+            return await self._tokens.verify(secret) if self._tokens else _UNKNOWN_KEY
         key = await asyncio.to_thread(self._keys.find, secret)
         if isinstance(key, Refusal):
             return key
         if key is None:
             is_well_formed = api_key_format.parse_key_id(secret) is not None
-            return "this is not a key of this server" if is_well_formed else "this key is mistyped or incomplete"
-        return key.end_reason(self._clock.now()) or self._record_use(key)
+            return _UNKNOWN_KEY if is_well_formed else InvalidCredentials("this key is mistyped or incomplete")
+        reason = key.end_reason(self._clock.now())
+        return InvalidCredentials(reason, is_genuine=True) if reason else self._record_use(key)
 
     def _record_use(self, key: Key) -> Identity:
         if self._keys.record_use(key) and (self._usage_flush is None or self._usage_flush.done()):
@@ -128,11 +146,7 @@ class Authenticator:
     def local_identity(self, connection: HTTPConnection) -> Identity | None:
         """Return the identity of the user of this machine if the request comes from there, directly and not from a page
         of another site; else None."""
-        headers, client = connection.headers, connection.client
-        is_local_peer = client is not None and is_local(client.host)
-        is_own_page = is_host_accepted(headers.get("host", ""), ()) and not is_cross_site(headers)
-        is_local_user = self._trusts_local and is_local_peer and is_own_page and not is_forwarded(headers)
-        return LOCAL if is_local_user else None
+        return None if self._key_requirement or find_remote_sign(connection) else LOCAL
 
 
 def _rate_limit_refusal(code: str, message: str, seconds: int) -> RateLimitRefusal:

@@ -15,6 +15,7 @@ from urllib.parse import urlsplit
 
 import httpx
 import orjson
+import structlog
 from jwt import PyJWK
 from jwt.exceptions import PyJWTError
 
@@ -26,6 +27,8 @@ from server.config.listener import is_local
 NO_KEYS: Mapping[str, PyJWK] = MappingProxyType({})
 _MAX_AGE_FACTOR = 2
 """Keys are rejected at this multiple of `fresh_seconds` while the provider does not answer."""
+
+log = structlog.get_logger("memql")
 
 
 class JwksCache:
@@ -39,14 +42,12 @@ class JwksCache:
         self._fetched_at: float | None = None
         self._attempted_at: float | None = None
         self._fetch_lock = asyncio.Lock()
-        self.version = 0
-        """Increases when the keys change: cached results of the old keys must then be verified again."""
 
     async def get_key(self, id_: str) -> PyJWK | Refusal | None:
         """Return the key with this id; None if the provider has none."""
-        if id_ not in self._keys or not self.is_fresh():
+        if id_ not in self._keys or not self._is_fresh():
             async with self._fetch_lock:
-                if (id_ not in self._keys or not self.is_fresh()) and self._may_fetch():
+                if (id_ not in self._keys or not self._is_fresh()) and self._may_fetch():
                     await self._refresh()
         if self._age() >= _MAX_AGE_FACTOR * self._settings.fresh_seconds:
             message = "the keys to verify tokens with are unavailable"
@@ -55,8 +56,11 @@ class JwksCache:
             )
         return self._keys.get(id_)
 
-    def is_fresh(self) -> bool:
-        """Return whether cached results of these keys are still valid, and no fetch is due."""
+    def is_current(self, key: PyJWK) -> bool:
+        """Return whether what this key has verified is still valid: the provider lists it, and no fetch is due."""
+        return self._keys.get(key.key_id or "") is key and self._is_fresh()
+
+    def _is_fresh(self) -> bool:
         age, fresh = self._age(), self._settings.fresh_seconds
         return age < fresh or (age < _MAX_AGE_FACTOR * fresh and not self._may_fetch())
 
@@ -73,10 +77,14 @@ class JwksCache:
             async with asyncio.timeout(self._settings.fetch_timeout_seconds):
                 content = await self._fetch()
             keys = self._parse_keys(orjson.loads(content))
-        except (OSError, ValueError, TypeError, TimeoutError, httpx.HTTPError, httpx.InvalidURL):
+        except (OSError, ValueError, TypeError, TimeoutError, httpx.HTTPError, httpx.InvalidURL) as error:
+            log.warning("the keys in `auth.jwt.keys` can't be fetched", problem=_describe_failure(error))
             return
-        self._keys, self._fetched_at = keys, self._clock.monotonic()
-        self.version += 1
+        if not keys:
+            log.warning("`auth.jwt.keys` has no signature key with a `kid` and one of `auth.jwt.algorithms`")
+        # An unchanged key stays the same object, so that the tokens that it has verified stay cached.
+        unchanged_keys = {id_: key for id_, key in self._keys.items() if id_ in keys and _is_same_key(key, keys[id_])}
+        self._keys, self._fetched_at = {**keys, **unchanged_keys}, self._clock.monotonic()
 
     async def _fetch(self) -> bytes:
         source, max_bytes = self._settings.keys, self._settings.keyset_bytes
@@ -84,8 +92,9 @@ class JwksCache:
             return await asyncio.to_thread(_read_file, source, max_bytes)
         # No redirects: only the configured address is trusted.
         is_local_source = is_local(urlsplit(source).hostname or "")
+        timeout = self._settings.fetch_timeout_seconds
         async with (
-            httpx.AsyncClient(follow_redirects=False, trust_env=not is_local_source) as http,
+            httpx.AsyncClient(follow_redirects=False, trust_env=not is_local_source, timeout=timeout) as http,
             http.stream("GET", source) as response,
         ):
             response.raise_for_status()
@@ -115,6 +124,22 @@ class JwksCache:
             if key.algorithm_name in self._algorithms and isinstance(key.key_id, str):
                 keys[key.key_id] = key
         return keys
+
+
+def _is_same_key(key: PyJWK, other: PyJWK) -> bool:
+    return key.algorithm_name == other.algorithm_name and bool(key.key == other.key)
+
+
+def _describe_failure(error: Exception) -> str:
+    """Return why a fetch failed, without the address, which may contain a secret."""
+    match error:
+        case httpx.HTTPStatusError(response=response):
+            return f"status {response.status_code}" + ("; redirects are not followed" if response.is_redirect else "")
+        case TimeoutError() | httpx.TimeoutException():
+            return "no response within `auth.jwt.fetch_timeout_seconds`"
+        case orjson.JSONDecodeError():
+            return "not JSON"
+    return str(error) or type(error).__name__
 
 
 def _read_file(path: str, max_bytes: int) -> bytes:

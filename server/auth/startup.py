@@ -9,9 +9,11 @@ from memql.errors import Problem, Refusal, suggest_name
 from server.auth.api_keys import KeyRequest, KeyStore
 from server.auth.credential_database import CredentialDatabase, create_private_file
 from server.auth.identity import LOCAL, ROLES, Role
+from server.auth.local_access import find_key_requirement
 from server.auth.origins import invalid_origins
+from server.auth.token_claims import find_mapping_problems
 from server.config.auth_settings import ADMIN_KEY, Jwt, split_list
-from server.config.listener import base_path_problems, exposure_problems, is_local
+from server.config.listener import base_path_problems, exposure_problems, is_local, trusted_proxy_problems
 from server.config.settings import Settings
 
 _ASYMMETRIC = frozenset("RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 EdDSA".split())
@@ -24,6 +26,7 @@ def startup_problems(settings: Settings) -> list[Problem]:
     return [
         *exposure_problems(settings),
         *base_path_problems(settings.base_path),
+        *trusted_proxy_problems(auth.trusted_proxies),
         *invalid_origins(split_list(auth.origins)),
         *_jwt_problems(auth.jwt),
     ]
@@ -45,7 +48,7 @@ def _jwt_problems(settings: Jwt) -> list[Problem]:
     if "://" in settings.keys and not _is_trusted_source(settings.keys):
         message = "the keys must be fetched over https, or from this machine"
         problems.append(Problem("SETTING_INVALID", message, "auth.jwt.keys", "or name a file"))
-    return problems
+    return [*problems, *find_mapping_problems(settings)]
 
 
 def _is_trusted_source(source: str) -> bool:
@@ -56,7 +59,7 @@ def _is_trusted_source(source: str) -> bool:
 
 def requires_local_key(settings: Settings) -> bool:
     """Return whether callers from this machine need a key, too."""
-    return not (is_local(settings.host) and settings.auth.local)
+    return find_key_requirement(settings) is not None
 
 
 def open_key_store(settings: Settings, clock: Clock, database: CredentialDatabase | None = None) -> KeyStore:

@@ -29,7 +29,7 @@ def serve(
     """Serve GraphQL until Ctrl-C.
 
     Prints the address, the data directory, and a first request to paste. By default, only this machine can connect, and
-    needs no key; with --host others can, with a key.
+    needs no key; with --host others can, with a key. Any setting for a proxy or for tokens makes everybody need one.
 
     Other commands, such as [bold]memql search[/bold], use this server while it runs. The first start writes the
     administrator's key to admin.key in the data directory; [bold]memql keys create[/bold] creates others.
@@ -45,7 +45,8 @@ def serve(
     """
     from engine.clock import SystemClock
     from memql.errors import Problem, Refusal
-    from server.auth.startup import ensure_admin_key, open_key_store, requires_local_key, startup_problems
+    from server.auth.local_access import find_key_requirement
+    from server.auth.startup import ensure_admin_key, open_key_store, startup_problems
     from server.config.listener import local_url, open_listener
     from server.installation import find_missing_graph_engine
     from server.processes.budgets import find_process_problems
@@ -89,17 +90,17 @@ def serve(
             key = node.retry(create_key) if node else create_key()
         if isinstance(key, Refusal):
             exit_with_problems(key.problems)
-        needs_key = requires_local_key(settings)
+        key_requirement, key_file = find_key_requirement(settings), abbreviate_home(key)
         log_format.configure_logging(settings.log_format, settings.log_level, sys.stderr)
 
         def on_start(is_running: serving.RunningCheck) -> None:
             typer.echo(
                 f"MemQL {__version__} serves {url}/graphql\n"
                 f"data in {abbreviate_home(settings.data)}\n"
-                + (f"requests need a key; the administrator's is in {abbreviate_home(key)}\n" if needs_key else "")
+                + _describe_access(key_requirement, key_file)
                 + (f"open {url}/ in a browser for the web console\n" if app.has_console(settings) else "")
                 + _describe_missing_embedder(settings)
-                + f"try it:\n  {example_command(f'{url}/graphql', abbreviate_home(key) if needs_key else '')}\n"
+                + f"try it:\n  {example_command(f'{url}/graphql', key_file if key_requirement else '')}\n"
                 "Ctrl-C stops it."
             )
             sys.stdout.flush()
@@ -122,6 +123,13 @@ def serve(
 
                 finish_maintenance(settings.data)
                 Supervisor(settings, SystemClock(), serve_in_process).run()
+
+
+def _describe_access(key_requirement: str | None, key_file: str) -> str:
+    """Return a line that says whether requests need a key, and why."""
+    if key_requirement:
+        return f"requests need a key, since {key_requirement}; the administrator's is in {key_file}\n"
+    return "requests from this machine need no key and may do everything; behind a proxy, set auth.local=false\n"
 
 
 def _describe_missing_embedder(settings: "Settings") -> str:

@@ -33,11 +33,25 @@ class Jwt(BaseModel):
     leeway_seconds: int = Field(30, ge=0, le=300)
     """Allowed difference between the clocks of the provider and of this machine."""
     tenant_claim: str = Field("tenant", min_length=1)
-    """Claim with the tenant."""
+    """Claim with the tenant. This and the other claims may be paths, such as organization.id."""
+    tenant_names: str = ""
+    """Tenants by the values of their claim, such as org_2aBcD=acme,org_9xYz=globex. Tokens with other values are then
+    refused, unless `derive_tenants` is set. Empty: the value is the name."""
+    derive_tenants: bool = False
+    """Derive the name of a tenant from the value of its claim and a digest of it, for providers whose ids can't be
+    names. Use it with `create_tenants`."""
+    default_tenant: str = ""
+    """Tenant of tokens without that claim. Empty: they are refused."""
     principal_claim: str = Field("sub", min_length=1)
     """Claim with the principal."""
     role_claim: str = Field("role", min_length=1)
-    """Claim with the role: reader, contributor, user, member, service, curator or admin."""
+    """Claim with the role: reader, contributor, user, member, service, curator or admin. Of an array, the last one in
+    this order applies."""
+    role_names: str = ""
+    """Roles by the values of their claim, such as authenticated=user,Memory.Admin=admin. Other values are then ignored,
+    also `admin`. Empty: the value is the name."""
+    default_role: str = ""
+    """Role of tokens that name none, usually user. Empty: they are refused."""
     owners_claim: str = Field("owners", min_length=1)
     """Claim with the owners whose items the principal acts for. Without it the principal acts only for itself."""
     agent_claim: str = Field("agent", min_length=1)
@@ -62,7 +76,11 @@ class Auth(BaseModel):
 
     local: bool = True
     """Callers from this machine are administrators and need no key, as long as the server listens to this machine only.
-    Disable it behind a proxy, which forwards requests of others from this machine."""
+    Unless you set it to true yourself, any setting for a network, a proxy or tokens turns it off. Never do that behind
+    a proxy, which forwards requests of others from this machine."""
+    trusted_proxies: str = ""
+    """Addresses or networks of the proxies in front of this server, such as 127.0.0.1,10.0.0.0/8. Their header
+    X-Forwarded-For names the client whose failed logins are counted. Empty: the header is ignored."""
     plain_http: bool = False
     """Allow connections from other machines without TLS. Use it only behind a proxy that terminates TLS, since every
     request carries a key."""
@@ -70,8 +88,8 @@ class Auth(BaseModel):
     """Origins whose pages may send requests from a browser, with a key, besides this server's own. Separate them by
     commas, such as https://console.example."""
     failed_attempts: int = Field(30, ge=1)
-    """Failed logins allowed per peer and minute. Recently verified credentials are still accepted above it, since all
-    clients behind a proxy are one peer."""
+    """Unknown keys and forged tokens allowed per peer and minute. Valid tokens and recently verified keys are still
+    accepted above it, since many clients may share an address."""
     requests_per_minute: int = Field(12_000, ge=1)
     """Requests allowed per minute for one key, or for the principal of a token, so that a runaway client does not take
     the server from the others. All operations of a WebSocket count as one request."""

@@ -57,6 +57,26 @@ def base_path_problems(path: str) -> list[Problem]:
     return [Problem("SETTING_INVALID", message, "base_path", "such as /memory/")]
 
 
+def trusted_proxy_problems(proxies: str) -> list[Problem]:
+    """Return a problem for each entry of `auth.trusted_proxies` that is neither an address nor a network."""
+    problems = []
+    for proxy in split_list(proxies):
+        try:
+            ipaddress.ip_network(proxy)
+        except ValueError:
+            message = f"`{proxy}` is neither an IP address nor a network"
+            problems.append(Problem("SETTING_INVALID", message, "auth.trusted_proxies", "such as 127.0.0.1,10.0.0.0/8"))
+    return problems
+
+
+def trusted_proxy_networks(proxies: str) -> list[str]:
+    """Return the networks of `auth.trusted_proxies`, those of IPv4 also in the form in which a listener of IPv6 sees
+    them."""
+    networks = [ipaddress.ip_network(proxy) for proxy in split_list(proxies)]
+    mapped = [f"::ffff:{each.network_address}/{96 + each.prefixlen}" for each in networks if each.version == 4]
+    return [*map(str, networks), *mapped]
+
+
 def local_url(settings: Settings, host: str, port: int) -> str:
     """Return the URL for clients on this machine, with the host name of the certificate if there is one."""
     if settings.tls.certificate and (hosts := split_list(settings.hosts)):

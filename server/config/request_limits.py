@@ -90,6 +90,9 @@ class RequestLimits(BaseModel):
     request_seconds: float = Field(30, gt=0)
     """Time within which a client must send a complete request: the largest body at 5 Mbit/s. A slower client would
     occupy a connection and memory."""
+    idle_seconds: int = Field(75, ge=5)
+    """Time after which a connection without a request is closed. It must be longer than that of a load balancer,
+    usually 60 seconds, or a request can meet a connection that is being closed, and fail with status 502."""
     pending_bytes: int = Field(268_435_456, ge=1_024)
     """Maximum total size of the request bodies that are being received or processed: sixteen of the largest."""
     connection_init_seconds: float = Field(10, gt=0)

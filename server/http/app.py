@@ -31,13 +31,14 @@ from engine.tenant.registry import TenantRegistry
 from engine.text.rule_extractor import RuleFactExtractor
 from server.auth.authenticator import Authenticator
 from server.auth.end_users import PRINCIPAL_HEADER
+from server.auth.local_access import find_key_requirement
 from server.auth.origins import is_origin_allowed
 from server.auth.startup import open_key_store
 from server.cluster.contract import Cluster
 from server.config.auth_settings import split_list
 from server.config.embedder_choice import end_requests
 from server.config.fact_extractor_choice import create_fact_extractor
-from server.config.listener import accepted_hosts, is_host_accepted, is_local, normalize_base_path
+from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.schema import INTERNAL_ERROR, Schema
 from server.graphql.tenant_access import TenantAccess
@@ -53,6 +54,9 @@ from server.processes.server_process import ServerProcess
 log = structlog.get_logger("memql")
 
 _REQUEST_ID = re.compile(r"[\w.:-]{1,100}\Z", re.ASCII)
+_MONITORING_PATHS = frozenset({"/livez", "/readyz", "/metrics"})
+"""Load balancers, Kubernetes and Prometheus request these by IP address, so any host name is accepted. A request for a
+foreign name never has access without a key, and gets no more than the status."""
 
 
 def make_app(
@@ -76,7 +80,8 @@ def make_app(
     tenants = TenantAccess(registry, keys, default=settings.tenant, create_tenants=settings.create_tenants)
     tenants.cluster, tenants.process = cluster, process
     tenants.settings = LoadedSettings(settings, {})
-    authenticator = Authenticator(settings.auth, keys, clock, local_only=in_process or is_local(settings.host))
+    key_requirement = find_key_requirement(settings, in_process=in_process)
+    authenticator = Authenticator(settings.auth, keys, clock, key_requirement=key_requirement)
     endpoint = Endpoint(tenants, authenticator, settings.tenant, settings.requests, schema)
 
     sessions = SessionEndpoint(authenticator, endpoint.credentials, clock, in_cluster=cluster is not None)
@@ -214,7 +219,9 @@ class RequestMiddleware:
 
     def _refusal(self, connection: HTTPConnection) -> tuple[int, str, str] | None:
         """Return why the request is refused: status, code and message; None to accept it."""
-        if not is_host_accepted(connection.headers.get("host", ""), self._names):
+        path = connection.scope["path"]
+        is_monitoring = path in _MONITORING_PATHS or path.removeprefix(self._base_path) in _MONITORING_PATHS
+        if not is_monitoring and not is_host_accepted(connection.headers.get("host", ""), self._names):
             accepted = "the names in `hosts`" if self._names else "names of this machine, such as localhost"
             return 421, "WRONG_HOST", f"this server only accepts requests for {accepted}"
         if not is_origin_allowed(connection.headers, self._origins):

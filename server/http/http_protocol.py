@@ -15,6 +15,7 @@ from uvicorn.protocols.websockets.websockets_sansio_impl import WebSocketsSansIO
 from websockets.frames import CloseCode
 from websockets.server import ServerProtocol
 
+from server.auth.local_access import HANDSHAKE_VERSION
 from server.config.request_limits import RequestLimits
 from server.processes.server_process import ClientProtocol, ServerProcess
 
@@ -57,6 +58,7 @@ class HttpProtocol(HttpToolsProtocol, ClientProtocol):
 
     def on_message_begin(self) -> None:
         super().on_message_begin()
+        self._unset_keepalive_if_required()
         if self._limiter.process:
             self.scope["state"]["connection"] = self
         self._start_waiting()
@@ -64,6 +66,10 @@ class HttpProtocol(HttpToolsProtocol, ClientProtocol):
     def on_message_complete(self) -> None:
         super().on_message_complete()
         self._stop_waiting()
+        if not self.parser.should_upgrade() and self.cycle.response_complete:
+            # The request was refused before its body arrived, which has cancelled uvicorn's keep-alive timeout.
+            self._limiter.waiting[self] = None
+            self.timeout_keep_alive_task = self.loop.call_later(self.timeout_keep_alive, self.transport.close)
 
     def on_response_complete(self) -> None:
         super().on_response_complete()
@@ -72,6 +78,7 @@ class HttpProtocol(HttpToolsProtocol, ClientProtocol):
 
     def handle_websocket_upgrade(self) -> None:
         self._stop_waiting()
+        self.app_state = {**self.app_state, HANDSHAKE_VERSION: self.parser.get_http_version()}
         super().handle_websocket_upgrade()
 
     def connection_lost(self, exc: Exception | None) -> None:

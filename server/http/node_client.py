@@ -16,7 +16,8 @@ from server.http.graphql_sse import EVENT_STREAM
 
 _CONNECT_SECONDS = 1
 _IDLE_SECONDS = 3
-"""Time for which a connection is kept. Servers close theirs after 5 seconds, and a request could meet that."""
+"""Time for which a connection is kept. A request could meet its end at the server, after `requests.idle_seconds`: 5 or
+more."""
 
 
 class NodeResponse(NamedTuple):

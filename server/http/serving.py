@@ -13,6 +13,7 @@ import uvicorn
 
 from engine.clock import SystemClock
 from server.config.embedder_choice import create_embedder, warm_up
+from server.config.listener import trusted_proxy_networks
 from server.config.settings import LoadedSettings
 from server.graphql.schema import Schema
 from server.graphql.subscriptions.operation_stream import OperationStreams
@@ -102,6 +103,7 @@ def serve(
         threading.Thread(target=_load_embedder, args=(embedder,), name="embedder", daemon=True).start()
         on_started(is_running)
 
+    proxies = trusted_proxy_networks(settings.auth.trusted_proxies)
     config = uvicorn.Config(
         app,
         http=ConnectionLimiter(settings.requests, process).create_protocol,  # type: ignore[arg-type]
@@ -112,8 +114,10 @@ def serve(
         ws_max_size=settings.requests.frame_bytes,
         ws_ping_interval=settings.requests.keepalive_seconds,
         ws_ping_timeout=settings.requests.keepalive_seconds,
-        # Forwarding headers are ignored, because any client can send them.
-        proxy_headers=False,
+        timeout_keep_alive=settings.requests.idle_seconds,
+        # Any client can send forwarding headers, so those of other peers are ignored.
+        proxy_headers=bool(proxies),
+        forwarded_allow_ips=proxies,
         ssl_certfile=settings.tls.certificate,
         ssl_keyfile=settings.tls.key,
         lifespan="on",

@@ -1,6 +1,7 @@
 """Members of a real etcd, each in a process of its own, and the nodes of a cluster that uses them."""
 
 import signal
+import ssl
 import subprocess
 import time
 from collections.abc import Iterator, Mapping, Sequence
@@ -17,14 +18,20 @@ from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import MAX_SECONDS
 
 requires_etcd = pytest.mark.needs_program("etcd", "apt-get install etcd-server")
+CURRENT_ETCD = "etcd-current"
+"""The name on PATH of a release that reserves compaction for the role root: 3.5.28, 3.6.9, or later."""
+requires_current_etcd = pytest.mark.needs_program(
+    CURRENT_ETCD, "link etcd 3.5.28 or later to this name, as .ci/run does"
+)
 
 
 class EtcdCluster:
     """An etcd with some members on this machine. `endpoints` are the addresses for clients."""
 
     def __init__(
-        self, directory: Path, size: int, options: Sequence[str] = (), peer_ports: Mapping[int, int] | None = None
-    ) -> None:
+        self, directory: Path, size: int, options: Sequence[str] = (), peer_ports: Mapping[int, int] | None = None,
+        program: str = "etcd",
+    ) -> None:  # fmt: skip
         """`options` are further ones for each member. With a certificate, they serve clients by TLS. `peer_ports` maps
         the port at which the others reach each member to the one on which it listens: a proxy is in between."""
         scheme = "https" if "--cert-file" in options else "http"
@@ -37,7 +44,7 @@ class EtcdCluster:
         initial_cluster = ",".join(f"m{number}={peer}" for number, (peer, _) in enumerate(peers))
         self._commands = [
             [
-                "etcd", "--name", f"m{number}", "--data-dir", str(directory / f"m{number}"), "--log-level", "error",
+                program, "--name", f"m{number}", "--data-dir", str(directory / f"m{number}"), "--log-level", "error",
                 "--listen-client-urls", f"{scheme}://{endpoint}", "--advertise-client-urls", f"{scheme}://{endpoint}",
                 "--listen-peer-urls", own_peer, "--initial-advertise-peer-urls", peer,
                 "--initial-cluster", initial_cluster, *options,
@@ -90,6 +97,32 @@ def create_node_directory(directory: Path) -> None:
     """Create the data directory of a new node."""
     directory.mkdir()
     (directory / SECRET_FILE).write_bytes(bytes(SECRET_BYTES))
+
+
+def enable_authentication(endpoint: str, context: ssl.SSLContext) -> None:
+    """Restrict the user `memql` of etcd to the keys of its cluster."""
+    # The keys from /memql/ up to /memql0, in base64.
+    permission = {"permType": "READWRITE", "key": "L21lbXFsLw==", "range_end": "L21lbXFsMA=="}
+    requests: list[tuple[str, Mapping[str, object]]] = [
+        ("user/add", {"name": "root", "password": "root"}),
+        ("role/add", {"name": "root"}),
+        ("user/grant", {"user": "root", "role": "root"}),
+        ("user/add", {"name": "memql", "password": "unused"}),
+        ("role/add", {"name": "memql"}),
+        ("role/grant", {"name": "memql", "perm": permission}),
+        ("user/grant", {"user": "memql", "role": "memql"}),
+        ("enable", {}),
+    ]
+    with httpx.Client(verify=context, timeout=MAX_SECONDS, base_url=f"https://{endpoint}/v3/auth/") as http:
+        for _ in range(600):
+            try:
+                if http.post("status", json={}).status_code != 503:
+                    break
+            except httpx.TransportError:
+                pass
+            time.sleep(0.05)
+        for path, body in requests:
+            assert http.post(path, json=body).status_code == 200, path
 
 
 def has_tenant(server: ServerProcess) -> bool:

@@ -271,7 +271,7 @@ async def test_local_callers_need_key_if_configured(open_server: Callable[..., A
 async def test_page_of_allowed_origin_needs_key(open_server: Callable[..., Any]) -> None:
     """The CORS preflight lists the headers that the page may send."""
     page = "https://console.example"
-    async with open_server(auth=Auth(origins=page)) as caller:
+    async with open_server(auth=Auth(origins=page, local=True)) as caller:
         await caller.do("remember", text="tea")
         preflight = {"origin": page, "access-control-request-method": "POST"}
         preflight |= {"access-control-request-headers": "authorization,content-type,x-memql-tenant"}
@@ -289,8 +289,8 @@ async def test_page_of_allowed_origin_needs_key(open_server: Callable[..., Any])
 
 
 async def test_failed_attempts_are_limited(open_server: Callable[..., Any]) -> None:
-    """The response says when to retry. Recently verified keys are still accepted, because all callers behind a proxy
-    are one peer."""
+    """The response says when to retry. Recently verified keys are still accepted, because many callers may share an
+    address."""
     async with open_server(auth=Auth(failed_attempts=3)) as caller:
         await caller.do("remember", text="tea")
         recent_key, unused_key = await _request_key(caller), await _request_key(caller)
@@ -304,6 +304,21 @@ async def test_failed_attempts_are_limited(open_server: Callable[..., Any]) -> N
         assert 0 < int(response.headers["retry-after"]) <= WINDOW_SECONDS
         assert await _status_and_code(caller, **bearer(recent_key)) == (200, "")
         assert await _status_and_code(caller, **bearer(unused_key)) == (429, "TOO_MANY_ATTEMPTS")
+
+
+async def test_revoked_key_is_no_failed_attempt(open_server: Callable[..., Any]) -> None:
+    """An agent that still sends its old key must not lock out the others with its address."""
+    async with open_server(auth=Auth(failed_attempts=2)) as caller:
+        await caller.do("remember", text="tea")
+        old_key, unused_key = await _request_key(caller), await _request_key(caller)
+        revocation = "mutation ($id: ID!) { revokeKey(input: {id: $id}) { __typename } }"
+        await caller.ask(revocation, id=api_key_format.parse_key_id(old_key))
+        assert [(await _status_and_code(caller, **bearer(old_key)))[0] for _ in range(4)] == [401] * 4
+        assert await _status_and_code(caller, **bearer(unused_key)) == (200, "")
+
+
+def test_clients_of_ipv4_are_separate_peers_of_a_listener_of_ipv6() -> None:
+    assert [peer_network(f"::ffff:192.0.2.{number}") for number in (1, 2)] == ["192.0.2.1", "192.0.2.2"]
 
 
 def test_failed_attempts_are_counted_by_network() -> None:

@@ -16,9 +16,11 @@ import pytest
 from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from jwt.algorithms import ECAlgorithm, OKPAlgorithm, RSAAlgorithm
+from structlog.testing import capture_logs
 
 from engine.clock import Clock, SystemClock
 from memql.errors import Refusal
+from server.auth.attempt_limiter import InvalidCredentials
 from server.auth.identity import Identity
 from server.auth.jwt_tokens import TokenVerifier
 from server.auth.startup import startup_problems
@@ -99,9 +101,12 @@ def open_token_server(open_server: Callable[..., Any], provider: IdentityProvide
     query with a token and returns the status, with the data or the error message."""
 
     @asynccontextmanager
-    async def run_server(clock: Clock | None = None, **settings: Any) -> AsyncIterator[SendQuery]:
+    async def run_server(
+        clock: Clock | None = None, failed_attempts: int = 1_000, **settings: Any
+    ) -> AsyncIterator[SendQuery]:
         jwt_settings = Jwt(**{"keys": provider.url, "issuer": ISSUER, "audience": AUDIENCE} | settings)
-        async with open_server(auth=Auth(jwt=jwt_settings, failed_attempts=1_000), clock=clock) as caller:
+        auth = Auth(jwt=jwt_settings, failed_attempts=failed_attempts, local=True)
+        async with open_server(auth=auth, clock=clock) as caller:
             await caller.do("remember", text="tea")
 
             async def send_query(token: str, query: str = "{ position }") -> tuple[int, Any]:
@@ -152,8 +157,8 @@ async def test_token_identifies_its_caller(open_token_server: Callable[..., Any]
         ({"sub": "memql:consolidation"}, "names no principal (claim `sub`)"),
         ({"tenant": None}, "names no tenant (claim `tenant`)"),
         ({"tenant": "../other"}, "names no tenant (claim `tenant`)"),
-        ({"role": None}, "names no role: reader, contributor, member, curator, admin (claim `role`)"),
-        ({"role": ["admin"]}, "names no role"),
+        ({"role": None}, "names no role: reader, contributor, user, member, service, curator, admin (claim `role`)"),
+        ({"role": ["owner", {"admin": True}]}, "names no role"),
         ({"owners": "everybody"}, "does not list owners"),
         ({"owners": [1]}, "does not list owners"),
     ],
@@ -223,6 +228,60 @@ async def test_unknown_key_ids_cause_few_fetches(
         assert (provider.request_count, (await send_query(sign_token()))[0]) == (2, 401)  # the old key was withdrawn
 
 
+async def test_invalid_tokens_lock_out_no_valid_one(open_token_server: Callable[..., Any]) -> None:
+    """All come from one address, as behind a proxy. Tokens that the provider has signed are no failed attempts, and
+    their senders learn the reason even above the limit, so that they get a new one."""
+    signed_tokens = [sign_token(exp=1), sign_token(aud="billing"), sign_token(role=None), sign_token(nbf=2**40)]
+    forged_token = sign_token(ed25519.Ed25519PrivateKey.generate(), exp=1)
+    async with open_token_server(failed_attempts=2) as send_query:
+        assert [(await send_query(token))[0] for token in signed_tokens] == [401] * 4
+        assert [(await send_query(forged_token))[0] for _ in range(3)] == [401, 401, 429]
+        assert (await send_query(sign_token(sub="ben")))[0] == 200
+        assert (await send_query(sign_token(exp=1)))[1].startswith("this token has expired")
+
+
+async def test_tokens_stay_cached_while_their_key_is_listed(provider: IdentityProvider) -> None:
+    """A fetch ends only the tokens of keys that were withdrawn, or replaced under the same id."""
+    clock = SkippingClock()
+    tokens = TokenVerifier(Jwt(keys=provider.url, issuer=ISSUER, audience=AUDIENCE), clock, 10)
+    old_tokens = [sign_token(), sign_token(EC_KEY, "ES256", "ec"), sign_token(RSA_KEY, "RS256", "rsa")]
+    for token in old_tokens:
+        await tokens.verify(token)
+
+    async def fetch_and_list_cached() -> list[bool]:
+        clock.skipped_seconds += 11
+        await tokens.verify(sign_token(kid="unknown"))
+        return [tokens.get_cached(token) is not None for token in old_tokens]
+
+    assert await fetch_and_list_cached() == [True, True, True]
+    provider.keys = [public_jwk(ED25519_KEY, "ed"), public_jwk(ec.generate_private_key(ec.SECP256R1()), "ec")]
+    assert await fetch_and_list_cached() == [True, False, False]
+    assert provider.request_count == 3
+
+
+@pytest.mark.parametrize(
+    ("status", "body", "problem"),
+    [(404, b"", "status 404"), (302, b"", "redirects are not followed"), (200, b"<html>", "not JSON"),
+     (200, b"{}", "not a JWK set"), (200, b'{"keys": []}', "has no signature key")],
+)  # fmt: skip
+async def test_failed_fetch_is_logged(provider: IdentityProvider, status: int, body: bytes, problem: str) -> None:
+    provider.status, provider.body = status, body
+    with capture_logs() as lines:
+        await TokenVerifier(Jwt(keys=provider.url), SystemClock(), 10).verify(sign_token())
+    (line,) = lines
+    assert "`auth.jwt.keys`" in line["event"]
+    assert problem in str(line)
+
+
+async def test_token_with_nested_claims_and_no_tenant_is_accepted(open_token_server: Callable[..., Any]) -> None:
+    """This is the shape of Keycloak's. The principal may be nested, too."""
+    settings = {"role_claim": "realm_access.roles", "principal_claim": "profile.name", "default_tenant": "default"}
+    claims = {"realm_access": {"roles": ["offline_access", "user"]}, "profile": {"name": "ben"}}
+    async with open_token_server(**settings) as send_query:
+        response = await send_query(sign_token(tenant=None, role=None, **claims), "{ me { principal tenant role } }")
+    assert response == (200, {"me": {"principal": "ben", "tenant": "default", "role": "USER"}})
+
+
 async def test_withdrawn_key_becomes_invalid(provider: IdentityProvider) -> None:
     """This applies to cached tokens too. If the provider is unavailable, its keys remain valid for another
     `fresh_seconds`."""
@@ -250,7 +309,7 @@ async def test_withdrawn_key_becomes_invalid(provider: IdentityProvider) -> None
     clock.seconds = 200
     assert isinstance(await verify(), Refusal)
     provider.status, provider.keys, clock.seconds = 200, [public_jwk(EC_KEY, "ec")], 210
-    assert await verify() == "this token was signed with a key that the provider does not list"
+    assert await verify() == InvalidCredentials("this token was signed with a key that the provider does not list")
 
 
 @pytest.mark.parametrize(

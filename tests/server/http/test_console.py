@@ -9,6 +9,7 @@ from typing import Any
 import httpx
 import pytest
 
+from server.config.auth_settings import Auth
 from server.config.settings import Settings
 from tests.harness.waiting import MAX_SECONDS
 
@@ -116,7 +117,7 @@ async def test_no_file_outside_of_the_console_is_served(http: httpx.AsyncClient,
 
 async def test_base_path_applies_to_everything(open_server: Callable[..., Any], built_console: Path) -> None:
     """Whether the proxy removes it or not."""
-    async with open_server(console=built_console, base_path="memory/") as caller:
+    async with open_server(console=built_console, base_path="memory/", auth=Auth(local=True)) as caller:
         await caller.do("remember", text="tea")
         for prefix in ("", "/memory"):
             assert '<base href="/memory/">' in (await caller.http.get(f"{prefix}/explore", headers=HTML)).text

@@ -1,0 +1,139 @@
+"""Map the claims of a verified token to an identity.
+
+Providers agree on little more than `sub`: roles may be a text or an array, at the top or nested, with names of the
+provider's own; a tenant may be an id that can't be the name of one, or be missing.
+"""
+
+import hashlib
+import re
+from collections.abc import Iterator, Mapping
+from typing import Any
+
+from engine.tenant.tenant_source import check_tenant_name
+from memql.errors import Problem, suggest_name
+from server.auth.identity import MAX_OWNERS, ROLES, Identity, PrincipalKind, Role, is_principal_name, make_principal
+from server.config.auth_settings import Jwt, split_list
+
+MAX_EXPIRY = 253_402_214_400
+"""The last day of the year 9999: later times cannot be represented."""
+_ROLE_NAMES = {role.value: role.value for role in ROLES}
+_READABLE_CHARACTERS, _DIGEST_CHARACTERS = 30, 32
+"""The parts of a derived name. With the hyphen between them, it is as long as the name of a tenant may be."""
+
+
+class ClaimMapping:
+    """The settings that say what claims mean. They must have no `find_mapping_problems`."""
+
+    def __init__(self, settings: Jwt) -> None:
+        self._settings = settings
+        self._role_names = dict(_split_pairs(settings.role_names)) or _ROLE_NAMES
+        self._tenant_names = dict(_split_pairs(settings.tenant_names))
+
+    def create_identity(self, claims: Mapping[str, Any]) -> Identity | str:
+        """Return the identity with these claims, or the reason why they describe none."""
+        settings = self._settings
+        principal = find_claim(claims, settings.principal_claim)
+        if principal is None:
+            return f"this token lacks the claim `{settings.principal_claim}`"
+        if not isinstance(principal, str) or not is_principal_name(principal):
+            return f"this token names no principal (claim `{settings.principal_claim}`)"
+        tenant = self._find_tenant(find_claim(claims, settings.tenant_claim))
+        if tenant is None:
+            remedy = "see `auth.jwt.default_tenant`, `tenant_names` and `derive_tenants`"
+            return f"this token names no tenant (claim `{settings.tenant_claim}`); {remedy}"
+        role = self._find_role(find_claim(claims, settings.role_claim))
+        if role is None:
+            remedy = "see `auth.jwt.default_role` and `role_names`"
+            return f"this token names no role: {', '.join(self._role_names)} (claim `{settings.role_claim}`); {remedy}"
+        owners = find_claim(claims, settings.owners_claim)
+        owners = [] if owners is None else owners
+        if not isinstance(owners, list) or len(owners) > MAX_OWNERS or not all(map(is_principal_name, owners)):
+            return f"this token does not list owners (claim `{settings.owners_claim}`)"
+        if int(claims["exp"]) > MAX_EXPIRY:
+            return "this token expires after the year 9999"
+        kind = PrincipalKind.AGENT if find_claim(claims, settings.agent_claim) is True else PrincipalKind.USER
+        expires_at = (int(claims["exp"]) + settings.leeway_seconds) * 1_000_000
+        acting_principal = make_principal(principal, frozenset(owners), ROLES[role], role)
+        return Identity(acting_principal, ROLES[role], tenant, expires_at, f"token:{tenant}/{principal}", role, kind)
+
+    def _find_tenant(self, value: object) -> str | None:
+        """Return the tenant for the value of its claim. Only a token without the claim gets the default: one with an
+        unknown value belongs to some other organization."""
+        if value is None:
+            return self._settings.default_tenant or None
+        if isinstance(value, list) and len(value) == 1:
+            value = value[0]
+        if type(value) not in (str, int) or not (text := str(value)):
+            return None
+        if text in self._tenant_names:
+            return self._tenant_names[text]
+        if self._settings.derive_tenants:
+            return derive_tenant_name(text)
+        return None if self._tenant_names or check_tenant_name(text) else text
+
+    def _find_role(self, value: object) -> Role | None:
+        """Return the role with the most rights among those that the value of its claim names, or else the default."""
+        values = value if isinstance(value, list) else [value]
+        names = {self._role_names.get(each) for each in values if isinstance(each, str)} - {None}
+        return next((role for role in reversed(list(ROLES)) if role.value in names), None) or (
+            Role(self._settings.default_role) if self._settings.default_role else None
+        )
+
+
+def find_claim(claims: object, path: str) -> object:
+    """Return the claim with this name or path, such as `realm_access.roles`; None if there is none.
+
+    Names may contain dots themselves, as `https://example.org/claims` does. The longest name that exists is taken.
+    """
+    if not isinstance(claims, Mapping):
+        return None
+    if path in claims:
+        return claims[path]
+    name = path
+    while name := name.rpartition(".")[0]:
+        if name in claims:
+            return find_claim(claims[name], path[len(name) + 1 :])
+    return None
+
+
+def derive_tenant_name(id_: str) -> str:
+    """Return a tenant's name for any id. The digest keeps ids apart that differ only in case or punctuation."""
+    readable = re.sub(r"[^a-z0-9]+", "-", id_.lower())[:_READABLE_CHARACTERS].strip("-")
+    digest = hashlib.sha256(id_.encode(errors="surrogatepass")).hexdigest()[:_DIGEST_CHARACTERS]
+    return f"{readable}-{digest}" if readable else digest
+
+
+def find_mapping_problems(settings: Jwt) -> Iterator[Problem]:
+    """Yield the problems of the settings that name roles and tenants."""
+    for table, default, find_problem in (
+        ("role_names", "default_role", _find_role_problem),
+        ("tenant_names", "default_tenant", _find_tenant_problem),
+    ):
+        if (name := getattr(settings, default)) and (problem := find_problem(name, f"auth.jwt.{default}")):
+            yield problem
+        place, values = f"auth.jwt.{table}", set[str]()
+        for value, name in _split_pairs(getattr(settings, table)):
+            if not value:
+                yield Problem("SETTING_INVALID", f"`{name}` is not a pair", place, "write VALUE_IN_THE_TOKEN=NAME")
+            elif value in values:
+                yield Problem("SETTING_INVALID", f"`{value}` is listed twice", place, "remove one of them")
+            elif problem := find_problem(name, place):
+                yield problem
+            values.add(value)
+
+
+def _find_role_problem(name: str, place: str) -> Problem | None:
+    if name in _ROLE_NAMES:
+        return None
+    hint = suggest_name(name, _ROLE_NAMES) or f"the roles are {', '.join(_ROLE_NAMES)}"
+    return Problem("SETTING_INVALID", f"`{name}` is not a role", place, hint)
+
+
+def _find_tenant_problem(name: str, place: str) -> Problem | None:
+    refusal = check_tenant_name(name)
+    return Problem("SETTING_INVALID", refusal.problems[0].message, place, refusal.problems[0].hint) if refusal else None
+
+
+def _split_pairs(text: str) -> list[tuple[str, str]]:
+    """Split a setting such as `a=b,c=d`. The first part of a pair may contain `=`, as base64 does."""
+    return [(value.strip(), name.strip()) for value, _, name in (each.rpartition("=") for each in split_list(text))]

@@ -1,0 +1,94 @@
+"""What the claims of a token mean, in the shapes that common identity providers give them."""
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from engine.tenant.tenant_source import check_tenant_name
+from server.auth.startup import startup_problems
+from server.auth.token_claims import ClaimMapping, derive_tenant_name
+from server.config.auth_settings import Auth, Jwt
+from server.config.settings import Settings
+
+GUID = "aaaabbbb-0000-cccc-1111-dddd2222eeee"
+ENTRA = {"tenant_claim": "tid", "role_claim": "roles", "role_names": "Memory.Read=reader,Memory.Curate=curator"}
+KEYCLOAK = {"role_claim": "realm_access.roles", "default_tenant": "shop"}
+SUPABASE = {"role_names": "authenticated=user", "default_tenant": "shop"}
+ORGANIZATIONS = {"tenant_claim": "org_id", "default_role": "user"}
+
+
+def describe_caller(settings, claims) -> str:
+    identity = ClaimMapping(Jwt(**settings)).create_identity({"sub": "ada", "exp": 2_000_000_000, **claims})
+    return identity if isinstance(identity, str) else f"{identity.role.value} of {identity.tenant}"
+
+
+@pytest.mark.parametrize(
+    ("settings", "claims", "caller"),
+    [
+        (ENTRA, {"tid": GUID, "roles": ["Memory.Curate", "Memory.Read"]}, f"curator of {GUID}"),
+        (ENTRA | {"default_role": "user"}, {"tid": GUID}, f"user of {GUID}"),
+        (ENTRA | {"default_role": "user"}, {"tid": GUID, "roles": ["Memory.Read"]}, f"reader of {GUID}"),
+        (ENTRA | {"default_role": "user"}, {"tid": GUID, "roles": ["admin"]}, f"user of {GUID}"),
+        (KEYCLOAK, {"realm_access": {"roles": ["offline_access", "member", "reader"]}}, "member of shop"),
+        (KEYCLOAK, {"realm_access": {"roles": ["user"]}, "tenant": ["acme"]}, "user of acme"),
+        (KEYCLOAK | {"role_claim": "resource_access.app.example.roles"},
+         {"resource_access": {"app.example": {"roles": ["reader"]}, "app": {"roles": ["admin"]}}}, "reader of shop"),
+        (SUPABASE, {"role": "authenticated"}, "user of shop"),
+        (SUPABASE | {"tenant_claim": "app_metadata.team"}, {"role": "authenticated", "app_metadata": {"team": 42}},
+         "user of 42"),
+        (ORGANIZATIONS | {"tenant_names": "org_2aBcD=acme, b3Jn==globex"}, {"org_id": "org_2aBcD"}, "user of acme"),
+        (ORGANIZATIONS | {"tenant_names": "org_2aBcD=acme, b3Jn==globex"}, {"org_id": "b3Jn="}, "user of globex"),
+        (ORGANIZATIONS | {"derive_tenants": True}, {"org_id": "org_2aBcD"},
+         "user of org-2abcd-ce3eb411f9c4230f37cbe4570f570681"),
+        ({"role_claim": "https://app.example/claims.role"},
+         {"tenant": "acme", "https://app.example/claims": {"role": "service"}}, "service of acme"),
+    ],
+)  # fmt: skip
+def test_claims_of_providers_are_understood(settings, claims, caller) -> None:
+    assert describe_caller(settings, claims) == caller
+
+
+@pytest.mark.parametrize(
+    ("settings", "claims", "reason"),
+    [
+        (SUPABASE, {"role": "anon"}, "names no role: authenticated (claim `role`); see `auth.jwt.default_role`"),
+        (SUPABASE, {"role": "admin"}, "names no role"),
+        (KEYCLOAK, {"realm_access": ["admin"]}, "names no role"),
+        (KEYCLOAK, {"realm_access": {"roles": [["admin"]]}}, "names no role"),
+        (ORGANIZATIONS, {"org_id": "org_2aBcD"}, "`tenant_names` and `derive_tenants`"),
+        (ORGANIZATIONS | {"tenant_names": "org_2aBcD=acme"}, {"org_id": "acme"}, "names no tenant"),
+        *((ORGANIZATIONS | {"default_tenant": "shop"}, {"org_id": value}, "names no tenant")
+          for value in ("org_2aBcD", "", [], ["acme", "globex"], True, {"id": "acme"})),
+    ],
+)  # fmt: skip
+def test_unknown_values_give_no_access(settings, claims, reason) -> None:
+    """In particular, a token of an unknown organization does not get the default tenant."""
+    assert reason in describe_caller(settings, claims)
+
+
+@given(st.text(min_size=1))
+def test_derived_names_are_valid_and_keep_ids_apart(id_) -> None:
+    """Also ids that differ only in case or punctuation, and an id that is the derived name of another."""
+    ids = {id_, id_.swapcase(), f"{id_}_", derive_tenant_name(id_)}
+    names = {derive_tenant_name(each) for each in ids}
+    assert len(names) == len(ids)
+    assert not any(map(check_tenant_name, names))
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "text"),
+    [
+        ("default_role", "usr", "`usr` is not a role"),
+        ("default_tenant", "My Shop", "cannot be a tenant's name"),
+        ("role_names", "authenticated", "`authenticated` is not a pair"),
+        ("role_names", "a=user,a=admin", "`a` is listed twice"),
+        ("role_names", "a=owner", "`owner` is not a role"),
+        ("tenant_names", "org_1=Acme", "cannot be a tenant's name"),
+    ],
+)
+def test_invalid_names_prevent_the_start(name, value, text) -> None:
+    jwt = Jwt(keys="keys.json", issuer="https://id.example", audience="memql", **{name: value})
+    (problem,) = startup_problems(Settings(auth=Auth(jwt=jwt)))
+    assert (problem.code, problem.place) == ("SETTING_INVALID", f"auth.jwt.{name}")
+    assert text in problem.message
+    assert problem.hint
