@@ -13,6 +13,15 @@ class EtcdError(Exception):
     """etcd did not respond in time, or not at all. What was requested may have been done, or may be done later."""
 
 
+class EtcdDeniedError(EtcdError):
+    """The user of this node lacks the permission for a request. Repeating it is of no use."""
+
+
+class EtcdFullError(EtcdError):
+    """etcd has reached its quota, and refuses writes until an operator disarms its alarm. The write that raised the
+    alarm was done all the same."""
+
+
 class KeyValue(NamedTuple):
     """A key with its value, the revisions at which it was created and last changed, and its lease (0: none)."""
 
@@ -80,11 +89,13 @@ class TransactionResult(NamedTuple):
 
 @dataclass(frozen=True, slots=True)
 class DatabaseUsage:
-    """The space in use of etcd's database, its limit (0: etcd doesn't report it), and the latest revision."""
+    """The space in use of etcd's database, its limit (0: etcd doesn't report it), and the latest revision. Both
+    sizes are 0 if the user may not read them. `has_alarm` is True while etcd refuses writes because it is full."""
 
     used_bytes: int
     quota_bytes: int
     revision: int
+    has_alarm: bool = False
 
 
 class Etcd(Protocol):

@@ -9,6 +9,7 @@ member until it fails, and then to the next.
 
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from queue import Empty, SimpleQueue
 from typing import Any
 
@@ -20,7 +21,9 @@ from server.cluster.etcd import (
     Condition,
     DatabaseUsage,
     Delete,
+    EtcdDeniedError,
     EtcdError,
+    EtcdFullError,
     Get,
     KeyValue,
     Operation,
@@ -60,8 +63,12 @@ _DESCENDING = 2
 _HEDGES = 4
 """Copies of a request for appends that are sent within one timeout, while there is no response. A leader that fails
 drops the requests that it has, and they should not wait much longer than the election of the next one."""
+_FUTURE_REVISION = 2**62
+"""etcd checks the permission for a compaction before the revision, and does nothing for one that it doesn't have."""
 
 _CHANNEL_OPTIONS = (
+    # gRPC would use `https_proxy`, even for this machine. That is meant for the internet, where etcd never is.
+    ("grpc.enable_http_proxy", 0),
     # etcd closes connections with more frequent pings.
     ("grpc.keepalive_time_ms", 6_000),
     ("grpc.keepalive_timeout_ms", 2_000),
@@ -132,6 +139,9 @@ class EtcdClient:
         self._timeout_seconds = timeout_seconds
         self._members = [_Member(endpoint, credentials) for endpoint in endpoints]
         self._appends = AppendQueue(self._send_appends)
+        self._has_alarm = False
+        """Whether the last write was refused because etcd is full."""
+        self._is_compaction_denied = False
 
     def close(self) -> None:
         for member in self._members:
@@ -146,6 +156,8 @@ class EtcdClient:
         request = _encode_transaction(Transaction(conditions, operations, alternatives))
         is_read = all(isinstance(operation, Get) for operation in (*operations, *alternatives))
         response = self._call("transact", request, is_repeatable=is_read)
+        if any(isinstance(operation, Put) for operation in operations):
+            self._has_alarm = False
         return _decode_result(response, response.header.revision)
 
     def append(self, transaction: Transaction) -> TransactionResult:
@@ -180,10 +192,19 @@ class EtcdClient:
             try:
                 return getattr(member, method)(request, timeout=self._timeout_seconds)
             except grpc.RpcError as error:
+                self._raise_if_refused(error)
                 self._skip(member)
                 if is_last:
                     raise EtcdError(str(error.code())) from None
         raise AssertionError
+
+    def _raise_if_refused(self, error: Any) -> None:
+        """Raise an error that all members would respond with, and that only an operator can end."""
+        if _is_denied(error):
+            raise EtcdDeniedError(f"{error.code().name}: {error.details()}") from None
+        if error.code() is grpc.StatusCode.RESOURCE_EXHAUSTED and "database space exceeded" in error.details():
+            self._has_alarm = True
+            raise EtcdFullError("etcd is full (alarm NOSPACE)") from None
 
     def _skip(self, member: _Member) -> None:
         """Let the next member get the following requests, unless another thread has selected one."""
@@ -195,8 +216,10 @@ class EtcdClient:
         """Send a transaction that may be repeated, and again to the next member whenever a response takes too long.
         Return the first response."""
         member, seconds = self._members[0], self._timeout_seconds / _HEDGES
-        with suppress(grpc.RpcError):
+        try:
             return member.transact(request, timeout=seconds)  # A future would cost another thread.
+        except grpc.RpcError as error:
+            self._raise_if_refused(error)
         calls, responses = [], SimpleQueue[Any]()
 
         def collect(call: Any) -> None:
@@ -222,25 +245,47 @@ class EtcdClient:
             (member.address, member.read_status.future(_TYPES["Empty"](), timeout=self._timeout_seconds))
             for member in self._members
         ]
-        return sorted((_read_member(address, call) for address, call in calls), key=lambda member: member.address)
+        members = sorted((_read_member(address, call) for address, call in calls), key=lambda member: member.address)
+        return [
+            replace(member, is_compaction_denied=self._is_compaction_denied, has_alarm=self._has_alarm)
+            for member in members
+        ]
 
     def read_usage(self) -> DatabaseUsage:
-        status = self._call("read_status", _TYPES["Empty"]())
-        return DatabaseUsage(status.dbSizeInUse, status.dbSizeQuota, status.header.revision)
+        try:
+            status = self._call("read_status", _TYPES["Empty"]())
+        except EtcdDeniedError:
+            return DatabaseUsage(0, 0, self.transact((), ()).revision, self._has_alarm)
+        return DatabaseUsage(status.dbSizeInUse, status.dbSizeQuota, status.header.revision, self._has_alarm)
 
     def compact(self, revision: int) -> None:
         try:
             self._call("compact", _TYPES["CompactionRequest"](revision=revision))
+        except EtcdDeniedError:
+            self._is_compaction_denied = True
+            raise
         except EtcdError as error:
             if "OUT_OF_RANGE" not in str(error):  # else this was done before
                 raise
+        self._is_compaction_denied = False
+
+    def check_compaction(self) -> None:
+        """Find out whether the user of this node may compact etcd, for `read_members`. Compacts nothing."""
+        with suppress(EtcdDeniedError):
+            self.compact(_FUTURE_REVISION)
+
+
+def _is_denied(error: Any) -> bool:
+    """Return whether etcd has refused the user, or demands one: a client without a certificate has none."""
+    is_anonymous = error.code() is grpc.StatusCode.INVALID_ARGUMENT and "user name is empty" in error.details()
+    return is_anonymous or error.code() in (grpc.StatusCode.PERMISSION_DENIED, grpc.StatusCode.UNAUTHENTICATED)
 
 
 def _read_member(address: str, call: Any) -> EtcdMember:
     try:
         status = call.result()
-    except grpc.RpcError:
-        return EtcdMember(address)
+    except grpc.RpcError as error:
+        return EtcdMember(address, "unknown", is_status_denied=True) if _is_denied(error) else EtcdMember(address)
     is_leader = status.leader == status.header.member_id
     return EtcdMember(
         address, status.server_version.decode(), is_leader, status.dbSizeInUse, status.dbSizeQuota or None

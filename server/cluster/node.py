@@ -26,7 +26,7 @@ from server.cluster.copies.purger import Purger
 from server.cluster.copies.tenant_handover import TenantHandover
 from server.cluster.copies.usage_reports import UsageReports
 from server.cluster.credentials import SharedCredentials
-from server.cluster.etcd import EtcdError, Put
+from server.cluster.etcd import EtcdDeniedError, EtcdError, EtcdFullError, Put
 from server.cluster.keys import ClusterKeys
 from server.cluster.log.format_version import check_log_format, record_log_format
 from server.cluster.member_file import Member, find_member
@@ -34,7 +34,7 @@ from server.cluster.membership import STOP_SECONDS, Membership
 from server.cluster.operations.administration import EtcdAdministration
 from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
 from server.cluster.secure_connections import connect_to_etcd
-from server.cluster.status import NodeReport
+from server.cluster.status import ETCD_FULL, ClusterProblem, NodeReport, find_permission_problems
 from server.cluster.tenants import ClusterTenants
 from server.config.settings import Settings
 
@@ -45,6 +45,7 @@ _MIN_UPDATE_SECONDS = 0.02
 _KEY_SECONDS = 0.5
 """Time between two looks at the API keys. A revoked key is accepted that long."""
 _REPORT_SECONDS = 5.0
+_PERMISSION_SECONDS = 30.0
 _NOTICE_SECONDS = 0.5
 _PROBE_FILE = "disk.probe"
 _MIN_FREE_BYTES = 16 * 1024**2
@@ -81,6 +82,7 @@ class ClusterNode:
         self._registry: TenantRegistry | None = None
         self._copies: OpenCopies | None = None
         self._is_disk_full = False
+        self._permission_problems: list[ClusterProblem] | None = None
         self._started_at = clock.now()
         self._last_state: tuple[list[str], int] = [], 0
         self._logged_state = self._last_state
@@ -100,6 +102,11 @@ class ClusterNode:
                     return problem
                 record_log_format(self._etcd, self._keys)
                 return None
+            except EtcdDeniedError as error:
+                hint = "grant the user that the certificate names readwrite on the prefix /memql/"
+                return Problem("ETCD_DENIED", f"etcd refuses this node ({error})", "cluster.certificate", hint)
+            except EtcdFullError:
+                return Problem("LOG_FULL", ETCD_FULL.message, "cluster.etcd", ETCD_FULL.hint)
             except EtcdError:
                 if self._clock.monotonic() > deadline:
                     hint = "start it, and check the addresses and certificates"
@@ -131,6 +138,7 @@ class ClusterNode:
             ("disk", 1.0, self._check_disk),
             ("archive", 0.5, Archiver(self.tenants).run),
             ("space", 1.0, self.tenants.space.run),
+            ("permissions", _PERMISSION_SECONDS, self._check_permissions),
             ("purge", 0.5, Purger(self.tenants, registry).run),
             ("copies", 5.0, Follower(self.tenants, registry).run),
             ("usage", 60.0, UsageReports(self.tenants, registry).run),
@@ -171,6 +179,17 @@ class ClusterNode:
 
     def refresh_owners(self) -> None:
         self._is_update_requested.set()
+
+    def _check_permissions(self) -> None:
+        """Log the permissions that this node lacks in etcd, long before it fills up for that reason."""
+        # etcd logs each such attempt, so it is repeated only until it succeeds.
+        if self._settings.cluster.compact_etcd and self._permission_problems != []:
+            self._etcd.check_compaction()
+        problems = list(find_permission_problems(self._etcd.read_members()))
+        for problem in problems:
+            if problem not in (self._permission_problems or ()):
+                log.error(problem.message, hint=problem.hint)
+        self._permission_problems = problems
 
     def _check_disk(self) -> None:
         """Give all shards away while nothing can be written to the data directory. Its tenants could only be read."""

@@ -98,6 +98,11 @@ class EtcdMember:
     is_leader: bool = False
     database_size: int | None = None
     database_quota: int | None = None
+    is_status_denied: bool = False
+    """Whether the user of the node may not read its version and sizes."""
+    is_compaction_denied: bool = False
+    has_alarm: bool = False
+    """Whether it refuses writes because it is full."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -107,6 +112,13 @@ class ClusterProblem:
     message: str
     hint: str
     is_critical: bool = False
+
+
+ETCD_FULL = ClusterProblem(
+    "etcd is full, and refuses all writes (alarm NOSPACE)",
+    "compact and defragment it, or raise --quota-backend-bytes; then run `etcdctl alarm disarm`",
+    is_critical=True,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -155,6 +167,9 @@ def _find_problems(status: ClusterStatus) -> Iterator[ClusterProblem]:
         message = f"{status.unowned_shards} of {status.shard_count} shards have no owner, so their tenants wait"
         hint = f"after a failure this takes about {status.lease_seconds} s; otherwise see the logs of the nodes"
         yield ClusterProblem(message, hint, True)
+    if any(member.has_alarm for member in status.etcd_members):
+        yield ETCD_FULL
+    yield from find_permission_problems(status.etcd_members)
     for member in status.etcd_members:
         yield from _find_member_problems(member, member.database_quota or status.etcd_quota)
     if status.etcd_milliseconds and status.etcd_milliseconds > _SLOW_MILLISECONDS:
@@ -171,6 +186,22 @@ def _find_problems(status: ClusterStatus) -> Iterator[ClusterProblem]:
         hint = "set the same embedder everywhere, or a tenant's search changes when it moves"
         yield ClusterProblem(f"the nodes use different embedding models: {names}", hint)
     yield from _find_setting_problems([node for node in status.nodes if node.is_running])
+
+
+def find_permission_problems(members: Sequence[EtcdMember]) -> Iterator[ClusterProblem]:
+    """Yield what a node needs to keep etcd from filling up, but may not do. Newer releases reserve it for `root`."""
+    if any(member.is_compaction_denied for member in members):
+        yield ClusterProblem(
+            "the user of this node may not compact etcd (PERMISSION_DENIED), so etcd will fill up",
+            "grant it the role root; or start etcd with --auto-compaction-retention 1m, and set "
+            "cluster.compact_etcd=false",
+        )
+    if any(member.is_status_denied for member in members):
+        yield ClusterProblem(
+            "the user of this node may not read the status of etcd (PERMISSION_DENIED), so writes are not held back "
+            "before etcd is full",
+            "grant it the role root, or upgrade etcd to its latest patch release",
+        )
 
 
 def _find_setting_problems(nodes: Sequence[NodeStatus]) -> Iterator[ClusterProblem]:

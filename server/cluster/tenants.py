@@ -54,7 +54,7 @@ class ClusterTenants:
         self.clock = clock
         self.settings = settings
         self.archive = ClusterArchive(storage, clock)
-        self.space = EtcdSpace(etcd, membership, clock, settings.etcd_quota_bytes)
+        self.space = EtcdSpace(etcd, membership, clock, settings)
         self.archive_problem = ""
         """Why some records could not be archived."""
         self.unpurged_places: Mapping[str, tuple[str, ...]] = {}

@@ -37,5 +37,8 @@ class ClusterSettings(BaseModel):
     """Longest time that records stay in etcd before they are moved to the archive."""
     etcd_quota_bytes: int = Field(2_147_483_648, ge=1)
     """Limit of etcd's database, its option --quota-backend-bytes. etcd 3.6 and later report it."""
+    compact_etcd: bool = True
+    """Compact etcd every 30 seconds, which needs its role root if its authentication is enabled. Turn it off only if
+    etcd compacts itself (--auto-compaction-retention), or it fills up."""
     lease_seconds: int = Field(5, ge=2, le=60)
     """Time after which the other servers take over the tenants of one that has stopped responding."""

@@ -15,7 +15,7 @@ from engine.journal.replication import follow_log
 from engine.model.record_format import StoredRecord
 from engine.refusals import RefusedError
 from memql.errors import Refusal, unavailable
-from server.cluster.etcd import EtcdError
+from server.cluster.etcd import EtcdDeniedError, EtcdError, EtcdFullError
 from server.cluster.log.space import EtcdSpace
 from server.cluster.log.tail import LogMismatchError, LogTail, PendingBatch, TailChangedError
 
@@ -99,6 +99,8 @@ class ClusterLog:
         while True:
             try:
                 outcome = self.tail.append(batch)
+            except (EtcdDeniedError, EtcdFullError):
+                return AppendOutcome.UNKNOWN  # This lasts until an operator acts, for which no client should wait.
             except (EtcdError, RefusedError, TailChangedError):
                 outcome = AppendOutcome.UNKNOWN
             if outcome is not AppendOutcome.UNKNOWN or not self.is_current():
