@@ -107,7 +107,7 @@ def _repel(positions: Positions, masses: Weights) -> tuple[Positions, float]:
     parts = ((0, (1 - x) * (1 - y)), (1, x * (1 - y)), (width, (1 - x) * y), (width + 1, x * y))
     grid = sum(np.bincount(corner + offset, share * masses, width * width) for offset, share in parts)
     field = np.fft.ifft2(np.fft.fft2(np.reshape(grid, (width, width))) * _kernel(width)).ravel()
-    forces = sum(field[corner + offset] * share for offset, share in parts)
+    forces = np.sum([field[corner + offset] * share for offset, share in parts], axis=0)
     return forces * masses * (_REPULSION / cell), cell
 
 

@@ -230,7 +230,8 @@ class GraphStore:
         fixed = len(cypher.NODE_COLUMNS)
 
         def read_all(statement: str) -> list[list[Any]]:
-            return self._read(statement, {}, self._limits.read_ms, lambda result: result.get_all())
+            rows: list[list[Any]] = self._read(statement, {}, self._limits.read_ms, lambda result: result.get_all())
+            return rows
 
         nodes = []
         for row in read_all(cypher.read_nodes(columns)):
