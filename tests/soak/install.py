@@ -116,7 +116,9 @@ def check_demo(user: User) -> None:
         hits = user.run(user.memql, "search", QUESTION, "--tenant", "demo", "--first", "1", "--explain")
         require("it's the gull" in hits, "the README's search to find the gull")
         hits = user.run(user.memql, "search", "seabird", "--tenant", "demo", "--first", "3")
-        require("gull" in hits, "a search by meaning to find the gull by a word that no text has")
+        require(
+            "Admiral" in hits, "a search by meaning to find the gull, called the Admiral, by a word that no text has"
+        )
         printed_command = re.search(r"^  (\S+ show .*)", output, re.MULTILINE)
         require(printed_command, "the demonstration to print a command")
         user.run(*shlex.split(printed_command[1]))
