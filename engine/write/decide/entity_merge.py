@@ -39,8 +39,9 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
         raise RefusedError(over_limit("merged_relations", view.limits.merged_relations, len(relations), "id"))
     for relation in relations:
         other = view.item_by_root(relation.source if relation.target == old.root else relation.target)
-        if new.domain != "organization" and other.owner != new.owner and other.domain != "organization":
-            continue  # Its owner can't see the new entity.
+        is_seen_by_others = other.owner != new.owner or other.domain == old.domain == "organization"
+        if new.domain != "organization" and is_seen_by_others and relation.source == other.root:
+            continue  # Whoever reads that item can't see the new entity.
         if relation.kind == "SUBJECT" and relation.target == old.root:
             _move_fact(staged_view, view.item_by_root(relation.source), new, principal)
         else:
