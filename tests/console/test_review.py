@@ -32,6 +32,7 @@ def test_proposals_are_decided_with_one_key_each(page: Page, example_server: Ser
     # The next one is open, with the sentence from which it was made.
     task = page.get_by_role("button", expanded=True)
     expect(task).to_contain_text("Create the task: Repair the ticket window")
+    expect(task).to_contain_text("Owner: local, domain: user")
     expect(page.locator("mark")).to_have_text("I'll repair the ticket window by Friday.")
     expect(page.get_by_role("region", name="What changes")).to_contain_text("1 task is created")
     page.keyboard.press("x")

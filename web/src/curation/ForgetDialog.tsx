@@ -13,7 +13,9 @@ export function ForgetDialog({ item, onClose }: ItemDialogProps) {
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
   const sameSentence = useRead(Restatements, { id: item.id }).data?.item?.restatements ?? [];
   // The facts of an event or a memory are forgotten with it, as the preview shows.
-  const restatements = sameSentence.filter(({ kind }) => item.kind === "Fact" || (item.kind !== "Event" && kind !== "Fact"));
+  const restatements = sameSentence.filter(
+    ({ kind }) => item.kind === "Fact" || (item.kind !== "Event" && kind !== "Fact"),
+  );
   const others = restatements.filter(({ id }) => chosen.has(id));
   return (
     <WriteDialog

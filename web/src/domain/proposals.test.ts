@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { addedTexts, describedFields, proposalGroup, referencedIds } from "./proposals";
+import { addedTexts, describedFields, proposalGroup, referencedIds, resultOwnership } from "./proposals";
 import { findQuote } from "./quote";
 
 test("proposals are grouped by their category, else by what they do", () => {
@@ -46,4 +46,16 @@ test("quotes are counted in code points", () => {
     after: "",
   });
   expect(findQuote("all", {}).quoted).toBe("all");
+});
+
+test("the owner and the domain of a result are those of the input, or else the defaults", () => {
+  const proposal = { category: null, owner: "crawler" };
+  const of = (command: string, input: unknown) => resultOwnership({ ...proposal, command, input });
+  expect(of("remember", { text: "tea" })).toEqual({ owner: "crawler", domain: "USER" });
+  expect(of("recordEvents", { stream: { key: "web", owner: "ann", domain: "organization" } })).toEqual({
+    owner: "ann",
+    domain: "ORGANIZATION",
+  });
+  expect(of("recordEvents", { stream: { id: "str_1" } })).toBeNull();
+  expect(of("forgetItem", { id: "mem_1" })).toBeNull();
 });

@@ -1,7 +1,13 @@
 import { Fragment, type ReactNode } from "react";
 import type { OpenProposalFragment, ProposedItemsQuery } from "../../api/operations";
 import { itemText } from "../../domain/kinds";
-import { addedTexts, describedFields, inputFields, referenceText, resultOwnership } from "../../domain/proposals";
+import {
+  addedTexts,
+  describedFields,
+  inputFields,
+  referenceText,
+  resultOwnership,
+} from "../../domain/proposals";
 import { propertyDifferences } from "../../domain/versions";
 import { Differences } from "../../ui/Differences";
 import { Time } from "../../ui/Time";

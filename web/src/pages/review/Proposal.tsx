@@ -45,7 +45,8 @@ export function Proposal(props: ProposalProps) {
           onClick={onOpen}
         >
           <span>
-            <ChangeSentence proposal={proposal} items={items} /> <Ownership proposal={proposal} items={items} />
+            <ChangeSentence proposal={proposal} items={items} />{" "}
+            <Ownership proposal={proposal} items={items} />
           </span>
           <Time value={proposal.recordedAt} />
         </button>
