@@ -199,7 +199,7 @@ class ErasureWorld:
 
     def erase(self, command: EraseItem) -> None:
         """Repeat the command until nothing is left, like the command line does."""
-        while self.write(command, ADMIN):
+        while self.tenant.plan_erasure(command, ADMIN).erased and self.write(command, ADMIN):
             if self.rng.random() < 0.2:
                 self.reopen()
 
