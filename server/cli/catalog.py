@@ -6,7 +6,8 @@ from typing import TYPE_CHECKING, Annotated, Any
 import orjson
 import typer
 
-from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
+from server.cli.options import ConnectionOptions, exit_with_problems
+from server.cli.query_files import read_text_or_exit
 
 if TYPE_CHECKING:
     from memql.catalog.catalog import Catalog
@@ -64,9 +65,7 @@ def load_catalog(file: str | None, connection: ConnectionOptions) -> "Catalog":
         result = catalog_from_json(connection.run("catalog", fetch_catalog))
     else:
         try:
-            result = catalog_from_json(orjson.loads(Path(file).read_bytes()))
-        except OSError:
-            exit_with_problems([f"NO_FILE: {file} can't be read"], ExitCode.USAGE)
+            result = catalog_from_json(orjson.loads(read_text_or_exit(file)))
         except orjson.JSONDecodeError:
             result = catalog_from_json(None)
     if isinstance(result, Refusal):

@@ -10,6 +10,8 @@ import typer
 from server.cli.catalog import CatalogFile, load_catalog
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import FormatOption, print_json, print_rows, replace_control_characters
+from server.cli.query_files import is_query_file, read_text_or_exit
+from server.text_files import read_text
 
 if TYPE_CHECKING:
     from memql.catalog.catalog import Catalog
@@ -134,7 +136,7 @@ def codegen(
     [bold]memql codegen queries/* --out app/memory --catalog catalog.json --check[/bold]
     """
     texts = _read_files(files)
-    operations = {name: text for name, text in texts.items() if name.endswith((".graphql", ".gql"))}
+    operations = {name: text for name, text in texts.items() if name.lower().endswith((".graphql", ".gql"))}
     queries = {name: text for name, text in texts.items() if name not in operations}
     client = _generate_client(operations, lang, schema_file, trusted) if operations else {}
     functions: Mapping[str, str] = {}
@@ -180,7 +182,7 @@ def _generate_client(
 
         text = schema_text()
     else:
-        text = _read_files([schema_file])[schema_file]
+        text = read_text_or_exit(schema_file)
     schema = parse_schema(text)
     if isinstance(schema, list):
         _print_problems(schema, schema_file or "", text)
@@ -215,8 +217,8 @@ def describe(
     from memql.errors import Refusal
     from memql.explain.signature import as_data, describe_query
 
-    file = text if text.endswith(".memql") and len(text.split()) == 1 else ""
-    query = _read_files([file])[file] if file else text
+    file = text if is_query_file(text) else ""
+    query = read_text_or_exit(file) if file else text
     description = describe_query(query, load_catalog(catalog_file, connection))
     if isinstance(description, Refusal):
         _print_problems(description.problems, file, query)
@@ -247,18 +249,12 @@ def _to_rows(description: Mapping[str, Any]) -> list[dict[str, str]]:
 
 def _read_files(files: list[str]) -> dict[str, str]:
     """Read the files. Return their texts by name; a file that is named twice is read once."""
-    texts: dict[str, str] = {}
-    for name in files:
-        try:
-            texts[name] = Path(name).read_text("utf-8")
-        except (OSError, UnicodeDecodeError):
-            exit_with_problems([f"NO_FILE: {name} can't be read"], ExitCode.USAGE)
-    return texts
+    return {name: read_text_or_exit(name) for name in dict.fromkeys(files)}
 
 
 def _read_if_exists(path: Path) -> str | None:
     try:
-        return path.read_text("utf-8")
+        return read_text(path)
     except (OSError, UnicodeDecodeError):
         return None
 

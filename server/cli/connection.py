@@ -24,6 +24,7 @@ from server.config.auth_settings import ADMIN_KEY
 from server.config.embedder_choice import create_embedder
 from server.config.settings import LoadedSettings, Settings
 from server.installation import find_missing_graph_engine
+from server.text_files import describe_read_error, read_text
 
 CONNECT_SECONDS = 5.0
 """Timeout for connecting. A server accepts connections before it is ready to respond."""
@@ -230,10 +231,13 @@ def read_key(settings: Settings, *, is_local: bool) -> str | Refusal:
     if file is None:
         return ""
     try:
-        return file.read_text("ascii").strip()
-    except (OSError, ValueError):
-        message = f"the API key in {file} can't be read"
+        key = read_text(file).strip()
+    except (OSError, UnicodeDecodeError) as error:
+        message = f"the API key in {file} can't be read: {describe_read_error(error)}"
         return unavailable("KEY_UNREADABLE", message, "check `key_file` and the permissions of the file")
+    if not (key.isascii() and key.isprintable()):
+        return unavailable("KEY_UNREADABLE", f"{file} contains more than an API key", "put the key alone into it")
+    return key
 
 
 @asynccontextmanager

@@ -15,6 +15,7 @@ from server.cli.expected_hits import find_expected_hits
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import CSV_FORMATS, FormatOption, print_json, print_note, print_rows
 from server.cli.search import MinRelevance, Weights, parse_weights
+from server.text_files import read_text
 
 if TYPE_CHECKING:
     from memql.errors import Refusal
@@ -206,7 +207,7 @@ def _read_previous(path: Path) -> dict[str, Any]:
     import orjson
 
     try:
-        result = orjson.loads(path.read_bytes())
+        result = orjson.loads(read_text(path))
     except (OSError, ValueError):
         result = None
     if not isinstance(result, dict) or not {"recall", "results"} <= result.keys():

@@ -3,7 +3,6 @@
 import re
 import sys
 from collections.abc import Mapping, Sequence
-from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import orjson
@@ -19,6 +18,8 @@ from server.cli.output import (
     print_rows,
     replace_control_characters,
 )
+from server.cli.query_files import is_query_file, read_text_or_exit
+from server.text_files import decode_text, read_text
 
 if TYPE_CHECKING:
     from memql.errors import Refusal
@@ -100,13 +101,8 @@ def query(
 
 
 def _read_query(source: str) -> str:
-    if source == "-":
-        return sys.stdin.read()
-    if source.endswith(".memql") and len(source.split()) == 1:
-        try:
-            return Path(source).read_text("utf-8")
-        except (OSError, UnicodeDecodeError):
-            exit_with_problems([f"NO_FILE: {source} can't be read"], ExitCode.USAGE)
+    if source == "-" or is_query_file(source):
+        return read_text_or_exit(source, is_stdin=source == "-")
     return source
 
 
@@ -114,8 +110,8 @@ def _read_parameters(assignments: list[str], file: str | None) -> dict[str, Any]
     params: dict[str, Any] = {}
     if file is not None:
         try:
-            data = orjson.loads(sys.stdin.buffer.read() if file == "-" else Path(file).read_bytes())
-        except (OSError, orjson.JSONDecodeError):
+            data = orjson.loads(decode_text(sys.stdin.buffer.read()) if file == "-" else read_text(file))
+        except (OSError, ValueError):
             data = None
         if not isinstance(data, dict):
             exit_with_problems([f"NO_PARAMETERS: {file} is not a JSON object"], ExitCode.USAGE)

@@ -6,6 +6,7 @@ from typing import Annotated
 import typer
 
 from server.cli.options import ExitCode, exit_with_problems
+from server.cli.query_files import read_text_or_exit
 
 
 def print_schema(
@@ -28,13 +29,19 @@ def print_schema(
     if against is None:
         typer.echo(schema_text(), nl=False)
         return
+    from graphql import GraphQLError
+
     from engine.clock import SystemClock
     from memql.types.values import instant
     from server.graphql.schema_compatibility import find_breaks
 
     if not against.is_file():
         exit_with_problems([f"NOT_FOUND: there is no file {against}"])
-    breaking_changes = find_breaks(against.read_text("utf-8"), schema_text(), instant(SystemClock().now()).date())
+    saved_schema = read_text_or_exit(str(against))
+    try:
+        breaking_changes = find_breaks(saved_schema, schema_text(), instant(SystemClock().now()).date())
+    except (GraphQLError, TypeError):  # The library raises `TypeError` for a schema whose types don't fit together.
+        exit_with_problems([f"NO_SCHEMA: {against} is not a GraphQL schema (save one with `memql schema > FILE`)"])
     for change in breaking_changes:
         typer.echo(change)
     raise typer.Exit(ExitCode.PARTLY if breaking_changes else ExitCode.OK)

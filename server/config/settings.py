@@ -35,6 +35,7 @@ from server.config.auth_settings import Auth, Tls
 from server.config.cluster_settings import ClusterSettings
 from server.config.llm_settings import LanguageModelSettings
 from server.config.request_limits import RequestLimits
+from server.text_files import read_text
 
 FILE = "memql.toml"
 OTHER_VARIABLES = frozenset({"MEMQL_CONFIG", "MEMQL_PYTHON", "MEMQL_EMBEDDING_KEY", "MEMQL_LLM_KEY", "MEMQL_KEY"})
@@ -74,7 +75,8 @@ class Embedding(BaseModel):
     """Maximum length of a text that is sent; the rest is cut off. Longer texts would exceed the 8,000 tokens that most
     models accept."""
     batch_texts: int = Field(256, ge=1, le=2_048)
-    """Maximum number of texts in a request. More save little time, and all are lost if the request fails."""
+    """Maximum number of texts in a request. More save little time, and all are lost if the request fails. If the
+    API rejects so many, they are sent in halves."""
     batch_characters: int = Field(400_000, ge=1)
     """Maximum total length of the texts in a request: some 100,000 tokens, of the 300,000 that OpenAI accepts."""
     timeout_seconds: float = Field(30, gt=0)
@@ -307,7 +309,7 @@ class _File(_Source, TomlConfigSettingsSource):
 
 def _read_toml(file: Path, file_name: str) -> dict[str, Any] | Problem:
     try:
-        return tomllib.loads(file.read_text("utf-8"))
+        return tomllib.loads(read_text(file))
     except tomllib.TOMLDecodeError as error:
         # The parser's message is too technical for users; only the location is helpful.
         location = re.search(r"line (\d+), column (\d+)", str(error))
@@ -404,5 +406,6 @@ def _describe_type(info: FieldInfo) -> str:
                 bounds.append(f"at least {minimum} long")
             case MaxLen(max_length=maximum):
                 bounds.append(f"at most {maximum} long")
-    noun = "a path, or none" if Path in get_args(info.annotation) else nouns.get(info.annotation, "text")
+    nouns |= {Path | None: "a path, or none", float | None: "none or a number"}
+    noun = nouns.get(info.annotation, "text")
     return f"{noun}, {' and '.join(bounds)}" if bounds else noun

@@ -22,6 +22,7 @@ from server.cli.query import EXPLAIN_PREFIX
 from server.cli.shell.screen import page_output, print_error, print_refusal
 from server.cli.shell.script import split_statements
 from server.cli.shell.session import Session
+from server.text_files import read_text
 
 FORMATS = get_args(OutputFormat)
 MAX_FILE_DEPTH = 8
@@ -250,7 +251,7 @@ def _edit_text(text: str) -> str | None:
         file.write_text(text, "utf-8")
         try:
             process = subprocess.run([*shlex.split(editor), str(file)], check=False)
-            text = file.read_text("utf-8").strip()
+            text = read_text(file).strip()
         except (OSError, ValueError):
             print_error(f"the editor `{editor}` can't be used: set EDITOR")
             return None
@@ -278,8 +279,9 @@ async def _include(session: Session, file: str) -> bool:
 
 
 def _read_file(file: str) -> str | None:
+    is_quoted = file[0] == file[-1] and file[0] in "'\""  # A path with a space needs no quotes, but may have them.
     try:
-        return Path(file).expanduser().read_text("utf-8")
+        return read_text(Path(file[1:-1] if is_quoted else file).expanduser())
     except (OSError, UnicodeDecodeError, RuntimeError):
         return None
 

@@ -11,6 +11,7 @@ import typer
 from server import __version__
 from server.cli.options import ConnectionOptions, ExitCode
 from server.cli.output import FormatOption
+from server.text_files import open_as_utf8
 
 if TYPE_CHECKING:
     from server.cli.connection import Client
@@ -83,8 +84,9 @@ async def _run_input(session: "Session") -> bool:
     from server.cli.shell.script import StatementSplitter
 
     splitter, succeeded = StatementSplitter(), True
+    lines = open_as_utf8(sys.stdin.buffer)
     while not session.is_ended:
-        line = await asyncio.to_thread(sys.stdin.readline)
+        line = (await asyncio.to_thread(lines.readline)).decode(errors="surrogateescape")
         complete_statements = list(splitter.add_line(line) if line else splitter.finish())
         succeeded = await run_all(session, complete_statements) and succeeded
         if not line or (not succeeded and not session.keep_going):
