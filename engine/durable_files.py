@@ -5,6 +5,7 @@ directory. Without that, new files can disappear, and deleted ones return. All f
 """
 
 import errno
+import fcntl
 import os
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -12,12 +13,26 @@ from pathlib import Path
 from typing import BinaryIO
 
 
+def sync_handle(handle: int) -> None:
+    """Return when what was written to an open file is on disk. On macOS, `fsync` leaves it in the cache of the drive,
+    and only `F_FULLFSYNC` empties that."""
+    if (full_sync := getattr(fcntl, "F_FULLFSYNC", None)) is not None:
+        try:
+            fcntl.fcntl(handle, full_sync)
+        except OSError as error:
+            if error.errno not in (errno.ENOTSUP, errno.EOPNOTSUPP, errno.EINVAL, errno.ENOTTY):  # network drives
+                raise
+        else:
+            return
+    os.fsync(handle)
+
+
 def sync_file(path: Path) -> None:
     """Return when the content and the size of a file are on disk. Never use this for an open database: closing a file
     releases all POSIX locks that the process has on it."""
     handle = os.open(path, os.O_RDONLY)
     try:
-        os.fsync(handle)
+        sync_handle(handle)
     finally:
         os.close(handle)
 
@@ -55,7 +70,7 @@ def replace_file(path: Path) -> Iterator[BinaryIO]:
         with draft.open("wb") as file:
             yield file
             file.flush()
-            os.fsync(file.fileno())
+            sync_handle(file.fileno())
         draft.replace(path)
     finally:
         draft.unlink(missing_ok=True)

@@ -62,7 +62,9 @@ def _decode_slot(slot: bytes) -> WitnessState | None:
 
 
 class CommitWitness:
-    """Writer of the witness file. `advance` returns when the new state is on disk."""
+    """Writer of the witness file. `advance` returns when the new state is on disk. On macOS it may still be in the
+    cache of the drive: the commit before it is not, so a power failure can only leave the witness behind, as a crash
+    between the two does."""
 
     def __init__(self, path: Path, uid: bytes) -> None:
         self.path = path

@@ -4,7 +4,6 @@ A SQLite file holds the records and an index over them (`ItemIndex`), written in
 records the last commit (`CommitWitness`).
 """
 
-import os
 import sqlite3
 import threading
 from collections.abc import Iterator, Sequence
@@ -14,7 +13,7 @@ from functools import cache
 from pathlib import Path
 from typing import Self
 
-from engine.durable_files import sync_file
+from engine.durable_files import sync_file, sync_handle
 from engine.journal.commit_witness import CommitWitness
 from engine.model.record_format import GENESIS, StoredRecord
 
@@ -300,11 +299,12 @@ def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> N
 
 def connect(path: Path) -> sqlite3.Connection:
     """Open a SQLite connection with the journal's durability settings. `synchronous = FULL` makes a commit survive a
-    power failure."""
+    power failure; on macOS only with `fullfsync`, which has no effect elsewhere."""
     db = sqlite3.connect(path, isolation_level=None, check_same_thread=False, timeout=10, cached_statements=256)
     for pragma in (
         "journal_mode = WAL",
         "synchronous = FULL",
+        "fullfsync = ON",
         "secure_delete = ON",
         "cell_size_check = ON",
         "cache_size = -4000",
@@ -328,7 +328,7 @@ def write_empty_journal(path: Path, uid: bytes) -> None:
     with temporary_path.open("wb") as file:
         file.write(_encode_empty_journal().replace(_TEMPLATE_UID, uid))
         file.flush()
-        os.fsync(file.fileno())
+        sync_handle(file.fileno())
     temporary_path.replace(path)
 
 
