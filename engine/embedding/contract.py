@@ -42,5 +42,6 @@ class Embedder(Protocol):
         ...
 
     def embed(self, texts: Sequence[str]) -> NDArray[np.float32] | Refusal:
-        """Return unit vectors for the texts, in order, with the shape (texts, width), or why that isn't possible."""
+        """Return unit vectors for the texts, in order, with the shape (texts, width), or why that isn't possible.
+        The reason of the refusal is `INVALID` if one of the texts is the cause, so that others may succeed."""
         ...

@@ -1,7 +1,8 @@
 """Install MiniLM in a directory of this machine: atomically, and only as it was published.
 
-By default the model is downloaded from its publisher's repository at Hugging Face. Alternatively the user provides a
-folder with the model as sentence-transformers stores it. In each case every file must have its published digest.
+By default the model is copied from the cache of Hugging Face on this machine, or else downloaded from its publisher's
+repository there. Alternatively the user provides a folder with the model as sentence-transformers stores it. In each
+case every file must have its published digest.
 
 All files are written below `.installing` and moved into place after verification, the weights last. So an installation
 that is interrupted at any point leaves at most one of two correct files, which counts as not installed. Nothing else in
@@ -16,14 +17,17 @@ import os
 import shutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
+from functools import partial
 from pathlib import Path
-from typing import IO, TypeAlias
+from typing import IO, Any, TypeAlias
 
-from engine.durable_files import sync_directory
+from engine.durable_files import sync_directory, sync_handle
 from engine.embedding.minilm import FILES, VOCABULARY, WEIGHTS, MiniLM, check_digest, check_files
 from memql.errors import Refusal, unavailable
 
 REPOSITORY = "sentence-transformers/all-MiniLM-L6-v2"
+REVISION = "1110a243fdf4706b3f48f1d95db1a4f5529b4d41"
+"""The commit that has the published files, whatever its publisher changes later."""
 
 ProgressCallback: TypeAlias = Callable[[str, int, int], None]
 """Called with the current step, and the number of bytes done and in total; both are 0 if unknown."""
@@ -58,6 +62,7 @@ def install(directory: Path, on_progress: ProgressCallback, source: Path | None 
 
 
 def _install_from(source: Path | None, directory: Path, work: Path, on_progress: ProgressCallback) -> Refusal | None:
+    source = source or _find_cached_model()
     refusal = _copy_folder(source, work, on_progress) if source else _download(work, on_progress)
     if refusal:
         return refusal
@@ -82,6 +87,14 @@ def _installation_lock(directory: Path, on_progress: ProgressCallback) -> Iterat
         yield
 
 
+def _find_cached_model() -> Path | None:
+    """Return a folder with the published files in the cache of the hub, which `HF_HOME` or `HF_HUB_CACHE` names."""
+    from huggingface_hub import constants
+
+    cached_repository = Path(constants.HF_HUB_CACHE, f"models--{REPOSITORY.replace('/', '--')}")
+    return next((folder for folder in _model_folders(cached_repository) if not check_installation(folder)), None)
+
+
 def _download(work: Path, on_progress: ProgressCallback) -> Refusal | None:
     """Download the files of the model, and verify them. The client of the hub knows its mirrors, the proxy and the
     certificates of this machine."""
@@ -100,23 +113,39 @@ def _download(work: Path, on_progress: ProgressCallback) -> Refusal | None:
         def close(self) -> None:
             self.disable = True
 
+    # Without a token: the model is public, and nobody needs to know who downloads it.
+    download = partial(
+        huggingface_hub.hf_hub_download, REPOSITORY, local_dir=work, token=False, tqdm_class=ProgressReporter
+    )
     for name, published in FILES.items():
         on_progress("downloading", 0, published.size)
         try:
-            # Without a token: the model is public, and nobody needs to know who downloads it.
-            file = huggingface_hub.hf_hub_download(
-                REPOSITORY, name, local_dir=work, token=False, tqdm_class=ProgressReporter
-            )
+            file = _download_revision(partial(download, name))
         except Exception as error:  # the client passes on errors of the packages that it uses
             if isinstance(error, OSError) and error.errno in {errno.ENOSPC, errno.EDQUOT}:
                 raise
             what = f"{huggingface_hub.constants.ENDPOINT} can't be reached, or lacks {REPOSITORY}"
             what += f" ({type(error.__cause__ or error).__name__})"
+            if huggingface_hub.constants.HF_HUB_OFFLINE:
+                what = f"HF_HUB_OFFLINE is set, and {huggingface_hub.constants.HF_HUB_CACHE} lacks {REPOSITORY}"
+                return unavailable("EMBEDDER_UNREACHABLE", what, f"unset it, {MANUAL_HINT}")
             return unavailable("EMBEDDER_UNREACHABLE", what, f"check the network and try again, {MANUAL_HINT}")
         if check_digest(Path(file), name):
             what = f"{huggingface_hub.constants.ENDPOINT} has another {name} than the published one; it is not used"
             return unavailable("EMBEDDER_STRANGE", what, f"use another hub, {MANUAL_HINT}")
     return None
+
+
+def _download_revision(download: Callable[..., Any]) -> str:
+    """Return the path of a file of `REVISION`, or of the main branch if the hub is a mirror that has only that."""
+    from huggingface_hub.errors import HfHubHTTPError
+
+    try:
+        return str(download(revision=REVISION))
+    except OSError as error:
+        if not any(isinstance(each, HfHubHTTPError) for each in (error, error.__cause__)):
+            raise
+    return str(download())
 
 
 def _copy_folder(source: Path, work: Path, on_progress: ProgressCallback) -> Refusal | None:
@@ -149,7 +178,7 @@ def _copy_file(file: IO[bytes], name: str, work: Path, on_progress: ProgressCall
             target.write(chunk)
             on_progress(f"copying {name}", size, published.size)
         target.flush()
-        os.fsync(target.fileno())
+        sync_handle(target.fileno())
     is_published = size == published.size and digest.hexdigest() == published.sha256
     return None if is_published else _wrong_source(source, f"has another {name} than the published one")
 

@@ -2,22 +2,28 @@
 
 Besides the limits of every API client, each request is limited in texts, characters and cost. A response is valid only
 if it has one finite vector of the right width for each text.
+
+APIs differ in how many texts they take at once, from ten to thousands. If a request is rejected or times out although
+a probe with one short text succeeds, its texts are sent in halves. A text that is rejected alone is the cause itself.
 """
 
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from hashlib import sha256
 
 import numpy as np
 import orjson
+import structlog
 from numpy.typing import NDArray
 
 from engine.clock import Clock
 from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
 from memql.errors import Problem, Reason, Refusal
+
+log = structlog.get_logger(__name__)
 
 Vectors = NDArray[np.float32]
 
@@ -30,6 +36,9 @@ BYTES_PER_NUMBER, EXTRA_BYTES = 32, 1_048_576
 takes."""
 EMPTY_TEXT = "."
 """Sent for a text without words, since the API refuses empty ones."""
+SMALLER_BATCH_SECONDS = 3_600
+"""Time for which the size of batches stays at one that the API has accepted after it rejected a larger one. It isn't
+kept forever, since the cause may have been the length of those texts."""
 _NAMES = ApiNames(
     title="embedding API",
     code_prefix="EMBEDDER",
@@ -60,7 +69,7 @@ class RemoteEmbedder:
     def __init__(
         self, options: EmbeddingApiOptions, clock: Clock, key: str = "", sleep: Callable[[float], object] | None = None
     ) -> None:
-        self._options = options
+        self._options, self._clock = options, clock
         identity = "\n".join((options.base_url.rstrip("/"), options.model, str(options.dimensions)))
         self.digest = sha256(identity.encode()).hexdigest()
         self.model = f"openai/{options.model}@{self.digest[:12]}"
@@ -68,6 +77,8 @@ class RemoteEmbedder:
         self.passage_tokens = min(PASSAGE_TOKENS, options.text_characters // CHARACTERS_PER_TOKEN)
         self._client = ApiClient(_NAMES, options, clock, key, sleep)
         self._budget = _Budget(options)
+        self._smaller_batch: tuple[int, float] | None = None
+        """A number of texts below `batch_texts` that the API accepts, and until when it is used."""
 
     @property
     def spent(self) -> float:
@@ -92,14 +103,52 @@ class RemoteEmbedder:
         return [len(text) // CHARACTERS_PER_TOKEN + 1 for text in texts]
 
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
-        """Return the vectors of all texts or of none. What was embedded before a failure is discarded, but billed."""
-        rows = []
+        """Return the vectors of all texts or of none. What was embedded before a failure is discarded, but billed. If
+        the API works and rejects one of the texts, the reason of the refusal is `INVALID`."""
+        rows: list[Vectors] = []
         for batch in self._batches(texts):
             result = self._client.retry(partial(self._embed_batch, batch))
-            if isinstance(result, Failure):
-                return result.refusal
-            rows.append(result)
+            parts = self._recover(batch, result) if isinstance(result, Failure) else [result]
+            if isinstance(parts, Failure):
+                return parts.refusal
+            rows += parts
         return np.concatenate(rows) if rows else np.empty((0, self.width), np.float32)
+
+    def _recover(self, batch: list[str], failure: Failure) -> list[Vectors] | Failure:
+        """Return the vectors of a batch that has failed, in parts, if it was too large. Else return the cause."""
+        parts = self._embed_halves(batch, failure)
+        if not isinstance(parts, Failure):
+            size = max(map(len, parts))
+            self._smaller_batch = size, self._clock.monotonic() + SMALLER_BATCH_SECONDS
+            hint = f"set `embedding.batch_texts` to {size:,}, or to the limit of this API"
+            log.warning("embedding batch too large", texts=len(batch), problem=failure.problem.message, hint=hint)
+        return parts
+
+    def _embed_halves(self, batch: list[str], failure: Failure) -> list[Vectors] | Failure:
+        if not _may_depend_on_texts(failure, batch):
+            return failure
+        # After each failure, since several in a row would open the circuit breaker.
+        probe = self._client.retry(partial(self._embed_batch, [EMPTY_TEXT], is_probe=True))
+        if isinstance(probe, Failure):
+            return probe
+        if len(batch) == 1:
+            hint = "it may be too long for the model, or flagged by moderation; check `embedding.text_characters`"
+            problem = _NAMES.problem("REFUSED", "the embedding API rejects this text, and accepts others", hint)
+            return replace(failure, problem=problem, reason=Reason.INVALID)
+        parts: list[Vectors] = []
+        size, start = (len(batch) + 1) // 2, 0
+        while part := batch[start : start + size]:
+            result = self._client.retry(partial(self._embed_batch, part))
+            smaller_parts = self._embed_halves(part, result) if isinstance(result, Failure) else [result]
+            if isinstance(smaller_parts, Failure):
+                return smaller_parts
+            parts += smaller_parts
+            size, start = max(map(len, smaller_parts)), start + len(part)
+        return parts
+
+    def _get_batch_size(self) -> int:
+        size, until = self._smaller_batch or (0, 0.0)
+        return size if size and self._clock.monotonic() < until else self._options.batch_texts
 
     def _batches(self, texts: Sequence[str]) -> Iterator[list[str]]:
         batch: list[str] = []
@@ -108,9 +157,7 @@ class RemoteEmbedder:
             # Half of a surrogate pair is no character, and JSON can't contain one.
             content = text[: self._options.text_characters].encode("utf-8", "replace").decode()
             content = content if content.strip() else EMPTY_TEXT
-            is_full = (
-                len(batch) >= self._options.batch_texts or characters + len(content) > self._options.batch_characters
-            )
+            is_full = len(batch) >= self._get_batch_size() or characters + len(content) > self._options.batch_characters
             if batch and is_full:
                 yield batch
                 batch, characters = [], 0
@@ -119,7 +166,7 @@ class RemoteEmbedder:
         if batch:
             yield batch
 
-    def _embed_batch(self, batch: list[str]) -> Vectors | Failure:
+    def _embed_batch(self, batch: list[str], *, is_probe: bool = False) -> Vectors | Failure:
         """Return the vectors of one batch, from one request."""
         options = self._options
         estimate = sum(map(len, batch)) // CHARACTERS_PER_TOKEN + len(batch)
@@ -135,6 +182,7 @@ class RemoteEmbedder:
             ),
             lambda body: _parse_response(body, len(batch), options.dimensions, estimate),
             EXTRA_BYTES + len(batch) * options.dimensions * BYTES_PER_NUMBER,
+            is_probe=is_probe,
         )
         if isinstance(result, Failure):
             self._budget.settle(estimate, estimate if result.is_billed else 0)
@@ -142,6 +190,12 @@ class RemoteEmbedder:
         vectors, tokens = result
         self._budget.settle(estimate, tokens)
         return vectors
+
+
+def _may_depend_on_texts(failure: Failure, batch: Sequence[str]) -> bool:
+    """Return whether fewer or other texts might succeed. One text is never too much work for the timeout."""
+    is_too_slow = failure.problem.code == "EMBEDDER_LATE" and len(batch) > 1
+    return failure.is_text_fault or failure.is_forbidden or is_too_slow
 
 
 class _Budget:

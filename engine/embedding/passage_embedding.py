@@ -7,10 +7,31 @@ import numpy as np
 from engine.embedding.contract import Embedder
 from engine.model.commands import Embedding
 from engine.text.passages import split_passages
-from memql.errors import Refusal
+from memql.errors import Reason, Refusal
 
 _PASSAGES_PER_CALL = 128
 """Passages that are embedded at once: some seconds of work for a local model."""
+
+
+def embed_accepted_texts(
+    embedder: Embedder, texts: Sequence[str], check: Callable[[], Refusal | None] = lambda: None
+) -> list[Embedding | Refusal] | Refusal:
+    """Return for each text its embedding, or why the embedder rejects this text. Return a refusal alone if the
+    embedder is not available. `check` is that of `embed_texts`."""
+    embeddings = embed_texts(embedder, texts, check) if texts else []
+    if not isinstance(embeddings, Refusal):
+        return [*embeddings]
+    if embeddings.reason is not Reason.INVALID:
+        return embeddings
+    if len(texts) == 1:
+        return [embeddings]
+    results: list[Embedding | Refusal] = []
+    for half in (texts[: len(texts) // 2], texts[len(texts) // 2 :]):
+        half_results = embed_accepted_texts(embedder, half, check)
+        if isinstance(half_results, Refusal):
+            return half_results
+        results += half_results
+    return results
 
 
 def embed_texts(

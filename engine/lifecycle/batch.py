@@ -99,7 +99,7 @@ class StepContext:
 
 def is_temporary(refusal: Refusal) -> bool:
     """Return whether a later attempt may succeed: a store or the embedder is unavailable, or a queue is full."""
-    is_embedder_problem = refusal.problems[0].code.startswith("EMBEDDER_")
+    is_embedder_problem = refusal.problems[0].code.startswith("EMBEDDER_") and refusal.reason is not Reason.INVALID
     return refusal.is_temporary or refusal.reason is Reason.UNAVAILABLE or is_embedder_problem
 
 

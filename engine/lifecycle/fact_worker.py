@@ -1,7 +1,8 @@
 """The worker that finds facts with a slow extractor, such as a language model, after the memories exist.
 
 Events therefore become memories at once, whether the extractor is available or not. The state `facts_read` of a stream
-says how far its facts are found. Everything between that and `consolidated` is still to be read.
+says how far its facts are found. Everything between that and `consolidated` is still to be read. The streams
+take turns, so that one whose events have to wait doesn't hold up the others.
 """
 
 from collections.abc import Sequence
@@ -32,6 +33,8 @@ class FactWorker(Worker):
         super().__init__("facts")
         self._context = StepContext(tenant, tenant.embedder, tenant.extractor, ConsolidationState())
         self._has_news = False
+        self._last_stream = 0
+        """The root of the stream that was read last."""
 
     def notify(self, records: Sequence[Record]) -> None:
         """Look for consolidated events when consolidation has recorded its progress."""
@@ -79,9 +82,10 @@ class FactWorker(Worker):
         with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
             state = view.scope.columns.state
             facts_read, consolidated = state.get("facts_read", {}), state.get("consolidated", {})
-            stream = next((root for root, dense in list(facts_read.items()) if dense < consolidated.get(root, 0)), 0)
-            if not stream:
+            streams = [root for root, dense in list(facts_read.items()) if dense < consolidated.get(root, 0)]
+            if not streams:
                 return False
+            stream = self._last_stream = min(streams, key=lambda root: (root <= self._last_stream, root))
             context.state.update_entities(view)
             context.state.update_run(view)
             start, end = int(facts_read[stream]) + 1, int(consolidated[stream]) + 1

@@ -12,8 +12,7 @@ from dataclasses import replace
 
 import structlog
 
-from engine.embedding.contract import Embedder
-from engine.embedding.passage_embedding import embed_texts
+from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.lifecycle.alias_proposals import propose_aliases
 from engine.lifecycle.batch import (
     GONE_SOURCE_CODES,
@@ -30,7 +29,7 @@ from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.runs import count_results, start_run
 from engine.lifecycle.similar_memories import find_similar_memories
 from engine.lifecycle.task_proposals import propose_tasks
-from engine.model.commands import Embedding, FoldState, StateInput
+from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Receipt
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap
@@ -77,25 +76,16 @@ def flag_noise(_: StepContext, batch: Batch) -> None:
 
 def embed_events(context: StepContext, batch: Batch) -> None:
     """Add the vectors of the texts. An event whose text the embedder refuses gets none."""
-    if context.embedder and batch.pending:
-        embeddings = _embed_texts(context.embedder, batch.pending, context.state.check_closing)
-        batch.pending = [
-            replace(pending, embedding=embedding) for pending, embedding in zip(batch.pending, embeddings, strict=True)
-        ]
-
-
-def _embed_texts(
-    embedder: Embedder, events: Sequence[PendingEvent], check: Callable[[], Refusal | None]
-) -> list[Embedding | None]:
-    embeddings = embed_texts(embedder, [event_text(pending.event) for pending in events], check)
-    if not isinstance(embeddings, Refusal):
-        return [*embeddings]
-    if is_temporary(embeddings):
-        raise RefusedError(embeddings)
-    if len(events) == 1:
-        log.warning("event not embedded", id=events[0].event.id, problem=str(embeddings))
-        return [None]
-    return [embedding for pending in events for embedding in _embed_texts(embedder, [pending], check)]
+    if not context.embedder:
+        return
+    texts = [event_text(pending.event) for pending in batch.pending]
+    results = unwrap(embed_accepted_texts(context.embedder, texts, context.state.check_closing))
+    embedded_events = []
+    for pending, result in zip(batch.pending, results, strict=True):
+        if isinstance(result, Refusal):
+            log.warning("event not embedded", id=pending.event.id, problem=str(result))
+        embedded_events.append(pending if isinstance(result, Refusal) else replace(pending, embedding=result))
+    batch.pending = embedded_events
 
 
 def write_memories(context: StepContext, batch: Batch) -> None:

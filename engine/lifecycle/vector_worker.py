@@ -12,10 +12,10 @@ import numpy as np
 import structlog
 
 from engine.embedding.contract import Embedder
-from engine.embedding.passage_embedding import embed_texts
+from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.lifecycle.batch import WORKER, PendingEvent, is_temporary
 from engine.lifecycle.similar_memories import relate_memories
-from engine.model.commands import Embedding, RecordVectors, VectorInput
+from engine.model.commands import RecordVectors, VectorInput
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
@@ -123,17 +123,11 @@ class VectorWorker(Worker):
 
     def _embed(self, items: Sequence[tuple[ItemState, str]]) -> list[VectorInput]:
         """Return the vectors of these items, without those whose text the embedder refuses."""
-        embeddings: list[Embedding] | Refusal = (
-            embed_texts(self._embedder, [text for _, text in items]) if items else []
-        )
-        if not isinstance(embeddings, Refusal):
-            return [
-                VectorInput(id=item.id, dense=item.dense, embedding=embedding)
-                for (item, _), embedding in zip(items, embeddings, strict=True)
-            ]
-        if is_temporary(embeddings):
-            raise RefusedError(embeddings)
-        if len(items) == 1:
-            log.warning("item not embedded", id=items[0][0].id, problem=str(embeddings))
-            return []
-        return [vector for item in items for vector in self._embed([item])]
+        results = unwrap(embed_accepted_texts(self._embedder, [text for _, text in items]))
+        vectors = []
+        for (item, _), result in zip(items, results, strict=True):
+            if isinstance(result, Refusal):
+                log.warning("item not embedded", id=item.id, problem=str(result))
+            else:
+                vectors.append(VectorInput(id=item.id, dense=item.dense, embedding=result))
+        return vectors

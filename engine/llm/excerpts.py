@@ -36,7 +36,7 @@ def group_excerpts(events: Iterable[ItemState], max_characters: int) -> Iterator
     group: list[Excerpt] = []
     characters = 0
     for event in events:
-        for excerpt in _split_text(event, max_characters):
+        for excerpt in _split_text(Excerpt(event, 0, len(_text(event))), max_characters):
             if group and characters + len(excerpt.text) > max_characters:
                 yield group
                 group, characters = [], 0
@@ -46,8 +46,14 @@ def group_excerpts(events: Iterable[ItemState], max_characters: int) -> Iterator
         yield group
 
 
-def _split_text(event: ItemState, max_characters: int) -> Iterator[Excerpt]:
-    text, start = _text(event), 0
+def split_excerpt(excerpt: Excerpt) -> list[Excerpt]:
+    """Divide an excerpt into parts with at most two thirds of its text, between sentences if possible."""
+    return list(_split_text(excerpt, (excerpt.end - excerpt.start) * 2 // 3))
+
+
+def _split_text(excerpt: Excerpt, max_characters: int) -> Iterator[Excerpt]:
+    event, start = excerpt.event, excerpt.start
+    text = _text(event)[: excerpt.end]
     while len(text) - start > max_characters:
         window = text[start : start + max_characters]
         match = _UP_TO_SENTENCE.match(window) or _UP_TO_WORD.match(window)

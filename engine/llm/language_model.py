@@ -41,6 +41,7 @@ class LanguageModelOptions(ApiOptions):
     """The requested model and the limits of its use. The fields have the names of the settings in `[llm]`, which
     describe them."""
 
+    temperature: float | None = None
     output_tokens: int
     request_characters: int
     context_characters: int
@@ -52,33 +53,39 @@ class LanguageModelOptions(ApiOptions):
 
 @dataclass(frozen=True, slots=True)
 class Prompt(Generic[Reply]):
-    """What a call asks for: a reply of the type `reply`, which `schema` describes as a JSON schema. `data` is JSON."""
+    """What a call asks for: a reply of the type `reply`, which `schema` describes as a JSON schema. `data` is JSON.
+    `can_be_split`: the caller can ask for it in parts, so it is not sent again after a timeout."""
 
     instructions: str
     data: str
     reply: type[Reply]
     schema: Mapping[str, Any]
+    can_be_split: bool = False
 
 
 class _Dialect(NamedTuple):
-    """How a server takes a request: the name of the limit for the output, other parameters, and whether it supports
+    """How a server takes a request: the name of the limit for the output, and whether it supports a temperature and
     structured output."""
 
     limit_name: str
-    parameters: Mapping[str, Any]
+    has_temperature: bool
     has_structured_output: bool
 
 
 _DIALECTS = (
-    _Dialect("max_tokens", {"temperature": 0}, has_structured_output=True),
+    _Dialect("max_tokens", has_temperature=True, has_structured_output=True),
     # OpenAI's reasoning models refuse `max_tokens`, and any temperature.
-    _Dialect("max_completion_tokens", {}, has_structured_output=True),
-    _Dialect("max_tokens", {"temperature": 0}, has_structured_output=False),
+    _Dialect("max_completion_tokens", has_temperature=False, has_structured_output=True),
+    _Dialect("max_tokens", has_temperature=True, has_structured_output=False),
 )
 """In the order in which they are tried. A server rejects parameters that it doesn't support, or ignores them."""
 _REJECTION_CODE = "LLM_REFUSED"
 _UNCLEAR_CODES = frozenset({_REJECTION_CODE, "LLM_LATE", "LLM_ANSWER"})
 """Failures that may be due to the text, the dialect or the API. Another call, with a short text, tells which."""
+_FLAGGED = Failure(
+    _NAMES.problem("FLAGGED", "the moderation of the language model API refuses this text", "use another `llm.model`"),
+    is_text_fault=True,
+)
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,6 +108,8 @@ class LanguageModel:
         self.name = options.model
         self.daily_budget = DailyBudget(options.calls_per_day, options.tokens_per_day, clock)
         self._client = ApiClient(_NAMES, options, clock, key, sleep)
+        self.reply_count = 0
+        """Valid replies so far, without those to probes."""
         self._dialect = _DIALECTS[0]
         self._repeats_schema = False
         """Whether the instructions have the schema too, because the server seems to ignore the parameter for it."""
@@ -115,16 +124,16 @@ class LanguageModel:
         self._client.close()
 
     def complete(self, prompt: Prompt[Reply], budget: UsageBudget) -> Reply | Failure:
-        """Return the reply to a prompt."""
+        """Return the reply to a prompt. A failure is the fault of the text if the API answers a probe meanwhile."""
         dialect = self._dialect
         result = self._client.retry(partial(self._call, prompt, dialect, budget))
-        if not isinstance(result, Failure) or result.problem.code not in _UNCLEAR_CODES:
+        if not isinstance(result, Failure) or not (result.problem.code in _UNCLEAR_CODES or result.is_forbidden):
             return result
         accepted_dialect = self._find_dialect(prompt, budget)
         if isinstance(accepted_dialect, Failure):
-            return replace(result, is_text_fault=accepted_dialect.is_text_fault)
+            return replace(result, is_text_fault=False)
         if accepted_dialect is dialect:
-            return replace(result, is_text_fault=True)
+            return _FLAGGED if result.is_forbidden else replace(result, is_text_fault=True)
         self._dialect = accepted_dialect
         return self._client.retry(partial(self._call, prompt, accepted_dialect, budget))
 
@@ -132,27 +141,33 @@ class LanguageModel:
         """Return the dialect in which the server accepts a short text, or the failure if it accepts none."""
         probe = replace(prompt, instructions="Reply with the shortest valid JSON.", data="{}")
         for dialect in sorted(_DIALECTS, key=lambda dialect: dialect is not self._dialect):
-            result = self._client.retry(partial(self._send, probe, dialect, budget))
+            result = self._client.retry(partial(self._send, probe, dialect, budget, is_probe=True))
             if isinstance(result, _Completion):
                 return dialect
             failure = result
             if failure.problem.code != _REJECTION_CODE:
                 return failure
-        return replace(failure, is_text_fault=False)
+        return failure
 
     # One call
 
     def _call(self, prompt: Prompt[Reply], dialect: _Dialect, budget: UsageBudget) -> Reply | Failure:
         completion = self._send(prompt, dialect, budget)
         if isinstance(completion, Failure):
-            return completion
+            is_too_long = prompt.can_be_split and completion.problem.code == "LLM_LATE"
+            return replace(completion, can_retry=False) if is_too_long else completion
         reply = _parse_reply(completion, prompt.reply)
         self._repeats_schema |= isinstance(reply, Failure) and reply.can_retry
+        self.reply_count += not isinstance(reply, Failure)
         return reply
 
-    def _send(self, prompt: Prompt[Reply], dialect: _Dialect, budget: UsageBudget) -> _Completion | Failure:
+    def _send(
+        self, prompt: Prompt[Reply], dialect: _Dialect, budget: UsageBudget, *, is_probe: bool = False
+    ) -> _Completion | Failure:
         instructions = prompt.instructions
-        parameters = {dialect.limit_name: self.options.output_tokens, **dialect.parameters}
+        parameters: dict[str, Any] = {dialect.limit_name: self.options.output_tokens}
+        if dialect.has_temperature and self.options.temperature is not None:
+            parameters["temperature"] = self.options.temperature
         if dialect.has_structured_output:
             json_schema = {"name": "reply", "strict": True, "schema": prompt.schema}
             parameters["response_format"] = {"type": "json_schema", "json_schema": json_schema}
@@ -160,7 +175,7 @@ class LanguageModel:
             instructions += f"\n\nReply with JSON alone, of this JSON schema:\n{orjson.dumps(prompt.schema).decode()}"
         input_tokens = len((instructions + prompt.data).encode()) // BYTES_PER_TOKEN
         reserved_tokens = input_tokens + self.options.output_tokens
-        if failure := budget.reserve(reserved_tokens):
+        if failure := budget.reserve(reserved_tokens, is_probe=is_probe):
             return failure
         estimate = ModelUsage(1, input_tokens, 0)
         result = self._client.request(
@@ -172,6 +187,7 @@ class LanguageModel:
             ),
             lambda body: _parse_response(body, estimate),
             _EXTRA_BYTES + self.options.output_tokens * _BYTES_PER_OUTPUT_TOKEN,
+            is_probe=is_probe,
         )
         if isinstance(result, Failure):
             budget.settle(reserved_tokens, estimate if result.is_billed else ModelUsage(int(result.is_sent)))
@@ -185,8 +201,8 @@ def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
     try:
         response = orjson.loads(body)
         choice = response["choices"][0]
-        text = choice["message"]["content"] or ""
-    except (orjson.JSONDecodeError, LookupError, TypeError):
+        text = "" if choice.get("finish_reason") == "content_filter" else choice["message"]["content"] or ""
+    except (orjson.JSONDecodeError, LookupError, TypeError, AttributeError):
         text = None
     if not isinstance(text, str):
         what = "the response of the language model API has no text"
@@ -204,6 +220,8 @@ def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
 
 def _parse_reply(completion: _Completion, reply: type[Reply]) -> Reply | Failure:
     """Return the reply in a text. Some models write their thoughts before it, or put it into a code block."""
+    if completion.finish_reason == "content_filter":
+        return _FLAGGED
     if completion.finish_reason == "length":
         hint = "raise `llm.output_tokens`, or lower `llm.request_characters`"
         return Failure(_NAMES.problem("CUT", "the reply of the language model was cut off", hint), is_text_fault=True)

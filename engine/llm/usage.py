@@ -33,12 +33,14 @@ class UsageBudget:
             self.usage.output_tokens - earlier.output_tokens,
         )
 
-    def reserve(self, tokens: int) -> Failure | None:
-        """Reserve a call with up to this many tokens, or return a failure if it could exceed a limit."""
+    def reserve(self, tokens: int, *, is_probe: bool = False) -> Failure | None:
+        """Reserve a call with up to this many tokens, or return a failure if it could exceed a limit. A probe may
+        exceed those of a segment: without it, a failure of the API could be taken for one of the text."""
+        is_limited = not (is_probe and self._period == "segment")
         with self._lock:
-            if self.usage.calls + self._reserved_calls >= self._max_calls:
+            if is_limited and self.usage.calls + self._reserved_calls >= self._max_calls:
                 return self._limit_failure("calls", self._max_calls)
-            if self.tokens + self._reserved_tokens + tokens > self._max_tokens:
+            if is_limited and self.tokens + self._reserved_tokens + tokens > self._max_tokens:
                 return self._limit_failure("tokens", self._max_tokens)
             self._reserved_calls += 1
             self._reserved_tokens += tokens
@@ -88,9 +90,9 @@ class DailyBudget(UsageBudget):
         super().__init__("day", max_calls, max_tokens)
         self._clock, self._day = clock, 0
 
-    def reserve(self, tokens: int) -> Failure | None:
+    def reserve(self, tokens: int, *, is_probe: bool = False) -> Failure | None:
         day = self._clock.now() // _DAY
         with self._lock:
             if day != self._day:
                 self._day, self.usage = day, ModelUsage()
-        return super().reserve(tokens)
+        return super().reserve(tokens, is_probe=is_probe)

@@ -15,13 +15,15 @@ from dataclasses import dataclass
 from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, Any, TypeVar
 
+import orjson
+
 from engine.clock import Clock
 from engine.openai_api.circuit_breaker import CircuitBreaker, PauseRules
 from engine.openai_api.failure import ApiNames, Failure
 from memql.errors import Reason, Refusal
 
 if TYPE_CHECKING:
-    from openai import APIResponse, APIStatusError, OpenAI
+    from openai import APIResponse, OpenAI
 
 T = TypeVar("T")
 
@@ -32,6 +34,11 @@ MAX_PAUSE_SECONDS = 86_400.0
 """Longest wait that an API can ask for."""
 _CLOSING_INTERVAL = 0.05
 """Seconds between two checks whether the client was closed during a request."""
+_ERROR_STATUSES = {
+    "invalid_api_key": 401, "model_not_found": 404, "rate_limit_exceeded": 429, "context_length_exceeded": 400,
+    "content_filter": 400, "invalid_request_error": 400,
+}  # fmt: skip
+"""The statuses of errors that have a name instead of a number. Others count as failures of the API."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -137,12 +144,18 @@ class ApiClient:
 
     # One request
 
-    def request(self, send: Send, parse: Callable[[bytes], T | Failure], max_bytes: int) -> T | Failure:
-        """Send one request, and return what `parse` finds in the response, which may have up to `max_bytes`."""
-        if pause := self._breaker.check():
+    def request(
+        self, send: Send, parse: Callable[[bytes], T | Failure], max_bytes: int, *, is_probe: bool = False
+    ) -> T | Failure:
+        """Send one request, and return what `parse` finds in the response, which may have up to `max_bytes`.
+
+        A probe has a harmless text, and follows a failure to find out whether the texts caused it. It is sent during a
+        pause too: otherwise a text whose failures cause the pause would cause the next one as well, forever.
+        """
+        if not is_probe and (pause := self._breaker.check()):
             return pause
         result = self._await_response(send, max_bytes)
-        parsed = result if isinstance(result, Failure) else parse(result)
+        parsed = result if isinstance(result, Failure) else self._explain_error_body(result) or parse(result)
         if isinstance(parsed, Failure):
             self._breaker.record_failure(parsed)
         else:
@@ -186,7 +199,8 @@ class ApiClient:
             with send(client, dict.fromkeys(omitted_headers, openai.omit)) as response:
                 return self._read_body(response, max_bytes, deadline)
         except openai.APIStatusError as error:
-            return self._explain_status(error)
+            retry_after = _retry_after(error.response.headers, self._clock)
+            return self._explain_status(error.status_code, error.code, retry_after)
         except openai.APITimeoutError:
             return self._timeout_failure()
         except openai.APIConnectionError:
@@ -218,14 +232,36 @@ class ApiClient:
             self._names.problem("LATE", what, "try again later, or raise the timeout"), can_retry=True, is_billed=True
         )
 
-    def _explain_status(self, error: "APIStatusError") -> Failure:
-        """Return the failure that an HTTP status stands for."""
+    def _explain_error_body(self, body: bytes) -> Failure | None:
+        """Return the failure that a response with status 200 reports, or None. Gateways such as OpenRouter send the
+        status before the model has replied, and an error with its own status afterwards."""
+        try:
+            response = orjson.loads(body) if b'"error"' in body else None
+        except orjson.JSONDecodeError:
+            return None
+        match response:
+            case {"error": error} | {"choices": [{"error": error}, *_]} if error:
+                details = error if isinstance(error, dict) else {}
+            case {"choices": [{"finish_reason": "error"}, *_]}:
+                details = {}
+            case _:
+                return None
+        code = str(details.get("code"))
+        if code.isascii() and code.isdigit() and len(code) == 3 and code >= "400":
+            return self._explain_status(int(code), code)
+        return self._explain_status(
+            _ERROR_STATUSES.get(code) or _ERROR_STATUSES.get(str(details.get("type")), 502), code
+        )
+
+    def _explain_status(self, status: int, code: str | None, retry_after: float = 0.0) -> Failure:
+        """Return the failure that an HTTP status stands for. `code` is that of the error in the response."""
         names = self._names
-        status, retry_after = error.status_code, _retry_after(error.response.headers, self._clock)
         if status in (401, 403):
             what = f"the {names.title} {'does not accept the key' if self._key else 'requires a key'}"
-            return Failure(names.problem("KEY", what, f"set {names.key_variable} to a key of this API"))
-        if status == 402 or error.code == "insufficient_quota":
+            return Failure(
+                names.problem("KEY", what, f"set {names.key_variable} to a key of this API"), is_forbidden=status == 403
+            )
+        if status == 402 or code == "insufficient_quota":
             what, hint = f"the quota of the {names.title} is used up", "check your account with the provider"
             return Failure(names.problem("QUOTA", what, hint))
         if status == 404:

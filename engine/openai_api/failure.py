@@ -30,7 +30,8 @@ class Failure:
 
     `retry_after`: the seconds that the API asks to wait. `is_sent`: the API may have received the request. `is_billed`:
     it may cost money nevertheless. `is_text_fault`: the cause is the texts and not the API, so requests with other
-    texts may succeed.
+    texts may succeed. `is_forbidden`: the status was 403, which APIs send for a key without permission and for a text
+    that their moderation has flagged; only a request with another text tells which.
     """
 
     problem: Problem
@@ -40,6 +41,7 @@ class Failure:
     is_sent: bool = True
     is_billed: bool = False
     is_text_fault: bool = False
+    is_forbidden: bool = False
 
     @property
     def refusal(self) -> Refusal:

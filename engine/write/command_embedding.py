@@ -3,32 +3,40 @@
 Events and entities are not embedded here: memories are made from events, and an entity is found by its name.
 """
 
+import structlog
+
 from engine.embedding.contract import Embedder
-from engine.embedding.passage_embedding import embed_texts
+from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.limits import Limits
 from engine.model.commands import AddItem, Command, Curate, NewItem, ReviseItem
 from memql.catalog.catalog import Catalog
 from memql.errors import Refusal
 from memql.types.values import check_text
 
+log = structlog.get_logger(__name__)
+
 _NOT_EMBEDDED = ("Event", "Entity", "Stream")
 
 
 def embed_command(command: Command, catalog: Catalog, embedder: Embedder | None, limits: Limits) -> Command | Refusal:
     """Return the command with the vector of its text added, if it sets a text and has no vector; a refusal if the
-    embedder is not available. The steps of a statement are embedded together."""
+    embedder is not available. The steps of a statement are embedded together. A text that the embedder
+    rejects is written without a vector, and found by its words."""
     if embedder is None:
         return command
     steps = command.steps if isinstance(command, Curate) else (command,)
     texts_by_step = {index: text for index, step in enumerate(steps) if (text := _text_to_embed(step, catalog, limits))}
     if not texts_by_step:
         return command
-    embeddings = embed_texts(embedder, list(texts_by_step.values()))
+    embeddings = embed_accepted_texts(embedder, list(texts_by_step.values()))
     if isinstance(embeddings, Refusal):
         return embeddings
     embedded_steps = list(steps)
     for index, embedding in zip(texts_by_step, embeddings, strict=True):
-        embedded_steps[index] = embedded_steps[index].model_copy(update={"embedding": embedding})
+        if isinstance(embedding, Refusal):
+            log.warning("text not embedded", command=type(steps[index]).__name__, problem=str(embedding))
+        else:
+            embedded_steps[index] = steps[index].model_copy(update={"embedding": embedding})
     return (
         command.model_copy(update={"steps": tuple(embedded_steps)})
         if isinstance(command, Curate)

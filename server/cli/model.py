@@ -1,6 +1,7 @@
 """The command `memql model try`: find the facts in a text with the language model of the settings. It opens no tenant,
 so a server may run at the same time."""
 
+from dataclasses import replace
 from typing import Annotated
 
 import typer
@@ -52,4 +53,4 @@ def try_model(
         err=True,
     )
     if extraction.rejections:
-        exit_with_problems(extraction.rejections)
+        exit_with_problems([replace(problem, place="") for problem in extraction.rejections])  # There is no event.

@@ -13,8 +13,11 @@ class LanguageModelSettings(BaseModel):
     http://127.0.0.1:11434/v1. Its key is read from the variable MEMQL_LLM_KEY, or OPENAI_API_KEY for OpenAI itself."""
     model: str = Field("gpt-4.1-mini", min_length=1)
     """Model that the API uses."""
+    temperature: float | None = Field(None, ge=0, le=2)
+    """Temperature of the model; with none the API chooses it. 0 gives the most repeatable facts, but makes some models,
+    such as Qwen3, repeat themselves endlessly."""
     request_characters: int = Field(12_000, ge=100)
-    """Maximum length of the texts in which one call finds facts. Longer segments take several calls, since models
+    """Maximum length of the texts in which one call finds facts. Longer ones take several calls, since models
     overlook more in long texts."""
     context_characters: int = Field(4_000, ge=0)
     """Maximum length of the earlier texts that a call gets, to understand what "she" or "there" means."""
@@ -31,9 +34,10 @@ class LanguageModelSettings(BaseModel):
     rest_seconds: float = Field(60, ge=0)
     """Time for which the circuit breaker stays open, before one call tests whether the API has recovered."""
     calls_per_segment: int = Field(20, ge=1)
-    """Maximum number of calls for one segment of events, with all attempts. The rest of a longer text is not read."""
+    """Maximum number of calls for one segment, with all attempts: the events that are read together, or one long
+    event. Several events are then read in halves; the rest of a single one is skipped, and logged."""
     tokens_per_segment: int = Field(200_000, ge=1_000)
-    """Maximum number of tokens, input and output, for one segment of events."""
+    """Maximum number of tokens, input and output, for one segment."""
     calls_per_day: int = Field(5_000, ge=1)
     """Maximum number of calls of one process in a day (UTC), for all tenants, so that a runaway client does not end up
     on the bill. Further events wait for the next day."""

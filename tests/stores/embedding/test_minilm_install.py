@@ -14,7 +14,7 @@ from pathlib import Path
 import pytest
 
 from engine.embedding.minilm import FILES, VOCABULARY, WEIGHTS, MiniLM
-from engine.embedding.minilm_install import LOCK, REPOSITORY, WORK, check_installation, install
+from engine.embedding.minilm_install import LOCK, REPOSITORY, REVISION, WORK, check_installation, install
 from memql.errors import Refusal
 from tests.harness.minilm_model import MODEL, needs_model
 from tests.harness.repository import ROOT
@@ -47,13 +47,15 @@ def target(tmp_path: Path) -> Path:
 
 @contextmanager
 def serve_hub(model_file: Path) -> Iterator[str]:
-    """Serve the files beside `model_file` like a model hub, and that file as the weights."""
+    """Serve the files beside `model_file` like a model hub, and that file as the weights. It has the weights only in
+    the main branch, as a mirror may, and the other files only at the fixed revision."""
 
     class Hub(BaseHTTPRequestHandler):
         def do_HEAD(self) -> None:
             name = self.path.rpartition("/")[2]
             file = model_file if name == WEIGHTS else model_file.parent / name
-            is_expected = self.path == f"/{REPOSITORY}/resolve/main/{name}" and file.exists()
+            revision = "main" if name == WEIGHTS else REVISION
+            is_expected = self.path == f"/{REPOSITORY}/resolve/{revision}/{name}" and file.exists()
             self.send_response(200 if is_expected else 404)
             self.send_header("Content-Length", str(file.stat().st_size if is_expected else 0))
             self.send_header("ETag", f'"{40 * "a"}"')
@@ -84,7 +86,7 @@ def run_installation(target: Path, hub: str, **variables: str) -> subprocess.Com
         "--set",
         f"embedding.minilm_directory={target}",
     ]
-    environment = {**os.environ, "HF_ENDPOINT": hub, **variables}
+    environment = {**os.environ, "HF_ENDPOINT": hub, "HF_HUB_CACHE": str(target.parent / "cache"), **variables}
     return subprocess.run(command, check=False, env=environment, cwd=ROOT, capture_output=True, text=True, timeout=60)
 
 
@@ -132,9 +134,25 @@ def test_failed_download_is_reported_with_an_alternative(target: Path, tmp_path:
     assert "has another model.safetensors than the published one" in other_file
     for text in (no_model, offline):
         assert "EMBEDDER_UNREACHABLE" in text
-        assert "can't be reached, or lacks sentence-transformers/all-MiniLM-L6-v2" in text
+        assert "lacks sentence-transformers/all-MiniLM-L6-v2" in text
         assert "memql embedder install --from PATH" in text
+    assert "HF_HUB_OFFLINE is set" in offline
     assert not file_names(target)
+
+
+@needs_model
+@pytest.mark.slow
+def test_model_is_copied_from_the_cache_of_the_hub_when_offline(target: Path) -> None:
+    """Of several snapshots, the one with the published files is used."""
+    snapshots = target.parent / "cache" / "models--sentence-transformers--all-MiniLM-L6-v2" / "snapshots"
+    for folder in ("0a", "1b"):
+        (snapshots / folder).mkdir(parents=True)
+        (snapshots / folder / WEIGHTS).symlink_to(MODEL / WEIGHTS)
+    (snapshots / "0a" / VOCABULARY).write_bytes(b" " * FILES[VOCABULARY].size)
+    (snapshots / "1b" / VOCABULARY).symlink_to(MODEL / VOCABULARY)
+    result = run_installation(target, "http://127.0.0.1:9", HF_HUB_OFFLINE="1")
+    assert result.returncode == 0, result.stderr
+    assert check_installation(target) is None
 
 
 def test_source_without_the_model_is_refused(target: Path, tmp_path: Path) -> None:

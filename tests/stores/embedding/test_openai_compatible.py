@@ -185,12 +185,9 @@ def test_number_of_attempts_is_limited(
     ("responder", "code"),
     [
         (status_response(401), "EMBEDDER_KEY"),
-        (status_response(403), "EMBEDDER_KEY"),
         (status_response(402), "EMBEDDER_QUOTA"),
         (status_response(429, {"code": "insufficient_quota"}), "EMBEDDER_QUOTA"),
         (status_response(404), "EMBEDDER_MODEL"),
-        (status_response(400), "EMBEDDER_REFUSED"),
-        (status_response(413), "EMBEDDER_REFUSED"),
         (vector_response([1.0] * 7, [1.0] * 7), "EMBEDDER_ANSWER"),
         (vector_response([1.0] * WIDTH), "EMBEDDER_ANSWER"),
         (vector_response(*[[1.0] * WIDTH] * 3), "EMBEDDER_ANSWER"),
@@ -205,9 +202,7 @@ def test_number_of_attempts_is_limited(
         (raw_response(b"[]"), "EMBEDDER_ANSWER"),
         (oversized_response, "EMBEDDER_ANSWER"),
     ],
-    ids=(
-        "401 403 402 quota 404 400 413 narrow fewer more zero huge null text nested base64 duplicate empty list long"
-    ).split(),
+    ids=("401 402 quota 404 narrow fewer more zero huge null text nested base64 duplicate empty list long").split(),
 )
 def test_permanent_failure_is_not_retried(
     create_embedder: EmbedderFactory, api: Api, responder: Responder, code: str
@@ -359,7 +354,7 @@ def test_one_request_tests_the_api_after_a_pause(create_embedder: EmbedderFactor
 def test_rejected_texts_do_not_pause_requests(create_embedder: EmbedderFactory, api: Api) -> None:
     """One invalid text must not affect other callers."""
     remote = create_embedder(breaker_failures=1)
-    api.script.extend([status_response(400), status_response(400)])
+    api.script.extend([status_response(400), valid_response] * 2)
     assert expect_refusal(remote.embed(["a"])) == "EMBEDDER_REFUSED"
     assert expect_refusal(remote.embed(["a"])) == "EMBEDDER_REFUSED"
     assert isinstance(remote.embed(["b"]), np.ndarray)

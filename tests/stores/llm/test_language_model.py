@@ -104,7 +104,7 @@ def test_model_gets_data_a_schema_and_no_tools(model: LanguageModel, api: Api) -
     (request,) = api.requests
     assert request.path == "/v1/chat/completions"
     assert request.headers["authorization"] == f"Bearer {KEY}"
-    assert request.body.keys() == {"model", "messages", "max_tokens", "temperature", "response_format"}
+    assert request.body.keys() == {"model", "messages", "max_tokens", "response_format"}
     assert [message["content"] for message in request.body["messages"]] == [PROMPT.instructions, PROMPT.data]
     assert request.body["response_format"]["json_schema"]["schema"] == PROMPT.schema
 

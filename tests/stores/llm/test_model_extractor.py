@@ -218,7 +218,8 @@ def test_long_text_takes_several_calls(create_extractor: ExtractorFactory, api: 
     extraction = extract(create_extractor(**options, calls_per_segment=4), text)
     assert len(extraction.facts) == 4
     assert len(api.requests) == extraction.usage.calls == 4
-    assert [problem.place for problem in extraction.rejections] == ["llm.calls_per_segment"]
+    (problem,) = extraction.rejections
+    assert (problem.place, "`llm.calls_per_segment`" in problem.message) == ("evt_0", True)
 
 
 def test_reply_that_was_cut_off_is_requested_in_halves(create_extractor: ExtractorFactory, api: Api) -> None:
