@@ -1,5 +1,7 @@
 """The command `memql mcp`: give a language model access to the memory, by the Model Context Protocol."""
 
+import asyncio
+import os
 import signal
 import subprocess
 import sys
@@ -7,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import AsyncExitStack, contextmanager
 from typing import TYPE_CHECKING, Any
 
-from server.cli.options import ConnectionOptions, exit_with_problems
+from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 
 if TYPE_CHECKING:
     from memql.errors import Refusal
@@ -50,7 +52,18 @@ async def _serve(connection: ConnectionOptions) -> "Refusal | None":
         session = _Session(connection, stack)
         if refusal := await session.connect():
             return refusal
-        await create_mcp_server(session.execute).run_stdio_async()
+        serving = asyncio.create_task(create_mcp_server(session.execute).run_stdio_async())
+        stop = asyncio.Event()
+        for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
+            asyncio.get_running_loop().add_signal_handler(number, stop.set)
+        serving.add_done_callback(lambda _: stop.set())
+        await stop.wait()
+        is_signalled = serving.cancel()
+    if is_signalled:
+        # The SDK reads the input on a thread that can't be interrupted. Its task, and the interpreter when it exits,
+        # would wait for the next line. Everything of ours is closed by now.
+        os._exit(ExitCode.OK)
+    serving.result()
     return None
 
 

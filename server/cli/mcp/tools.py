@@ -6,14 +6,15 @@ from typing import Annotated, Any, TypeAlias
 
 import orjson
 from mcp.server.mcpserver import MCPServer
-from mcp.server.mcpserver.exceptions import ToolError
+from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError, ToolError
 from mcp.types import ToolAnnotations
-from pydantic import BaseModel, Field
+from pydantic import Field
 
 from memql.errors import Reason, Refusal
 from server import __version__
 from server.auth.identity import Scope
 from server.cli.connection import ERROR_FIELDS, build_mutation, parse_refusal
+from server.cli.mcp.strict_server import StrictArguments, StrictServer
 
 Executor: TypeAlias = Callable[..., Awaitable[dict[str, Any] | Refusal]]
 """Runs a GraphQL operation with the given variables."""
@@ -63,20 +64,24 @@ _PROPOSAL = "... on ProposePayload { proposal { id } }"
 _PROPOSAL_NOTE = "This is a proposal. It takes effect when a person accepts it."
 
 
-class Message(BaseModel):
+class _MissingItemError(ToolError):
+    """There is no such item. For a resource, the protocol has an error code for this."""
+
+
+class Message(StrictArguments):
     """One thing that was said or done."""
 
     content: str = Field(description="What was said or done, word for word.")
     author: str | None = Field(None, description="Who said or did it.")
     role: str | None = Field(None, description="Role of the author: user, assistant or tool.")
-    time: str | None = Field(None, description="When, such as 2026-05-02T09:00:00Z. Default: now.")
+    time: str | None = Field(
+        None, description="When, with the offset of the speaker, such as 2026-05-02T09:00:00+02:00. Default: now."
+    )
 
 
 def create_mcp_server(execute: Executor) -> MCPServer[Any]:
     """Return a server whose tools send their requests to `execute`."""
-    server: MCPServer[Any] = MCPServer(
-        "memql", title="MemQL", instructions=INSTRUCTIONS, version=__version__, log_level="WARNING"
-    )
+    server = StrictServer("memql", title="MemQL", instructions=INSTRUCTIONS, version=__version__, log_level="WARNING")
     reads = ToolAnnotations(read_only_hint=True, open_world_hint=False)
     adds = ToolAnnotations(read_only_hint=False, destructive_hint=False, open_world_hint=False)
     changes = ToolAnnotations(read_only_hint=False, destructive_hint=True, open_world_hint=False)
@@ -145,7 +150,7 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
         an entity to the facts about it."""
         node = (await request(_SHOW, id=item))["node"] or (await request(_SHOW_ENTITY, name=item))["entity"]
         if node is None:
-            raise ToolError(f"there is no item {item}, or you may not see it; `search` finds the IDs of items")
+            raise _MissingItemError(f"there is no item {item}, or you may not see it; `search` finds the IDs of items")
         return _to_json(_shorten(node))
 
     @server.tool(annotations=reads)
@@ -235,7 +240,12 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
     @server.resource("memql://items/{item}", title="Item", mime_type="application/json")
     async def read_item(item: str) -> str:
         """An item with its history, relations and sources."""
-        return await show(item)
+        try:
+            return await show(item)
+        except _MissingItemError as error:
+            raise ResourceNotFoundError(str(error)) from None
+        except ToolError as error:
+            raise ResourceError(str(error)) from None
 
     return server
 

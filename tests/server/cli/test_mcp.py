@@ -2,6 +2,7 @@
 
 import asyncio
 import re
+import subprocess
 import sys
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
@@ -10,9 +11,9 @@ from typing import Any
 
 import orjson
 import pytest
-from mcp import Client
+from mcp import Client, MCPError
 from mcp.client.stdio import StdioServerParameters
-from mcp.types import TextContent, TextResourceContents
+from mcp.types import INVALID_PARAMS, TextContent, TextResourceContents
 
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
 from server.cli.mcp.tools import create_mcp_server
@@ -113,3 +114,44 @@ def test_every_tool_is_documented() -> None:
     tools = asyncio.run(create_mcp_server(execute).list_tools())
     documented_tools = re.findall(r"^\| `(\w+)` \|", (ROOT / "docs" / "MCP.md").read_text(), re.MULTILINE)
     assert [tool.name for tool in tools] == documented_tools
+
+
+async def find_nothing(document, **variables):
+    assert document.lstrip().startswith("query ($"), "nothing is written"
+    return {"node": None, "entity": None}
+
+
+@pytest.mark.asyncio
+async def test_unknown_arguments_are_refused_by_name():
+    """That holds for every tool and for the events of `record_events`, and the schemas say so."""
+    async with Client(create_mcp_server(find_nothing)) as client:
+        application = Application(client)
+        error = await application.call_and_fail("remember_task", title="Mow", due_date="2031-05-02", who="Kim")
+        assert re.search(r"no argument `due_date`.*`who`.*title, due, assignee, depends_on", error)
+        error = await application.call_and_fail("record_events", stream="s", events=[{"content": "Hi", "name": "Kim"}])
+        assert re.search(r"events\.0.*no argument `name`.*content, author, role, time", error, re.DOTALL)
+        for tool in (await client.list_tools()).tools:
+            assert tool.input_schema["additionalProperties"] is False
+            assert "no argument `extra`" in await application.call_and_fail(tool.name, extra=1)
+
+
+@pytest.mark.asyncio
+async def test_missing_resource_is_an_error_of_the_parameters():
+    async with Client(create_mcp_server(find_nothing)) as client:
+        with pytest.raises(MCPError, match="there is no item mem_1") as error:
+            await client.read_resource("memql://items/mem_1")
+    assert error.value.code == INVALID_PARAMS
+
+
+@pytest.mark.slow
+def test_signal_ends_the_command_and_its_server_while_the_input_is_open(tmp_path):
+    command = [sys.executable, "-m", "server.cli", "mcp", "--data", str(tmp_path), "--set", "embedder=none"]
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd=ROOT) as process:
+        process.stdin.write(b'{"jsonrpc": "2.0", "id": 1, "method": "ping"}\n')
+        process.stdin.flush()
+        assert orjson.loads(process.stdout.readline())["id"] == 1
+        process.terminate()
+        assert process.wait(30) == 0
+    lock = DirectoryLock.acquire(tmp_path, "test")
+    assert not isinstance(lock, DirectoryInUse), "the server has ended"
+    lock.close()

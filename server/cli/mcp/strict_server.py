@@ -1,0 +1,61 @@
+"""A server of the Model Context Protocol that refuses unknown arguments of tools.
+
+The SDK ignores them. A model that writes `due_at` for `due` would be told that its task was added, without a date.
+"""
+
+from collections.abc import Collection, Iterable
+from typing import Any
+
+from mcp.server.mcpserver import Context, MCPServer
+from mcp.server.mcpserver.exceptions import ToolError
+from mcp.types import CallToolResult, InputRequiredResult, Tool
+from pydantic import BaseModel, ConfigDict, model_validator
+
+from memql.errors import suggest_name
+
+
+class StrictServer(MCPServer[Any]):
+    """Declares that tools have no further arguments, and runs none that is called with one."""
+
+    async def list_tools(self) -> list[Tool]:
+        tools = await super().list_tools()
+        return [
+            tool.model_copy(update={"input_schema": {**tool.input_schema, "additionalProperties": False}})
+            for tool in tools
+        ]
+
+    async def call_tool(
+        self, name: str, arguments: dict[str, Any], context: Context[Any, Any] | None = None
+    ) -> CallToolResult | InputRequiredResult:
+        tool = next((tool for tool in await self.list_tools() if tool.name == name), None)
+        if tool and (message := _describe_unknown_names(arguments, tool.input_schema["properties"], f"`{name}`")):
+            raise ToolError(message)
+        return await super().call_tool(name, arguments, context)
+
+
+class StrictArguments(BaseModel):
+    """The base of objects inside the arguments of a tool, which refuse unknown fields in the same words."""
+
+    model_config = ConfigDict(extra="forbid")
+
+    @model_validator(mode="before")
+    @classmethod
+    def _check_names(cls, data: object) -> object:
+        if isinstance(data, dict) and (message := _describe_unknown_names(data, cls.model_fields, "this object")):
+            raise ValueError(message)
+        return data
+
+
+def _describe_unknown_names(names: Iterable[str], known_names: Collection[str], subject: str) -> str:
+    """Return an error that lists the unknown names and the known ones; an empty text if all are known."""
+    descriptions = [
+        f"`{name[:80]}` ({hint})" if (hint := suggest_name(name, known_names)) else f"`{name[:80]}`"
+        for name in names
+        if name not in known_names
+    ]
+    if not descriptions:
+        return ""
+    return (
+        f"UNKNOWN_ARGUMENT: {subject} has no argument {', '.join(descriptions)}, so nothing was done; "
+        f"its arguments are {', '.join(known_names)}"
+    )
