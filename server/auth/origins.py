@@ -61,6 +61,19 @@ def is_cross_site(headers: Headers) -> bool:
     return is_marked_cross_site(headers) or (origin is not None and not is_same_origin(origin, headers.get("host", "")))
 
 
+def may_be_forged(headers: Headers) -> bool:
+    """Return whether a link, an image or a script of any website can have made a browser send this GET request.
+
+    Such a request has no `Origin` header, which `is_origin_allowed` would check. Current browsers say where it comes
+    from; for older ones, only credentials prove that it is no such request. Other programs follow no links.
+    """
+    if "origin" in headers:
+        return False
+    if "sec-fetch-site" in headers:
+        return headers["sec-fetch-site"] != "same-origin"
+    return headers.get("user-agent", "").startswith("Mozilla/") and "authorization" not in headers
+
+
 def is_marked_cross_site(headers: Headers) -> bool:
     """Return whether the browser says that the page is of another origin. This also works behind a proxy that changes
     the `Host` header."""

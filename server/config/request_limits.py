@@ -51,8 +51,8 @@ class RequestLimits(BaseModel):
     """Who may request the GraphQL schema, and receives suggestions for misspelled names. Clients are generated from
     `schema.graphql` and need neither, and the response with the whole schema is large."""
     documents: Path | None = None
-    """Manifest of trusted documents, or a directory of manifests. Clients may request them by `documentId`, and by
-    GET."""
+    """Manifest of trusted documents, or a directory of manifests. Clients may request them by `documentId`, or as
+    persisted queries."""
     documents_only: bool = False
     """Accept only trusted documents, for servers on the open internet. Administrators may send any document."""
     rows: int = Field(10_000, ge=1)

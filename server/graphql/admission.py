@@ -19,13 +19,20 @@ from memql.errors import Problem, Reason, Refusal
 from server.auth.identity import LOCAL, Identity, Scope
 from server.config.request_limits import RequestLimits
 from server.graphql.context import SESSION_POSITION, Context
-from server.graphql.execution.documents import DocumentRegistry, PreparedDocument, invalid_document
+from server.graphql.execution.documents import (
+    PERSISTED_QUERY,
+    PLACEHOLDER,
+    UNKNOWN_DOCUMENT,
+    DocumentRegistry,
+    PreparedDocument,
+    invalid_document,
+)
 from server.graphql.execution.executor.mutations import PreparedMutation
 from server.graphql.policy.cost_rates import RateLimiter
 from server.graphql.policy.deadline import Deadline
 from server.graphql.policy.document_limits import check_variables
 from server.graphql.policy.permissions import check_scopes
-from server.graphql.subscriptions.operation_stream import StreamContext
+from server.graphql.subscriptions.operation_stream import Operation, StreamContext
 from server.graphql.types.scalars import parse_position
 
 CHARACTERS_PER_COST_UNIT = 10
@@ -56,6 +63,9 @@ class AdmissionControl(SchemaExtension):
         source = self.execution_context.query or ""
         self._document = self._documents.find_cached(source) or self._prepare(source)
         self.execution_context.graphql_document = self._document.syntax_tree
+        if self._document.syntax_tree is PLACEHOLDER:
+            # The placeholder has no operation of that name, which would be reported in place of the actual error.
+            self.execution_context._provided_operation_name = None
 
     def on_validate(self) -> Iterator[None]:
         self.execution_context.pre_execution_errors = self.check()
@@ -117,6 +127,8 @@ class AdmissionControl(SchemaExtension):
         """Return the errors for which the operation is rejected; an empty list admits it."""
         context, limits, document, identity = self.execution_context, self._limits, self._document, self._identity
         assert document
+        if document is UNKNOWN_DOCUMENT and PERSISTED_QUERY in (context.operation_extensions or {}):
+            return [_PERSISTED_QUERY_NOT_FOUND if self._documents.trusted_ids else _PERSISTED_QUERY_NOT_SUPPORTED]
         if limits.documents_only and not document.is_trusted and not identity.has_scope(Scope.ADMIN):
             return [_UNTRUSTED_DOCUMENT]
         if document.errors:
@@ -181,6 +193,21 @@ class AdmissionControl(SchemaExtension):
         return [GraphQLError(message, extensions={"code": "RATE_LIMITED", "retryAfterMs": wait_ms})]
 
 
+def is_subscription(
+    operation: Operation, identity: Identity, documents: DocumentRegistry, limits: RequestLimits, rates: RateLimiter
+) -> bool:
+    """Whether an operation is a subscription, before it runs. If its document has to be parsed for that, the caller is
+    charged as it would be then, and the result is cached for the run."""
+    source = operation.document or ""
+    document = documents.find_cached(source)
+    if document is None and Kind.SUBSCRIPTION.value in source:
+        cost = len(source) // CHARACTERS_PER_COST_UNIT
+        is_affordable = not is_rate_limited(identity, limits) or not rates.spend(identity.key, cost)
+        document = documents.prepare(source) if is_affordable else None
+    definition = document.operation(operation.name) if document else None
+    return definition is not None and definition.operation is Kind.SUBSCRIPTION
+
+
 def is_rate_limited(identity: Identity, limits: RequestLimits) -> bool:
     """Whether the operations of `identity` count towards a rate limit. Those of the local user do so only with
     `requests.limit_local`."""
@@ -216,6 +243,11 @@ _UNTRUSTED_DOCUMENT = GraphQLError(
     "this server accepts only trusted documents (`requests.documents_only`); send the `documentId` of one",
     extensions={"code": "DOCUMENT_NOT_TRUSTED"},
 )
+# Clients recognize these two by their messages, and then send the text: from now on, or for this operation.
+_PERSISTED_QUERY_NOT_SUPPORTED = GraphQLError(
+    "PersistedQueryNotSupported", extensions={"code": "PERSISTED_QUERY_NOT_SUPPORTED"}
+)
+_PERSISTED_QUERY_NOT_FOUND = GraphQLError("PersistedQueryNotFound", extensions={"code": "PERSISTED_QUERY_NOT_FOUND"})
 _STREAM_REQUIRED = GraphQLError(
     "a subscription returns many messages: send `accept: text/event-stream`, or use a WebSocket with the protocol "
     "graphql-transport-ws",

@@ -22,7 +22,7 @@ from engine.clock import Clock
 from engine.tenant.tenant import Tenant
 from server.auth.end_users import PRINCIPAL_HEADER, read_principal
 from server.auth.identity import Identity
-from server.graphql.execution.documents import DocumentRegistry
+from server.graphql.execution.documents import DocumentRegistry, resolve_document_id
 from server.graphql.subscriptions.operation_stream import Caller, Operation, OwnerLostError, StreamMessage
 from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_sse import EVENT_STREAM, MOVING, POSITION
@@ -191,8 +191,8 @@ class RequestForwarder:
 def reads_only(content: bytes, documents: DocumentRegistry) -> bool:
     """Return whether a request is certain not to write, so that it can be executed twice."""
     try:
-        fields = orjson.loads(content)
-        document = fields.get("query") or fields.get("documentId")
+        fields = resolve_document_id(orjson.loads(content))
+        document = "" if isinstance(fields, str) else fields.get("query") or ""
         if trusted_document := documents.find_trusted(document):
             return OperationType.MUTATION not in {it.operation for it in trusted_document.operations.values()}
         return "{" in document and "mutation" not in document

@@ -3,6 +3,7 @@ over a WebSocket, and operations with many results as server-sent events.
 
 Oversized requests are refused before they are read, and error messages of Python and of libraries are never exposed.
 Mutations require POST with a JSON body, which no page of another site can send without a CORS preflight.
+Queries may also be sent by GET, unless such a page can have caused the request.
 """
 
 import asyncio
@@ -20,18 +21,20 @@ from starlette.types import Receive, Scope, Send
 from starlette.websockets import WebSocket
 from strawberry.asgi import GraphQL
 from strawberry.exceptions import MissingQueryError
-from strawberry.schema.exceptions import CannotGetOperationTypeError
+from strawberry.schema.exceptions import CannotGetOperationTypeError, InvalidOperationTypeError
 from strawberry.subscriptions import GRAPHQL_TRANSPORT_WS_PROTOCOL
 from strawberry.types import ExecutionResult
 from strawberry.types.execution import PreExecutionError
+from strawberry.types.graphql import OperationType
 
 from engine.cancellation import Cancellation, current_cancellation
 from memql.errors import Problem, Reason, Refusal
 from server.auth.credential_expiry import CredentialMonitor, EndReason
 from server.auth.end_users import PRINCIPAL_HEADER, act_as, read_principal
 from server.auth.identity import FORBIDDEN, AuthenticationFunction, Identity
+from server.auth.origins import may_be_forged
 from server.config.request_limits import RequestLimits
-from server.graphql.admission import is_rate_limited
+from server.graphql.admission import is_rate_limited, is_subscription
 from server.graphql.connections.ranking_cache import RankingCache
 from server.graphql.context import Context
 from server.graphql.execution.documents import resolve_document_id
@@ -54,7 +57,7 @@ from server.http.forwarding import (
     create_caller_headers,
     read_messages,
 )
-from server.http.graphql_sse import EventStream, accepts_events, wait_for_disconnect
+from server.http.graphql_sse import EventStream, read_accepted_responses, wait_for_disconnect
 from server.http.graphql_ws import Connection
 from server.http.request_body import BodyLimiter, BodyLimitError, RequestBody
 from server.http.responses import InvalidRequestError, error_response, refusal_response
@@ -137,11 +140,14 @@ class Endpoint(GraphQL[Context, None]):
             request.state.is_passed_on = True
             raise ClientDisconnect
         addressee = request.headers.get(NODE_HEADER)
-        if not addressee and await accepts_events(request):
+        if request.method == "GET" and may_be_forged(request.headers) and not await self._is_trusted_query(request):
+            message = "a link or a page of another site may have caused this request; send it by POST"
+            raise InvalidRequestError(405, "GET_NOT_ALLOWED", message)
+        if not addressee and await self._expects_events(request, identity):
             return await self._stream_events(request, identity, tenant)
         copy = self.forwarder.acquire_copy(request, tenant)
         while copy or (response := await self.forwarder.forward(request, identity, tenant)) is None:
-            if not copy and await accepts_events(request):
+            if not copy and await self._expects_events(request, identity):
                 return await self._stream_events(request, identity, tenant)
             context = Context(self._tenants, tenant, identity, self._limits, self._rankings, copy)
             try:
@@ -153,7 +159,9 @@ class Endpoint(GraphQL[Context, None]):
                 await context.close()
             if not context.is_misplaced or addressee == "local":
                 self._add_quota_headers(response, identity)
-                return _add_cache_headers(request, response) if request.method == "GET" else response
+                if request.method == "GET":
+                    return _add_cache_headers(request, response, is_trusted=await self._is_trusted_query(request))
+                return response
             await asyncio.sleep(0 if copy else _MOVE_SECONDS)
             copy = None
         return response
@@ -166,7 +174,22 @@ class Endpoint(GraphQL[Context, None]):
         tenant = requested or identity.tenant or self._default_tenant
         return tenant if identity.tenant in (None, tenant) else _WRONG_TENANT
 
+    async def _is_trusted_query(self, request: Request) -> bool:
+        document = self.schema.documents.find_trusted((await self._parse_operation(request)).document or "")
+        return document is not None and document.is_read_only
+
     # Streams
+
+    async def _expects_events(self, request: Request, identity: Identity) -> bool:
+        """Return whether to respond with events. Clients that also accept a single response get events only for
+        subscriptions."""
+        accepts_events, accepts_single_response = read_accepted_responses(request)
+        if not (accepts_events and accepts_single_response):
+            return accepts_events
+        if request.method != "POST":
+            return False
+        operation, schema = await self._parse_operation(request), self.schema
+        return is_subscription(operation, identity, schema.documents, self._limits, schema.rate_limiter)
 
     async def _stream_events(self, request: Request, identity: Identity, tenant: str) -> Response:
         if request.method != "POST":
@@ -292,17 +315,14 @@ class Endpoint(GraphQL[Context, None]):
             raise InvalidRequestError(400, "INVALID_JSON", message) from None
 
     def _parse_query_params(self, params: Mapping[str, str | None]) -> dict[str, Any]:
-        """Parse a GET request. It may only run a trusted document that reads, since any link can cause it and browsers
-        may cache it."""
-        operation: dict[str, Any] = _resolve_document(dict(params))
+        """Parse a GET request. Whether its operation is a query is checked when it runs."""
+        fields: dict[str, Any] = dict(params)
         for name in ("variables", "extensions"):
-            if operation.get(name):
-                operation[name] = self.decode_json(operation[name], f"`{name}`")
-        document = self.schema.documents.find_trusted(operation.get("query") or "")
-        if document is None or not document.is_read_only:
-            raise InvalidRequestError(
-                405, "GET_NOT_ALLOWED", "GET is only for trusted documents that read; send other operations by POST"
-            )
+            if text := fields.pop(name, None):
+                fields[name] = self.decode_json(text, f"`{name}`")
+        operation = _resolve_document(fields)
+        if not operation.get("query"):
+            raise InvalidRequestError(405, "GET_NOT_ALLOWED", _QUERIES_ONLY)
         return operation
 
     def encode_json(self, data: object) -> bytes:
@@ -311,7 +331,7 @@ class Endpoint(GraphQL[Context, None]):
     async def _run_operation(self, request: Request, context: Context) -> Response:
         """Run the operation of a request that expects a single response."""
         if request.method not in ("GET", "POST"):
-            raise HTTPException(405, "send operations by POST")
+            raise HTTPException(405, "send operations by POST, or queries by GET")
         operation = await self._parse_operation(request)
         try:
             result = await self.schema.execute(
@@ -320,7 +340,10 @@ class Endpoint(GraphQL[Context, None]):
                 context,
                 operation_name=operation.name,
                 operation_extensions=operation.extensions,
+                allowed_operation_types={OperationType.QUERY} if request.method == "GET" else None,
             )
+        except InvalidOperationTypeError as error:
+            raise InvalidRequestError(405, "GET_NOT_ALLOWED", _QUERIES_ONLY) from error
         except CannotGetOperationTypeError as error:
             raise HTTPException(400, NO_SUCH_OPERATION) from error
         except MissingQueryError as error:
@@ -357,6 +380,7 @@ class Endpoint(GraphQL[Context, None]):
             response.headers["ratelimit"] = f'"cost";r={rates.remaining(identity.key)};t={WINDOW_SECONDS}'
 
 
+_QUERIES_ONLY = "GET is only for a query, in the parameter `query` or `documentId`; send other operations by POST"
 _WRONG_TENANT = Refusal(
     Reason.FORBIDDEN, (Problem("WRONG_TENANT", "these credentials belong to another tenant", TENANT_HEADER),)
 )
@@ -364,6 +388,7 @@ _WRONG_TENANT = Refusal(
 
 _FIELD_TYPES = {
     "query": (str | None, "text"), "variables": (dict | None, "a map"), "extensions": (dict | None, "a map"),
+    "operationName": (str | None, "text"),
 }  # fmt: skip
 """The fields of a request, with their types and the names of these in errors."""
 
@@ -375,11 +400,14 @@ def _resolve_document(operation: dict[str, Any]) -> dict[str, Any]:
     return {**resolved, "operationName": None} if resolved.get("operationName") == "" else resolved
 
 
-def _add_cache_headers(request: Request, response: Response) -> Response:
-    """Allow the browser to cache a response for its user, with revalidation on each use."""
+def _add_cache_headers(request: Request, response: Response, *, is_trusted: bool) -> Response:
+    """Allow the browser to cache the response to a trusted document for its user, with revalidation on each use.
+
+    Other queries come by GET only because that is a client's default, which should leave no memories on a disk.
+    """
     response.headers["vary"] = f"Accept, Authorization, {TENANT_HEADER}, {PRINCIPAL_HEADER}"
     response.headers["cache-control"] = "private, no-cache"
-    if response.status_code != 200 or b'"errors":' in bytes(response.body):
+    if not is_trusted or response.status_code != 200 or b'"errors":' in bytes(response.body):
         response.headers["cache-control"] = "no-store"
         return response
     tag = f'"{hashlib.sha256(response.body).hexdigest()[:32]}"'

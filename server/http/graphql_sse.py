@@ -26,13 +26,10 @@ FIRST_PING_SECONDS = 0.5
 _SINGLE_RESPONSE_TYPES = frozenset({"application/json", "application/graphql-response+json", "application/*", "*/*"})
 
 
-async def accepts_events(request: Request) -> bool:
-    """Return whether to respond with events. Clients that also accept a single response get events only for
-    subscriptions."""
+def read_accepted_responses(request: Request) -> tuple[bool, bool]:
+    """Return whether the client accepts events, and whether it accepts a single response."""
     media_types = {part.split(";", 1)[0].strip().lower() for part in request.headers.get("accept", "").split(",")}
-    if EVENT_STREAM not in media_types:
-        return False
-    return media_types.isdisjoint(_SINGLE_RESPONSE_TYPES) or b"subscription" in await request.body()
+    return EVENT_STREAM in media_types, not media_types.isdisjoint(_SINGLE_RESPONSE_TYPES)
 
 
 class EventStream(Response):

@@ -42,12 +42,17 @@ from server.graphql.execution.schema_hints import add_schema_hint
 from server.graphql.policy.cost import OperationCost, operation_cost
 from server.graphql.policy.document_limits import check_document, limit_message
 from server.graphql.policy.permissions import required_scopes
+from server.text_files import read_text
 
 RULES = (*specified_rules, MaxIntrospectionDepthRule, MaybeNullValidationRule, OneOfInputValidationRule)
 MAX_DIGITS = 400
 """Maximum digits of a number: the largest float has fewer."""
+MAX_SYNTAX_MESSAGE = 300
+"""Maximum characters of a syntax error. It quotes the unexpected token, which may be the whole document."""
 MANIFEST_FORMAT = "memql-documents-v1"
 DOCUMENT_ID = re.compile(r"sha256:[0-9a-f]{64}\Z")
+PERSISTED_QUERY = "persistedQuery"
+"""The extension of a request in which Apollo Client and urql send the hash of a document."""
 
 Errors: TypeAlias = Sequence[GraphQLError]
 
@@ -90,16 +95,27 @@ def document_id(text: str) -> str:
 
 
 def resolve_document_id(request: Mapping[str, Any]) -> dict[str, Any] | str:
-    """Move the `documentId` of a request to its `query`. Return an error message if the request is invalid."""
+    """Move the `documentId` of a request, or the hash of its persisted query, to its `query`. Return an error message
+    if the request is invalid."""
     fields = dict(request)
     id_ = fields.pop("documentId", None)
     if id_ is None:
-        return fields
+        return fields if fields.get("query") else _resolve_persisted_query(fields)
     if fields.get("query") is not None:
         return "send `query` or `documentId`, not both"
     if not isinstance(id_, str) or not DOCUMENT_ID.match(id_):
         return "a `documentId` is a string: sha256: and 64 lower-case hexadecimal digits"
     return {**fields, "query": id_}
+
+
+def _resolve_persisted_query(fields: dict[str, Any]) -> dict[str, Any] | str:
+    extensions = fields.get("extensions")
+    if not isinstance(extensions, dict) or PERSISTED_QUERY not in extensions:
+        return fields
+    match extensions[PERSISTED_QUERY]:
+        case {"version": 1, "sha256Hash": str(digest)} if DOCUMENT_ID.match(f"sha256:{digest}"):
+            return {**fields, "query": f"sha256:{digest}"}
+    return f"the extension `{PERSISTED_QUERY}` needs `version` 1, and `sha256Hash`: 64 lower-case hexadecimal digits"
 
 
 class DocumentRegistry:
@@ -140,7 +156,7 @@ class DocumentRegistry:
     def find_cached(self, text: str) -> PreparedDocument | None:
         """Return the document with this text, or the trusted one with this id; None if the text must be parsed."""
         if text.startswith("sha256:"):
-            return self._trusted_documents.get(text) or _UNKNOWN_DOCUMENT
+            return self._trusted_documents.get(text) or UNKNOWN_DOCUMENT
         return self._cache.get(text) or self.find_trusted(text)
 
     def prepare(self, text: str) -> PreparedDocument:
@@ -160,6 +176,8 @@ class DocumentRegistry:
         except GraphQLSyntaxError as error:
             if error.message.startswith("Syntax Error: Document contains more than"):
                 return invalid_document(_limit_error("tokens", limits.tokens))
+            if len(error.message) > MAX_SYNTAX_MESSAGE:
+                error.message = f"{error.message[:MAX_SYNTAX_MESSAGE]}…"
             return invalid_document(error)
         except GraphQLError:
             return invalid_document(_limit_error("depth", limits.depth))
@@ -229,7 +247,7 @@ def _limit_error(name: str, maximum: int) -> GraphQLError:
     return GraphQLError(limit_message(name, maximum), extensions={"code": "LIMIT_EXCEEDED"})
 
 
-_UNKNOWN_DOCUMENT = invalid_document(
+UNKNOWN_DOCUMENT = invalid_document(
     GraphQLError("no trusted document has this id; send the text", extensions={"code": "DOCUMENT_UNKNOWN"})
 )
 
@@ -277,10 +295,10 @@ def _read_manifest(file: Path) -> dict[str, str] | Problem:
         f'{{"format": "{MANIFEST_FORMAT}", "documents": {{"sha256:…": {{"text": "…"}}}}}}, or a map of hashes to texts'
     )
     try:
-        content: Any = orjson.loads(file.read_bytes())
+        content: Any = orjson.loads(read_text(file))
     except OSError:
         return Problem("DOCUMENTS", "it can't be read", str(file), "check `requests.documents`")
-    except orjson.JSONDecodeError:
+    except ValueError:
         return Problem("DOCUMENTS", "this is not JSON", str(file), hint)
     texts = dict(_manifest_texts(content)) if isinstance(content, dict) else {}
     return texts or Problem("DOCUMENTS", "this is not a manifest of documents", str(file), hint)

@@ -1,7 +1,6 @@
 """GraphQL over HTTP: what requests have to look like, and the audits of the reference implementation on a server in a
 process of its own."""
 
-import json
 import subprocess
 from collections.abc import Sequence
 from pathlib import Path
@@ -9,14 +8,11 @@ from typing import Any
 
 import pytest
 
-from server.graphql.execution.documents import document_id
 from tests.harness.clients.node import find_node
 from tests.harness.repository import ROOT
 from tests.harness.servers.serve_command import run_server
 
 AUDITS = ROOT / "tests" / "harness" / "npm" / "http_audit"
-GET_DOCUMENTS = ("{ __typename }", "query Type($name: String!) { __type(name: $name) { name } }")
-"""The documents that the audits send by GET. A server accepts these only if they are trusted."""
 
 
 def run_command(command: Sequence[str]) -> subprocess.CompletedProcess[str]:
@@ -29,26 +25,10 @@ def node() -> str:
 
 
 @pytest.mark.slow
-def test_all_audits_pass_if_their_documents_are_trusted(node: str, tmp_path: Path) -> None:
-    manifest = tmp_path / "trusted.json"
-    documents = {document_id(text): {"name": None, "text": text} for text in GET_DOCUMENTS}
-    manifest.write_text(json.dumps({"format": "memql-documents-v1", "documents": documents}))
-    with run_server(tmp_path / "data", "--set", f"requests.documents={manifest}") as url:
+def test_all_audits_pass(node: str, tmp_path: Path) -> None:
+    with run_server(tmp_path / "data") as url:
         process = run_command([node, "audit.mjs", url])
     assert process.stdout.splitlines() == ["61 of 61"], process.stdout + process.stderr
-
-
-@pytest.mark.slow
-def test_by_default_only_optional_audits_of_get_fail(node: str, tmp_path: Path) -> None:
-    """All requirements and recommendations are met. GET is optional, and is refused because a link on any website can
-    cause it."""
-    with run_server(tmp_path / "data") as url:
-        lines = run_command([node, "audit.mjs", url]).stdout.splitlines()
-    *failures, total = lines
-    assert total == "58 of 61"
-    assert [line.split(" ")[:3] for line in failures] == [
-        ["notice", "5A70", "MAY"], ["notice", "D6D5", "MAY"], ["notice", "6A70", "MAY"],
-    ]  # fmt: skip
 
 
 @pytest.mark.parametrize(
@@ -100,11 +80,11 @@ async def test_accepted_staleness_is_a_number_of_seconds(caller: Any, staleness:
     assert response.json() == {"data": {"position": 0}}
 
 
-async def test_operations_are_sent_by_post_as_json(caller: Any) -> None:
+async def test_mutations_are_sent_by_post_as_json(caller: Any) -> None:
     """Websites can make a browser send links and forms, but not JSON."""
     await caller.do("remember", text="tea")
     mutation = 'mutation { declareLabel(input: {label: "x"}) { __typename } }'
-    for query in ("{ position }", mutation):
+    for query in ("subscription { memoryChanged { __typename } }", mutation):
         response = await caller.http.get("/graphql", params={"query": query})
         assert (response.status_code, response.headers["allow"]) == (405, "POST")
         assert response.json()["errors"][0]["extensions"]["code"] == "GET_NOT_ALLOWED"

@@ -96,6 +96,29 @@ async def test_trusted_document_is_requested_by_id(caller: Any, manifest: Path) 
         assert [error["extensions"]["code"] for error in response.json()["errors"]] == [code], body
 
 
+async def test_trusted_document_is_requested_as_a_persisted_query(caller: Any, manifest: Path) -> None:
+    """An unknown hash gets the error after which clients send the text, also if only trusted documents are accepted."""
+    await caller.do("remember", text="tea", domain="ORGANIZATION")
+    client = client_as(caller, READER, RequestLimits(documents=manifest, documents_only=True))
+
+    def create_body(digest: object, version: int = 1) -> dict[str, Any]:
+        return {"operationName": "Page", "extensions": {"persistedQuery": {"version": version, "sha256Hash": digest}}}
+
+    digest = document_id(PAGE).removeprefix("sha256:")
+    response = await client.post("/graphql", json=create_body(digest))
+    assert response.json()["data"] == {"memories": {"nodes": [{"text": "tea"}]}}
+    for http, body, code in (
+        (client, create_body("0" * 64), "PERSISTED_QUERY_NOT_FOUND"),
+        (caller.http, create_body(digest), "PERSISTED_QUERY_NOT_SUPPORTED"),
+        (client, create_body(digest) | {"query": "query Page { position }"}, "DOCUMENT_NOT_TRUSTED"),
+        (client, create_body(digest, version=2), "BAD_REQUEST"),
+        (client, create_body(5), "BAD_REQUEST"),
+        (client, {"extensions": {"persistedQuery": None}}, "BAD_REQUEST"),
+    ):
+        response = await http.post("/graphql", json=body)
+        assert [error["extensions"]["code"] for error in response.json()["errors"]] == [code], body
+
+
 async def test_documents_only_refuses_other_documents(caller: Any, manifest: Path) -> None:
     """Administrators may still send any document, and a trusted one may be sent as text."""
     await caller.do("remember", text="tea", domain="ORGANIZATION")
@@ -133,20 +156,18 @@ async def test_get_response_can_be_cached(caller: Any, manifest: Path) -> None:
     [
         ({"documentId": document_id(WRITE), "variables": '{"t": "x"}'}, 405, "GET_NOT_ALLOWED"),
         ({"query": WRITE, "variables": '{"t": "x"}'}, 405, "GET_NOT_ALLOWED"),
-        ({"query": "{ position }"}, 405, "GET_NOT_ALLOWED"),
-        ({"query": "{"}, 405, "GET_NOT_ALLOWED"),
+        ({"query": "{"}, 200, "GRAPHQL_SYNTAX"),
         ({}, 405, "GET_NOT_ALLOWED"),
-        ({"documentId": "sha256:" + "0" * 64}, 405, "GET_NOT_ALLOWED"),
+        ({"documentId": "sha256:" + "0" * 64}, 200, "DOCUMENT_UNKNOWN"),
         ({"documentId": "x"}, 400, "BAD_REQUEST"),
         ({"documentId": document_id(PAGE), "variables": "{"}, 400, "INVALID_JSON"),
         ({"documentId": document_id(PAGE), "variables": "[]"}, 400, "BAD_REQUEST"),
         ({"documentId": document_id(PAGE), "extensions": "5"}, 400, "BAD_REQUEST"),
     ],
 )
-async def test_get_refuses_mutations_and_untrusted_documents(
+async def test_get_refuses_mutations_and_invalid_requests(
     caller: Any, manifest: Path, params: dict[str, str], status: int, code: str
 ) -> None:
-    """A link on any website can cause a GET request."""
     await caller.do("remember", text="tea", domain="ORGANIZATION")
     client = client_as(caller, READER, RequestLimits(documents=manifest))
     response = await client.get("/graphql", params=params)
