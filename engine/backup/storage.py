@@ -1,7 +1,7 @@
 """Where backups are stored: a directory, or a bucket of an object store.
 
-Files are created completely or not at all, and never changed. Creating a file that exists fails, by which two backups
-to the same bucket notice each other.
+Files are created completely or not at all, and never changed. Creating a file that exists with other content fails, by
+which two backups to the same bucket notice each other.
 """
 
 import os
@@ -10,7 +10,8 @@ from contextlib import AbstractContextManager, closing, contextmanager, nullcont
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from engine.durable_files import create_directory, sync_directory
+from engine.backup.store_errors import MISSING_BUCKET, describe_failure, find_invalid_variable
+from engine.durable_files import create_directory, sync_directory, sync_handle
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
 from engine.refusals import RefusedError
 from memql.errors import conflict, invalid, unavailable
@@ -35,7 +36,7 @@ class BackupStorage(Protocol):
         ...
 
     def create(self, name: str, data: bytes) -> bool:
-        """Create a file, and return when it is durable. Return False if it exists already."""
+        """Create a file, and return when it is durable. Return False if it exists already with other content."""
         ...
 
     def delete(self, name: str) -> None:
@@ -52,13 +53,17 @@ def open_storage(location: str) -> BackupStorage:
     store come from its usual environment variables."""
     if location.startswith("file://") or "://" not in location:
         return DirectoryStorage(Path(location.removeprefix("file://")).expanduser().absolute())
+    if location.startswith(("s3://", "s3a://")) and (variable := find_invalid_variable(os.environ)):
+        raise StorageError(invalid("BACKUP_LOCATION", f"the value of {variable[0]} is not valid", *variable))
     from obstore.exceptions import BaseError
     from obstore.store import from_url
 
     try:
         return ObjectStorage(from_url(location), location)
     except (BaseError, ValueError):
-        hint = "use a directory, or a URL such as s3://bucket/folder, gs://bucket/folder or az://account/container"
+        hint = "use a directory, or a URL such as s3://bucket/folder, gs://bucket/folder or az://container/folder"
+        if location.startswith("az://"):
+            hint = "write az://container/folder, and name the account in AZURE_STORAGE_ACCOUNT_NAME"
         raise StorageError(invalid("BACKUP_LOCATION", f"backups can't be stored at `{location}`", "", hint)) from None
 
 
@@ -90,13 +95,13 @@ class DirectoryStorage:
         draft = path.with_name(f"{path.name}.draft")
         with self._translate_errors():
             if path.exists():
-                return False
+                return path.read_bytes() == data
             create_directory(path.parent)
             # Backups have the content of all tenants: only their owner may read them.
             with os.fdopen(os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "wb") as file:
                 file.write(data)
                 file.flush()
-                os.fsync(file.fileno())
+                sync_handle(file.fileno())
             draft.replace(path)
             sync_directory(path.parent)
         return True
@@ -146,11 +151,9 @@ class ObjectStorage:
     def read(self, name: str) -> bytes | None:
         import obstore
 
-        with self._translate_errors():
-            try:
-                return bytes(obstore.get(self._store, name).bytes())
-            except FileNotFoundError:
-                return None
+        with self._translate_errors(), _ignore_missing_file():
+            return bytes(obstore.get(self._store, name).bytes())
+        return None
 
     def create(self, name: str, data: bytes) -> bool:
         import obstore
@@ -160,13 +163,14 @@ class ObjectStorage:
             try:
                 obstore.put(self._store, name, data, mode="create")
             except AlreadyExistsError:
-                return False
+                # A request is repeated after an error, and the first one may have stored the file all the same.
+                return self.read(name) == data
         return True
 
     def delete(self, name: str) -> None:
         import obstore
 
-        with self._translate_errors():
+        with self._translate_errors(), _ignore_missing_file():
             obstore.delete(self._store, name)
 
     def lock(self) -> AbstractContextManager[None]:
@@ -178,7 +182,16 @@ class ObjectStorage:
 
         try:
             yield
-        except (BaseError, OSError):
-            hint = "check the URL, the network, and the credentials, such as AWS_ACCESS_KEY_ID"
-            message = f"{self} does not respond, or refuses access"
-            raise StorageError(unavailable("BACKUP_UNUSABLE", message, hint)) from None
+        except (BaseError, OSError) as error:
+            cause, hint = describe_failure(error)
+            raise StorageError(unavailable("BACKUP_UNUSABLE", f"{self} can't be used: {cause}", hint)) from None
+
+
+@contextmanager
+def _ignore_missing_file() -> Iterator[None]:
+    """Suppress the error for a missing file. obstore has the same one for a missing bucket."""
+    try:
+        yield
+    except FileNotFoundError as error:
+        if MISSING_BUCKET.search(str(error)):
+            raise

@@ -77,12 +77,16 @@ def serve(
             exit_with_problems(schema.document_problems)
         node = None
         if settings.cluster.etcd:
+            from engine.backup.storage import StorageError
             from server.cluster.node import ClusterNode
             from server.cluster.secure_connections import find_certificate_problem
 
             if problem := find_certificate_problem(settings.cluster):
                 exit_with_problems([problem])
-            node = ClusterNode(settings, url, SystemClock(), schema.documents.trusted_ids)
+            try:
+                node = ClusterNode(settings, url, SystemClock(), schema.documents.trusted_ids)
+            except StorageError as error:
+                exit_with_problems(error.refusal.problems)
             if problem := node.find_start_problem():
                 exit_with_problems([problem])
         with closing(open_key_store(settings, SystemClock(), node.credentials if node else None)) as store:
