@@ -20,9 +20,7 @@ from tests.harness.waiting import MAX_SECONDS
 requires_etcd = pytest.mark.needs_program("etcd", "apt-get install etcd-server")
 CURRENT_ETCD = "etcd-current"
 """The name on PATH of a release that reserves compaction for the role root: 3.5.28, 3.6.9, or later."""
-requires_current_etcd = pytest.mark.needs_program(
-    CURRENT_ETCD, "link etcd 3.5.28 or later to this name, as .ci/run does"
-)
+requires_current_etcd = pytest.mark.needs_program(CURRENT_ETCD, "see .ci/install-servers")
 
 
 class EtcdCluster:
