@@ -62,6 +62,9 @@ def erase(
     stream: Annotated[
         str | None, typer.Option(metavar="NAME", help="With --import: the --stream with which the file was imported.")
     ] = None,
+    time_zone: Annotated[
+        str | None, typer.Option(metavar="ZONE", help="With --import: the --time-zone with which it was imported.")
+    ] = None,
     derived: Annotated[
         bool, typer.Option("--derived-from-erased", help="Erase what earlier erasures left because they could not.")
     ] = False,
@@ -77,7 +80,7 @@ def erase(
     This includes memories, insights, entities that no remaining text names, relations, vectors and old versions. What
     has other sources stays. Afterwards no file of the tenant holds the content, apart from backups. It can't be undone.
 
-    With [bold]--import[/bold], give the file that was imported, with the same --stream and --owner.
+    With [bold]--import[/bold], give the file that was imported, with the same --stream, --owner and --time-zone.
 
     Exit codes: 0 done · 1 refused, or nothing matches · 2 wrong usage · 4 something stays that you may not erase,
     or a file still holds it.
@@ -103,7 +106,7 @@ def erase(
 
         arguments: dict[str, Any] = {"selection": selection, "keepMentionedEntities": bool(imported)}
         if imported:
-            imported_ids = await _find_imported_items(client, connection, imported, stream, owner)
+            imported_ids = await _find_imported_items(client, connection, imported, stream, owner, time_zone)
             if isinstance(imported_ids, Refusal):
                 return imported_ids
             if not imported_ids:
@@ -138,16 +141,21 @@ class _Erasure:
 
 
 async def _find_imported_items(
-    client: "Client", connection: ConnectionOptions, files: list[str], stream: str | None, owner: str | None
+    client: "Client",
+    connection: ConnectionOptions,
+    files: list[str],
+    stream: str | None,
+    owner: str | None,
+    zone: str | None,
 ) -> "list[str] | Refusal":
     """Return the IDs of the items that were imported from these files."""
+    from server.cli.import_ import get_line_limits, parse_zone
     from server.cli.importers.imported_items import find_imported_items
     from server.cli.importers.input_files import InputFiles
 
-    inputs = InputFiles(files, stream, None, connection.settings.limits)
+    inputs = InputFiles(files, stream, parse_zone(zone or "+00:00"), get_line_limits(connection))
     inputs.check_readable()
-    lines = (line for input_file in inputs.open_files() for line in input_file.read_lines())
-    return await find_imported_items(client, lines, owner)
+    return await find_imported_items(client, inputs.read_valid_lines(), owner, has_time_zone=bool(zone))
 
 
 async def _erase_all(client: "Client", input_: Mapping[str, Any], erasure: _Erasure) -> "_Erasure | Refusal":

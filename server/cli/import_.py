@@ -13,7 +13,7 @@ from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import FormatOption, create_progress_bar, print_rows
 
 if TYPE_CHECKING:
-    from zoneinfo import ZoneInfo
+    from datetime import tzinfo
 
     from engine.limits import Limits
     from memql.errors import Refusal
@@ -42,7 +42,7 @@ def import_files(
     ] = None,
     time_zone: Annotated[
         str | None,
-        typer.Option(metavar="ZONE", help="Time zone of times that name none, such as UTC or Europe/Berlin."),
+        typer.Option(metavar="ZONE", help="Time zone of times that name none, such as Europe/Berlin or +01:00."),
     ] = None,
     strict: Annotated[bool, typer.Option("--strict", help="Import nothing if any line has an error.")] = False,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Read and check all lines, but import nothing.")] = False,
@@ -57,8 +57,8 @@ def import_files(
 ) -> None:
     """Import conversations from JSONL files or ChatGPT exports, or a tenant from [bold]memql export[/bold].
 
-    A ChatGPT export is conversations.json, or the .zip that contains it. Each line of JSONL is an event; only its
-    content is required:
+    A ChatGPT export is conversations.json, or the .zip that contains it, also inside another .zip. Each line of JSONL
+    is an event; only its content is required:
 
       {"stream": "tea", "content": "I only drink green tea.",
        "author": "Ada", "role": "user", "occurredAt": "2026-03-14T09:26:53Z",
@@ -71,9 +71,14 @@ def import_files(
       {"goal": {"title": "Open the tearoom", "externalKey": "tearoom", "dueAt": "2026-05-01T00:00:00Z"}}
       {"task": {"title": "Order cups", "partOf": "tearoom", "assignee": "Ada", "status": "active"}}
 
-    Lines that were imported before are recognized by their external key and skipped: run the same command again to
-    resume an import, or to add new lines. A line with an error is reported with its place, and the others are imported.
-    Times need a time zone, as in the example, or --time-zone.
+    Lines that were imported before are skipped: run the same command again to resume an import, or to add new lines.
+    They are recognized by their external key, or else by all their values: two tasks with one title are two tasks if
+    anything else differs. A line whose key belongs to an item with other values is an error. A line about an entity
+    that was imported before adds its aliases to it. A line with an error is reported with its place, and the others
+    are imported.
+
+    Times need a time zone, as in the example, or --time-zone, which is also that of ChatGPT's times (default: UTC).
+    Files may be UTF-8 or UTF-16.
 
     An export of [bold]memql export[/bold] makes a tenant of its own, with the same ids, times and history. It is
     imported completely or not at all, beside the data directory's server if one is running.
@@ -88,7 +93,7 @@ def import_files(
     """
     from server.cli.importers.input_files import InputFiles, print_refused_line
 
-    inputs = InputFiles(files, stream, _parse_zone(time_zone), _limits(connection))
+    inputs = InputFiles(files, stream, parse_zone(time_zone), get_line_limits(connection))
     inputs.check_readable()
     if exports := inputs.find_exports():
         if len(files) > 1 or stream or owner or domain or time_zone:
@@ -122,17 +127,23 @@ def import_files(
     raise typer.Exit(ExitCode.PARTLY if any(row["refused"] for row in rows) else ExitCode.OK)
 
 
-def _parse_zone(name: str | None) -> "ZoneInfo | None":
+def parse_zone(name: str | None) -> "tzinfo | None":
+    """Return the time zone of the option --time-zone: a name, or an offset from UTC."""
+    from datetime import datetime
     from zoneinfo import ZoneInfo
 
+    if not name:
+        return None
     try:
-        return ZoneInfo(name) if name else None
+        return datetime.strptime(name, "%z").tzinfo if name[0] in "+-" else ZoneInfo(name)
     except (OSError, ValueError, LookupError):
-        message = f"there is no time zone {name!r}: use a name such as UTC or Europe/Berlin"
+        message = (
+            f"there is no time zone {name!r}: use a name such as UTC or Europe/Berlin, or an offset such as +01:00"
+        )
         raise typer.BadParameter(message, param_hint="--time-zone") from None
 
 
-def _limits(connection: ConnectionOptions) -> "Limits":
+def get_line_limits(connection: ConnectionOptions) -> "Limits":
     """Return the limits to check lines against. Those of a server at a URL are unknown, so it checks them itself."""
     limits = connection.settings.limits
     if connection.url is None:

@@ -2,23 +2,31 @@
 
 An export is `conversations.json`, or several numbered files, in a .zip or extracted from it. Each file is one list,
 often of hundreds of megabytes, so it is read one conversation at a time. Regenerated messages give a conversation
-branches; the one that ends at `current_node` is what the user sees, and it is the one imported. Pictures, audio and
-files are represented by a short text.
+branches; the one that ends at `current_node` is what the user sees, and it is the one imported. A message that can't be
+read is reported, and the others are imported.
 """
 
 import codecs
 import json
+import math
 import re
 from collections.abc import Iterator, Mapping
+from contextlib import suppress
 from dataclasses import replace
-from datetime import UTC, datetime
+from datetime import UTC, datetime, tzinfo
 from typing import Any, BinaryIO
 
 from memql.errors import Problem
+from server.cli.importers.chatgpt_text import (
+    MalformedMessageError,
+    join_parts,
+    remove_control_characters,
+    remove_markers,
+    replace_surrogates,
+)
 from server.cli.importers.jsonl import EventLine, Line, Location, RefusedLine
+from server.text_files import open_as_utf8
 
-CONVERSATION_FILE = re.compile(r"(?:.*/)?conversations(?:-\d+)?\.json\Z")
-"""Names of the files in the .zip that contain conversations."""
 CHUNK_BYTES = 262_144
 """Bytes to read at first. Conversations that need more are read in growing chunks."""
 MAX_CONVERSATION_CHARACTERS = 268_435_456
@@ -26,14 +34,15 @@ MAX_CONVERSATION_CHARACTERS = 268_435_456
 MAX_TITLE_CHARACTERS = 120
 """Characters of a title that become the name of the stream."""
 
-_DECODER = json.JSONDecoder()
-_CONTROL = re.compile(r"[\x00-\x08\x0b\x0c\x0e-\x1f\x7f]")
+_MAX_SECONDS = 1e11
+"""A time in the year 5138. Larger numbers count milliseconds, microseconds or nanoseconds."""
+_DECODER = json.JSONDecoder(strict=False)
 _SEPARATOR = re.compile(r"[\s,]*")
 
 
-def read_chatgpt(file: BinaryIO, name: str) -> Iterator[Line]:
-    """Yield the messages of a file of an export, conversation by conversation."""
-    for number, conversation in enumerate(_read_elements(file), 1):
+def read_chatgpt(file: BinaryIO, name: str, zone: tzinfo = UTC) -> Iterator[Line]:
+    """Yield the messages of a file of an export, conversation by conversation, with their times in `zone`."""
+    for number, conversation in enumerate(_read_elements(open_as_utf8(file)), 1):
         location = Location(name, part=f"conversation {number}")
         if isinstance(conversation, Problem):
             yield RefusedLine(location, conversation)
@@ -43,13 +52,13 @@ def read_chatgpt(file: BinaryIO, name: str) -> Iterator[Line]:
                 location, Problem("NO_CONVERSATION", "this is not a ChatGPT conversation", "mapping", hint)
             )
         else:
-            yield from _read_conversation(conversation, location)
+            yield from _read_conversation(conversation, location, zone)
 
 
 def _read_elements(file: BinaryIO) -> Iterator[Any]:
     """Yield the elements of the JSON list in a file, holding no more of it in memory than the longest element needs. If
     the file has no list, yield its only value."""
-    decode = codecs.getincrementaldecoder("utf-8-sig")(errors="replace").decode
+    decode = codecs.getincrementaldecoder("utf-8")(errors="replace").decode
     text, offset, chunk_bytes = "", 0, CHUNK_BYTES
     is_started = is_end = is_list = False
     while True:
@@ -59,10 +68,14 @@ def _read_elements(file: BinaryIO) -> Iterator[Any]:
             offset += is_list
             continue
         if is_list and text[offset : offset + 1] == "]":
+            if text[offset + 1 :].strip() or file.read(CHUNK_BYTES).strip():
+                yield Problem(
+                    "INVALID_JSON", "the file continues after its list", "", "put each list into its own file"
+                )
             return
         try:
             element, offset = _DECODER.raw_decode(text, offset)
-        except (json.JSONDecodeError, RecursionError):
+        except (ValueError, RecursionError):
             if len(text) - offset > MAX_CONVERSATION_CHARACTERS or (is_end and offset < len(text)):
                 yield Problem(
                     "INVALID_JSON", "the file is not valid JSON from here on", "", "check that it is complete"
@@ -83,104 +96,117 @@ def _read_elements(file: BinaryIO) -> Iterator[Any]:
         chunk_bytes = max(CHUNK_BYTES, len(text))
 
 
-def _read_conversation(conversation: Mapping[str, Any], location: Location) -> Iterator[Line]:
-    id_ = str(conversation.get("conversation_id") or conversation.get("id") or "")
-    title = " ".join(_clean_text(str(conversation.get("title") or "")).split())
+def _read_conversation(conversation: Mapping[str, Any], location: Location, zone: tzinfo) -> Iterator[Line]:
+    id_ = replace_surrogates(str(conversation.get("conversation_id") or conversation.get("id") or ""))
+    title = " ".join(remove_control_characters(replace_surrogates(str(conversation.get("title") or ""))).split())
     location = Location(location.file, part=f"{location.part} “{title[:40]}”" if title else location.part)
     if not id_:
         yield RefusedLine(location, Problem("NO_ID", "this conversation has no id", "conversation_id"))
         return
-    sent_at = conversation.get("create_time")
-    for message in _current_branch(conversation["mapping"], conversation.get("current_node")):
-        sent_at = message.get("create_time") or sent_at
-        if line := _to_event(message, sent_at, id_, location):
+    sent_at = _parse_time(conversation.get("create_time"), zone)
+    for node_id, message in _current_branch(conversation["mapping"], conversation.get("current_node")):
+        key = replace_surrogates(str(node_id if isinstance(message, Problem) else message.get("id") or node_id))
+        message_location = Location(location.file, part=f"{location.part}, message {key[:80]}")
+        if isinstance(message, Problem):
+            yield RefusedLine(message_location, message)
+            continue
+        sent_at = _parse_time(message.get("create_time"), zone) or sent_at
+        try:
+            line = _to_event(message, key, sent_at, id_, message_location)
+        except MalformedMessageError as error:
+            hint = "correct it in the file, and import that again"
+            yield RefusedLine(message_location, Problem("INVALID_TYPE", str(error), error.place, hint))
+            continue
+        if line:
             yield replace(line, stream_name=title[:MAX_TITLE_CHARACTERS] or id_)
 
 
-def _current_branch(nodes: Mapping[str, Any], node_id: object) -> list[Mapping[str, Any]]:
-    """Return the messages from the root to the current node of a conversation."""
-    if node_id not in nodes:
-        # Without a current node, take the branch with the latest message.
-        leaves = [key for key, node in nodes.items() if isinstance(node, dict) and not node.get("children")]
-        node_id = max(leaves, key=lambda key: (nodes[key].get("message") or {}).get("create_time") or 0, default=None)
-    messages: list[Mapping[str, Any]] = []
-    visited: set[object] = set()
-    while node_id in nodes and node_id not in visited and isinstance(node := nodes[str(node_id)], dict):
+def _current_branch(nodes: Mapping[str, Any], last_id: object) -> list[tuple[str, Mapping[str, Any] | Problem]]:
+    """Return the messages from the root to the current node of a conversation, or why one can't be read, each with the
+    id of its node."""
+    parents = {child: key for key, node in nodes.items() for child in _get_children(node)}
+    node_id = last_id if isinstance(last_id, str) and last_id in nodes else _find_latest_leaf(nodes)
+    messages: list[tuple[str, Mapping[str, Any] | Problem]] = []
+    visited: set[str] = set()
+    while node_id is not None and node_id not in visited:
         visited.add(node_id)
-        if isinstance(message := node.get("message"), dict):
-            messages.append({"id": node_id, **message})
-        node_id = node.get("parent")
+        node = nodes.get(node_id)
+        message, parent = (node.get("message"), node.get("parent")) if isinstance(node, dict) else (node, None)
+        if isinstance(message, dict):
+            messages.append((node_id, message))
+        elif message is not None:
+            messages.append((node_id, Problem("NO_OBJECT", "an object is expected", "message")))
+        elif node_id not in nodes and any(_get_message(nodes[key]) for key in nodes.keys() - visited):
+            hint = "" if node_id in parents else "the messages before it can't be found, and are not imported"
+            messages.append((node_id, Problem("NOT_FOUND", "this message is not in the file", "", hint)))
+        # The links in both directions say the same, so one of them may be damaged.
+        if isinstance(parent, str) and parent and (parent in nodes or node_id not in parents):
+            node_id = parent
+        else:
+            node_id = parents.get(node_id)
     return messages[::-1]
 
 
-def _to_event(message: Mapping[str, Any], sent_at: object, stream: str, location: Location) -> EventLine | None:
-    """Convert a message to an event. Return None if it has no text or was hidden from the user."""
-    metadata = message.get("metadata") if isinstance(message.get("metadata"), dict) else {}
-    assert isinstance(metadata, dict)
-    text = _message_text(message.get("content"), metadata)
-    if not text or metadata.get("is_visually_hidden_from_conversation"):
+def _find_latest_leaf(nodes: Mapping[str, Any]) -> str | None:
+    """Return the last node of the branch with the latest message."""
+
+    def get_seconds(key: str) -> float:
+        moment = _parse_time(_get_message(nodes[key]).get("create_time"), UTC)
+        return moment.timestamp() if moment else 0
+
+    leaves = [key for key, node in nodes.items() if isinstance(node, dict) and not _get_children(node)]
+    return max(leaves, key=get_seconds, default=None)
+
+
+def _get_children(node: object) -> list[str]:
+    children = node.get("children") if isinstance(node, dict) else None
+    return [child for child in children if isinstance(child, str)] if isinstance(children, list) else []
+
+
+def _get_message(node: object) -> Mapping[str, Any]:
+    return _get_object(node, "message") if isinstance(node, dict) else {}
+
+
+def _get_object(data: Mapping[str, Any], name: str) -> Mapping[str, Any]:
+    value = data.get(name)
+    return value if isinstance(value, dict) else {}
+
+
+def _parse_time(value: object, zone: tzinfo) -> datetime | None:
+    """Return the time that a number since 1970 or an ISO 8601 text stands for; None if it is neither."""
+    if not value or isinstance(value, bool) or not isinstance(value, str | int | float):
         return None
-    author = message.get("author") if isinstance(message.get("author"), dict) else {}
-    assert isinstance(author, dict)
-    role = str(author.get("role") or "user")
-    event: dict[str, Any] = {"content": text, "role": role, "externalKey": str(message.get("id"))}
+    with suppress(ValueError, OverflowError, OSError):
+        number = float(value)
+        seconds = next((number / unit for unit in (1, 1e3, 1e6, 1e9) if number / unit < _MAX_SECONDS), math.nan)
+        return datetime.fromtimestamp(seconds, zone)
+    with suppress(ValueError, OverflowError):
+        moment = datetime.fromisoformat(str(value))
+        return moment if moment.tzinfo else moment.replace(tzinfo=zone)
+    return None
+
+
+def _to_event(
+    message: Mapping[str, Any], key: str, sent_at: datetime | None, stream: str, location: Location
+) -> EventLine | None:
+    """Convert a message to an event. Return None if it has no text or was hidden from the user."""
+    metadata, author = _get_object(message, "metadata"), _get_object(message, "author")
+    if metadata.get("is_visually_hidden_from_conversation"):
+        return None
+    role = replace_surrogates(str(author.get("role") or "user"))
+    marked_text = join_parts(message.get("content"), metadata)
+    text = remove_markers(marked_text, role)
+    if not text:
+        return None
+    if message.get("create_time") and not _parse_time(message["create_time"], UTC):
+        raise MalformedMessageError("create_time", "a time in seconds since 1970")
+    event: dict[str, Any] = {"content": text, "role": role, "externalKey": key}
     if name := author.get("name") or ("ChatGPT" if role == "assistant" else None):
-        event["author"] = str(name)
-    if isinstance(sent_at, int | float):
-        event["occurredAt"] = datetime.fromtimestamp(sent_at, UTC).isoformat()
+        event["author"] = replace_surrogates(str(name))
+    if sent_at:
+        event["occurredAt"] = sent_at.isoformat()
     if model := metadata.get("model_slug"):
-        event["metadata"] = {"model": str(model)}
-    location = Location(location.file, part=f"{location.part}, message {event['externalKey']}")
-    return EventLine(location, stream, event, len(text.encode()) + 300)
-
-
-# Texts of messages
-
-
-def _message_text(content: object, metadata: Mapping[str, Any]) -> str:
-    if not isinstance(content, dict):
-        return ""
-    parts = [*_content_texts(content), *map(_attachment_text, metadata.get("attachments") or ())]
-    return _clean_text("\n\n".join(filter(None, parts)))
-
-
-def _clean_text(text: str) -> str:
-    """Remove control characters and unpaired surrogates: the engine rejects them, and nobody could edit them out of an
-    export."""
-    return _CONTROL.sub("", text.encode("utf-8", "replace").decode()).strip()
-
-
-def _content_texts(content: Mapping[str, Any]) -> Iterator[str]:
-    match content.get("content_type"):
-        case "code" | "execution_output" | "system_error" | "tether_quote":
-            yield from (str(content[key]) for key in ("title", "text") if content.get(key))
-        case "tether_browsing_display":
-            yield str(content.get("result") or "")
-        case "thoughts":
-            for thought in content.get("thoughts") or ():
-                yield str(thought.get("content") or thought.get("summary") or "") if isinstance(thought, dict) else ""
-        case "reasoning_recap":
-            yield str(content.get("content") or "")
-        case "user_editable_context" | "model_editable_context":
-            # Custom instructions, repeated in every conversation; they are not messages.
-            return
-        case _:
-            for part in content.get("parts") or ():
-                yield part if isinstance(part, str) else _part_text(part) if isinstance(part, dict) else ""
-            if isinstance(text := content.get("text"), str):
-                yield text
-
-
-def _part_text(part: Mapping[str, Any]) -> str:
-    kind = str(part.get("content_type") or "")
-    if isinstance(text := part.get("text"), str):
-        return text
-    for media in ("image", "video", "audio"):
-        if media in kind:
-            return f"[{media}]"
-    return f"[{kind.replace('_', ' ')}]" if kind else ""
-
-
-def _attachment_text(attachment: object) -> str:
-    name = attachment.get("name") if isinstance(attachment, dict) else None
-    return f"[attachment: {name}]" if name else ""
+        event["metadata"] = {"model": replace_surrogates(str(model))}
+    earlier_content = remove_control_characters(marked_text)
+    size = len(marked_text.encode()) + 300
+    return EventLine(location, stream, event, size, earlier_content="" if earlier_content == text else earlier_content)

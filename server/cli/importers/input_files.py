@@ -1,5 +1,6 @@
 """Open the files of an import, and check their lines without a server."""
 
+import io
 import re
 import shutil
 import sys
@@ -9,15 +10,16 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from datetime import UTC, tzinfo
 from pathlib import Path
 from typing import Any, BinaryIO
-from zoneinfo import ZoneInfo
 
 import typer
 
 from engine.export.change_format import FORMAT
 from engine.limits import Limits
-from server.cli.importers.chatgpt import CONVERSATION_FILE, read_chatgpt
+from server.cli.importers.archives import SIGNATURES, ArchiveReader, Member
+from server.cli.importers.chatgpt import read_chatgpt
 from server.cli.importers.jsonl import (
     ITEM_TYPES,
     EventLine,
@@ -30,7 +32,10 @@ from server.cli.importers.jsonl import (
 )
 from server.cli.options import ExitCode, exit_with_problems
 from server.cli.output import replace_control_characters
+from server.text_files import open_as_utf8
 
+_HEAD_BYTES = 512
+"""Bytes from which the format of a file is recognized."""
 _EXPORT = re.compile(rb'\s*\{\s*"format"\s*:\s*"%s"' % FORMAT.encode())
 """The beginning of an export."""
 
@@ -50,7 +55,7 @@ class InputFiles:
     """The files of one import. Standard input can be read only once, so it is copied to disk if it has to be read
     twice."""
 
-    def __init__(self, files: list[str], stream: str | None, zone: ZoneInfo | None, limits: Limits) -> None:
+    def __init__(self, files: list[str], stream: str | None, zone: tzinfo | None, limits: Limits) -> None:
         self._files = files
         self._stream = stream
         self._zone = zone
@@ -74,12 +79,13 @@ class InputFiles:
 
     def find_exports(self) -> list[str]:
         """Return the files that `memql export` has written. Nothing is read from standard input."""
-        return [file for file in self._files if _EXPORT.match(_read_head(file))]
+        return [file for file in self._files if _EXPORT.match(_to_utf8(_read_head(file)))]
 
     @contextmanager
     def copy_stdin(self, is_read_twice: bool) -> Iterator[None]:
-        """Copy standard input to a temporary file while the context is open, if it has to be read twice."""
-        if not is_read_twice or "-" not in self._files:
+        """Copy standard input to a temporary file while the context is open, if it has to be read twice or is a
+        .zip, which is read from its end."""
+        if "-" not in self._files or not (is_read_twice or _read_head("-").startswith(SIGNATURES)):
             yield
             return
         with tempfile.TemporaryFile() as copy:
@@ -89,39 +95,50 @@ class InputFiles:
 
     def open_files(self) -> Iterator[InputFile]:
         for file in self._files:
-            if file == "-":
-                if self._stdin_copy:
-                    self._stdin_copy.seek(0)
-                yield self._create_input("stdin", self._stdin_copy or sys.stdin.buffer, None, self._stream or "")
+            if file != "-":
+                path = Path(file)
+                with path.open("rb") as source:
+                    stream = self._stream or path.name.split(".")[0]
+                    yield from self._open_source(str(path), source, path.stat().st_size, stream)
+            elif self._stdin_copy:
+                yield from self._open_source("stdin", self._stdin_copy, None, self._stream or "")
             else:
-                yield from self._open_path(Path(file))
+                yield self._create_input("stdin", sys.stdin.buffer, None, self._stream or "")
 
-    def _open_path(self, path: Path) -> Iterator[InputFile]:
-        if not zipfile.is_zipfile(path):
-            with path.open("rb") as source:
-                yield self._create_input(
-                    str(path), source, path.stat().st_size, self._stream or path.name.split(".")[0]
-                )
+    def _open_source(self, name: str, source: BinaryIO, size: int | None, stream: str) -> Iterator[InputFile]:
+        is_zip = zipfile.is_zipfile(source)
+        source.seek(0)
+        if not is_zip and not _peek(source).startswith(SIGNATURES):
+            yield self._create_input(name, source, size, stream)
             return
-        with zipfile.ZipFile(path) as archive:
-            members = sorted(info.filename for info in archive.infolist() if CONVERSATION_FILE.match(info.filename))
-            if not members:
-                exit_with_problems([f"NO_EXPORT: {path}: it contains no conversations.json"], ExitCode.USAGE)
-            for member in members:
-                with archive.open(member) as source:
-                    size = archive.getinfo(member).file_size
-                    yield self._create_input(f"{path}/{member}", source, size, "")  # type: ignore[arg-type]
+        member: Member | RefusedLine | None = None
+        for member in ArchiveReader(self._limits).open_members(source, name):
+            if isinstance(member, Member):
+                yield self._create_input(member.name, member.file, member.size, "")
+            else:
+                yield InputFile(member.location.file, source, size, [member].__iter__)
+        if member is None:
+            exit_with_problems([f"NO_EXPORT: {name}: it contains no conversations.json"], ExitCode.USAGE)
 
     def _create_input(self, name: str, file: BinaryIO, size: int | None, stream: str) -> InputFile:
         def read_lines() -> Iterator[Line]:
-            head = file.peek(64) if hasattr(file, "peek") else b""
-            is_list = head.removeprefix(b"\xef\xbb\xbf").lstrip().startswith(b"[")
-            lines = read_chatgpt(file, name) if is_list else read_jsonl(file, name, stream)
+            is_list = _to_utf8(_peek(file)).lstrip().startswith(b"[")
+            lines = read_chatgpt(file, name, self._zone or UTC) if is_list else read_jsonl(file, name, stream)
             if zone := self._zone:
                 lines = (add_time_zone(line, zone) for line in lines)
             return (check_line(line, self._limits) for line in lines)
 
         return InputFile(name, file, size, read_lines)
+
+    def read_valid_lines(self) -> Iterator[EventLine | ItemLine]:
+        """Yield the lines of all files, and print those that have an error instead."""
+        with self.copy_stdin(is_read_twice=False):
+            for input_file in self.open_files():
+                for line in input_file.read_lines():
+                    if isinstance(line, RefusedLine):
+                        print_refused_line(line)
+                    else:
+                        yield line
 
     def check_lines(self, *, strict: bool) -> list[dict[str, Any]]:
         """Check all lines without a server, and return the counts for each file. With `strict`, exit if a line has an
@@ -150,11 +167,24 @@ class InputFiles:
 
 
 def _read_head(file: str) -> bytes:
-    """Return the beginning of a file; empty bytes if standard input can't be read twice."""
+    """Return the beginning of a file. That of standard input can be read again."""
     if file == "-":
-        return sys.stdin.buffer.peek(64) if hasattr(sys.stdin.buffer, "peek") else b""
+        return _peek(sys.stdin.buffer)
     with Path(file).open("rb") as source:
-        return source.read(64)
+        return source.read(_HEAD_BYTES)
+
+
+def _peek(file: BinaryIO) -> bytes:
+    """Return the first bytes of a file, and leave them to be read."""
+    if hasattr(file, "peek"):
+        return bytes(file.peek(_HEAD_BYTES)[:_HEAD_BYTES])
+    head = file.read(_HEAD_BYTES)
+    file.seek(0)
+    return head
+
+
+def _to_utf8(head: bytes) -> bytes:
+    return open_as_utf8(io.BytesIO(head)).read()
 
 
 def print_refused_line(line: RefusedLine) -> None:

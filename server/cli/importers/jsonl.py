@@ -3,13 +3,13 @@
 Each line is an object, and no more than one line is held in memory. `recorder` sends the lines to a server.
 """
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, replace
-from datetime import datetime
+from dataclasses import dataclass, field, replace
+from datetime import datetime, tzinfo
 from hashlib import blake2b
 from typing import Any, BinaryIO, TypeAlias
-from zoneinfo import ZoneInfo
 
 import orjson
 
@@ -19,7 +19,9 @@ from engine.model.commands import AddTask, NameEntity, RecordEvents, Remember, S
 from engine.write.decide.validation import Validator
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, Refusal, suggest_name
+from memql.types.values import parse_instant
 from server.json_errors import find_json_problem
+from server.text_files import open_as_utf8
 
 LINE_BYTES = 16_777_216
 """Maximum length of a line: as much as a request may have by default."""
@@ -43,10 +45,12 @@ FIELD_ALIASES: Mapping[str, str] = {
     "replyto": "replyTo", "session": "stream", "thread": "stream", "conversation": "stream", "type": "category",
 }  # fmt: skip
 """Names that other programs use for a field, in lower case and without underscores. They are only suggested."""
-
+TIME_FIELDS = ("occurredAt", "validFrom", "validTo", "dueAt", "remindAt")
+"""The fields of all types of lines that contain a time."""
 
 _KEY_CHARACTERS = 200
 """Longest external key that is made from the text of an item."""
+_CONTROL_CHARACTER = re.compile(r"[\x00-\x1f\x7f]")
 
 
 @dataclass(frozen=True, slots=True)
@@ -112,22 +116,30 @@ class Location:
 @dataclass(frozen=True, slots=True)
 class EventLine:
     """An event to record in the stream with the ID or key `stream`. `size` is its approximate size in bytes. If the
-    line creates the stream, it gets the name `stream_name`."""
+    line creates the stream, it gets the name `stream_name`. `earlier_content` is what release 0.1.0 recorded for this
+    line, if that differs: an event with it is this line's too."""
 
     location: Location
     stream: str
     event: Mapping[str, Any]
     size: int
     stream_name: str = ""
+    earlier_content: str = ""
 
 
 @dataclass(frozen=True, slots=True)
 class ItemLine:
-    """An item to create. `type` is a key of `ITEM_TYPES`."""
+    """An item to create. `type` is a key of `ITEM_TYPES`.
+
+    If the line gives no external key, `item` has one that is made from its text, and `distinct_key` is the one to use
+    if a different item has that. `local_times` are the times that name no time zone, as they are written.
+    """
 
     location: Location
     type: str
     item: Mapping[str, Any]
+    distinct_key: str = ""
+    local_times: Mapping[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,19 +164,19 @@ class ObjectLine:
 
 def read_objects(file: BinaryIO, name: str, max_bytes: int = LINE_BYTES) -> Iterator[ObjectLine | RefusedLine]:
     """Yield the lines of a file that are not empty. Each is an object, or is refused."""
-    number = 0
-    while line := file.readline(max_bytes + 1):
+    number, text = 0, open_as_utf8(file)
+    while line := text.readline(max_bytes + 1):
         number += 1
         location = Location(name, number)
         if len(line) > max_bytes:
             while line and not line.endswith(b"\n"):
-                line = file.readline(max_bytes)
+                line = text.readline(max_bytes)
             problem = Problem(
                 "LINE_TOO_LONG", f"a line has {max_bytes:,} bytes at most", "", "split it, or shorten its texts"
             )
             yield RefusedLine(location, problem)
             continue
-        line = line.removeprefix(b"\xef\xbb\xbf").strip()
+        line = line.removeprefix(b"\xef\xbb\xbf").strip()  # Files that were joined have a byte order mark each.
         if line:
             yield _parse_object(line, location)
 
@@ -191,6 +203,10 @@ def read_jsonl(file: BinaryIO, name: str, stream: str) -> Iterator[Line]:
 
 def _read_line(line: ObjectLine, stream: str, key_counts: Counter[bytes]) -> Line:
     location, data = line.location, line.data
+    try:
+        orjson.dumps([[[[[data]]]]])  # as deep as in a request
+    except orjson.JSONEncodeError:
+        return RefusedLine(location, Problem("INVALID_VALUE", "its values are nested too deeply", "", "flatten them"))
     if type_ := next((name for name in ITEM_TYPES if name in data), None):
         return _read_item(type_, data, location)
     if problem := _check_fields(data, EVENT_FIELDS):
@@ -217,7 +233,12 @@ def _read_item(type_: str, data: dict[str, Any], location: Location) -> Line:
     if problem := _check_fields(item, fields):
         return RefusedLine(location, replace(problem, place=f"{type_}.{problem.place}"))
     item = {key: value for key, value in item.items() if value is not None}
-    return ItemLine(location, type_, {"externalKey": _create_item_key(type_, str(item.get(text_field, ""))), **item})
+    if isinstance(priority := item.get("priority"), float) and priority.is_integer():
+        item["priority"] = int(priority)  # pandas writes 2.0 in a column with missing values.
+    if "externalKey" in item:
+        return ItemLine(location, type_, item)
+    key = _create_item_key(type_, str(item.get(text_field, "")))
+    return ItemLine(location, type_, {"externalKey": key, **item}, f"{key[:100]}#{_digest_item(item)}")
 
 
 def _check_fields(data: Mapping[str, Any], fields: Mapping[str, str]) -> Problem | None:
@@ -261,21 +282,30 @@ def check_line(line: Line, limits: Limits) -> Line:
     if not refusal:
         return line
     problem = refusal.problems[0]
+    if "has no time zone" in problem.message:
+        problem = replace(problem, hint="or give the zone of all such times with --time-zone")
     prefix = f"{line.type}." if isinstance(line, ItemLine) else ""
     return RefusedLine(location, replace(problem, place=prefix + to_line_field(problem.place)))
 
 
-def add_time_zone(line: Line, zone: ZoneInfo) -> Line:
-    """Return an event whose time has no time zone with the time in this one; any other line unchanged."""
-    if not isinstance(line, EventLine) or not isinstance(text := line.event.get("occurredAt"), str):
+def add_time_zone(line: Line, zone: tzinfo) -> Line:
+    """Return a line with the offset of `zone` added to each time that names no time zone. A date alone is the start of
+    that day there."""
+    if isinstance(line, RefusedLine):
         return line
+    values = line.event if isinstance(line, EventLine) else line.item
+    local_times = {name: values[name] for name in TIME_FIELDS if _is_local_time(values.get(name))}
+    times = {name: datetime.fromisoformat(text).replace(tzinfo=zone).isoformat() for name, text in local_times.items()}
+    if isinstance(line, EventLine):
+        return replace(line, event={**values, **times})
+    return replace(line, item={**values, **times}, local_times=local_times)
+
+
+def _is_local_time(value: object) -> bool:
     try:
-        moment = datetime.fromisoformat(text)
+        return isinstance(value, str) and datetime.fromisoformat(value).tzinfo is None
     except ValueError:
-        return line  # it is refused later, with its place
-    if moment.tzinfo is not None:
-        return line
-    return replace(line, event={**line.event, "occurredAt": moment.replace(tzinfo=zone).isoformat()})
+        return False  # It is refused later, with its place.
 
 
 def to_line_field(place: str) -> str:
@@ -293,7 +323,18 @@ def _to_engine_names(data: Mapping[str, Any], names: Mapping[str, str]) -> dict[
 def _create_item_key(type_: str, text: str) -> str:
     """Create an external key from the text of an item. Of a long text it contains the beginning and a digest."""
     key = f"{type_}:{text}".casefold()
-    return key if len(key) <= _KEY_CHARACTERS else f"{key[:100]}…{blake2b(key.encode(), digest_size=12).hexdigest()}"
+    if len(key) > _KEY_CHARACTERS:
+        key = f"{key[:100]}…{blake2b(key.encode(), digest_size=12).hexdigest()}"
+    return _CONTROL_CHARACTER.sub(" ", key)  # A key is a name, which has a single line.
+
+
+def _digest_item(item: Mapping[str, Any]) -> str:
+    """Return a digest of the values of an item, which doesn't depend on their order or on how a time is spelled."""
+    values = {name: value for name, value in item.items() if name != "owner" and value not in ([], {})}
+    for name in TIME_FIELDS:
+        if isinstance(text := values.get(name), str) and isinstance(moment := parse_instant(text), int):
+            values[name] = moment
+    return blake2b(orjson.dumps(values, option=orjson.OPT_SORT_KEYS), digest_size=12).hexdigest()
 
 
 def _create_key(stream: str, event: Mapping[str, Any], key_counts: Counter[bytes]) -> str:

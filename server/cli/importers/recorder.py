@@ -1,8 +1,8 @@
 """Record imported lines on a server, in batches. Each line is recorded once, however often it is imported.
 
 Events are identified by their external key within a stream. An event that is sent again is answered with the recorded
-one, so an import that was cut off is completed by repeating it. A refused line doesn't affect the others. Streams are
-sent concurrently, the lines of one stream in their order.
+one, so an import that was cut off is completed by repeating it. Other items are looked up first (`stored_items`). A
+refused line doesn't affect the others. Streams are sent concurrently, the lines of one stream in their order.
 """
 
 import asyncio
@@ -15,6 +15,7 @@ from engine.model.references import parse_reference
 from memql.errors import Problem, Reason, Refusal
 from server.cli.connection import ERROR_FIELDS, Client, parse_refusal, to_problem
 from server.cli.importers.jsonl import ITEM_TYPES, EventLine, ItemLine, Line, RefusedLine, to_line_field
+from server.cli.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
 
 BATCH_EVENTS = 500
 """Events in one command: half of what a tenant accepts by default."""
@@ -42,6 +43,11 @@ STREAM_MUTATION = f"""
         answer: createStream(input: $input) {{ {ERROR_FIELDS} ... on Receipt {{ position ids }} }}
     }}
 """
+CORRECT_MUTATION = f"""
+    mutation ($input: CorrectItemInput!) {{
+        answer: correctItem(input: $input) {{ {ERROR_FIELDS} ... on Receipt {{ position }} }}
+    }}
+"""
 POSITION_QUERY = "{ position }"
 CONSOLIDATION_QUERY = """
     query ($position: Position!) {
@@ -51,6 +57,7 @@ CONSOLIDATION_QUERY = """
 POLL_SECONDS = 0.25
 """Seconds between two checks whether all events are consolidated."""
 
+_KEY_TAKEN = "EXTERNAL_KEY_TAKEN"
 _INDEX = re.compile(r"events\[(\d+)\]")
 
 
@@ -95,6 +102,7 @@ class LineRecorder:
     _buffered_bytes: int = 0
     _buffered_lines: int = 0
     _max_events: int = BATCH_EVENTS
+    _principal: str = ""
     _named_streams: set[str] = field(default_factory=set)
 
     async def record_lines(self, lines: Iterable[Line], on_progress: Callable[[ImportCounts], None]) -> ImportCounts:
@@ -161,15 +169,25 @@ class LineRecorder:
                 self.counts.recorded_lines += new_count
                 self.counts.known_lines += len(response["ids"]) - new_count
                 self._advance_to(response["position"])
+                earlier_lines = []
                 for skipped in response["skipped"]:
-                    self._report_refused(_to_refused_line(batch[skipped["index"]], to_problem(skipped["problems"][0])))
+                    line, problem = batch[skipped["index"]], to_problem(skipped["problems"][0])
+                    if problem.code == _KEY_TAKEN and line.earlier_content:
+                        earlier_lines.append(_with_earlier_content(line))
+                    else:
+                        self._report_refused(_to_refused_line(line, problem))
+                await self._record_events(stream, earlier_lines)
             lines = lines[len(batch) :]
 
     async def _handle_refusal(self, stream: str, batch: Sequence[EventLine], refusal: Refusal) -> None:
         """Report the line for which a batch was refused. If the refusal names none, such as for a batch that is too
         large, find it by bisection."""
         problem = refusal.problems[0]
-        if match_ := _INDEX.match(problem.place):
+        taken = {int(m[1]) for each in refusal.problems if each.code == _KEY_TAKEN and (m := _INDEX.match(each.place))}
+        if any(batch[index].earlier_content for index in taken):
+            lines = [_with_earlier_content(line) if index in taken else line for index, line in enumerate(batch)]
+            await self._record_events(stream, lines)
+        elif match_ := _INDEX.match(problem.place):
             self._report_refused(_to_refused_line(batch[int(match_[1])], problem))
         elif problem.place == "stream" or len(batch) == 1:
             for line in batch:
@@ -183,35 +201,96 @@ class LineRecorder:
 
     # Entities and streams
 
-    async def _record_items(self, lines: Sequence[ItemLine], size: int = ITEMS_PER_REQUEST) -> None:
-        """Record items in their order, `size` in one request."""
-        for start in range(0, len(lines), size):
-            batch = lines[start : start + size]
-            variables = {f"i{index}": {**self._ownership, **_item_input(line)} for index, line in enumerate(batch)}
-            responses = await self.client.execute(_items_mutation(batch), **variables)
-            if isinstance(responses, dict):
-                for index, line in enumerate(batch):
-                    self._handle_item_response(line, responses[f"a{index}"])
-            elif _concerns_all_lines(responses):
-                raise ImportAbortedError(responses)
-            elif len(batch) == 1:
-                self._report_refused(RefusedLine(batch[0].location, responses.problems[0]))
-            else:  # the server accepts fewer at once, or can't parse one of them
-                await self._record_items(batch, 1)
+    async def _record_items(self, lines: Sequence[ItemLine]) -> None:
+        """Record the items that don't exist yet, in their order."""
+        for start in range(0, len(lines), ITEMS_PER_REQUEST):
+            batch = lines[start : start + ITEMS_PER_REQUEST]
+            # An earlier line of the batch, or another import, may take a key after it was looked up.
+            taken_lines = await self._create_items(await self._select_new_items(batch))
+            for line in taken_lines:
+                if await self._create_items(await self._select_new_items([line])):
+                    hint = "import with a key that may read it, or give this line an `externalKey` of its own"
+                    self._report_taken_key(line, "an item that you can't read has this external key", hint)
 
-    def _handle_item_response(self, line: ItemLine, response: Mapping[str, Any]) -> None:
-        refusal = parse_refusal(response)
-        if refusal is None:
+    async def _select_new_items(self, lines: Sequence[ItemLine]) -> list[ItemLine]:
+        """Return the lines whose items don't exist, each with the key to use, and count or report the others."""
+        new_lines = []
+        for line, item in zip(lines, await self._find_stored_items(lines), strict=True):
+            if item is None:
+                new_lines.append(line)
+            elif not item.differences and self.domain in (None, item.node["domain"]):
+                self.counts.known_lines += 1
+            elif not item.differences:
+                message = f"{item.id} was imported from such a line, in the domain {item.node['domain'].lower()}"
+                self._report_taken_key(line, message, "erase it first, or give this line an `externalKey` of its own")
+            elif line.type == "entity" and await self._extend_entity(line, item):
+                continue
+            elif line.distinct_key:
+                new_lines.append(replace(line, item={**line.item, "externalKey": line.distinct_key}))
+            else:
+                fields = ", ".join(f"`{name}`" for name in item.differences)
+                message = f"{item.id} has the external key `{line.item['externalKey']}`, but differs in {fields}"
+                self._report_taken_key(line, message, "an import changes no item: correct it, or use another key")
+        return new_lines
+
+    async def _find_stored_items(self, lines: Sequence[ItemLine]) -> Sequence[StoredItem | None]:
+        owner = self.owner or self._principal or await find_principal(self.client)
+        items = owner if isinstance(owner, Refusal) else await find_stored_items(self.client, lines, owner)
+        if isinstance(owner, str):
+            self._principal = owner
+        if not isinstance(items, Refusal):
+            return items
+        if items.reason is Reason.UNAVAILABLE:
+            raise ImportAbortedError(items)
+        # The first write may create the tenant, and a key may allow only writing. The server refuses a key that is
+        # taken, so nothing is recorded twice.
+        return [None] * len(lines)
+
+    async def _extend_entity(self, line: ItemLine, entity: StoredItem) -> bool:
+        """Add to an entity the aliases and other values that a line has in addition, since a second entity would make
+        the name ambiguous. Return False if the line is about another entity."""
+        newest = entity.node["history"][-1]
+        additions = find_entity_additions(line.item, newest["properties"])
+        if additions:
+            input_ = {"id": entity.id, "ifVersion": newest["version"], "set": additions, "reason": "imported"}
+            self._count_item(line, await self._send(CORRECT_MUTATION, input_))
+        return bool(additions)
+
+    async def _create_items(self, lines: Sequence[ItemLine]) -> list[ItemLine]:
+        """Create items with one request if possible. Return the lines whose keys are taken."""
+        if not lines:
+            return []
+        variables = {f"i{index}": {**self._ownership, **_item_input(line)} for index, line in enumerate(lines)}
+        responses = await self.client.execute(_items_mutation(lines), **variables)
+        if isinstance(responses, Refusal):
+            if _concerns_all_lines(responses):
+                raise ImportAbortedError(responses)
+            if len(lines) > 1:  # the server accepts fewer at once, or can't parse one of them
+                return [taken for line in lines for taken in await self._create_items([line])]
+            self._report_refused(RefusedLine(lines[0].location, responses.problems[0]))
+            return []
+        taken_lines = []
+        for index, line in enumerate(lines):
+            refusal = parse_refusal(responses[f"a{index}"])
+            if refusal and any(problem.code == _KEY_TAKEN for problem in refusal.problems):
+                taken_lines.append(line)
+            else:
+                self._count_item(line, refusal or responses[f"a{index}"])
+        return taken_lines
+
+    def _count_item(self, line: ItemLine, result: Mapping[str, Any] | Refusal) -> None:
+        if not isinstance(result, Refusal):
             self.counts.recorded_lines += 1
-            self._advance_to(response["position"])
-        elif _concerns_all_lines(refusal):
-            raise ImportAbortedError(refusal)
-        elif any(problem.code == "EXTERNAL_KEY_TAKEN" for problem in refusal.problems):
-            self.counts.known_lines += 1
+            self._advance_to(result["position"])
+        elif _concerns_all_lines(result):
+            raise ImportAbortedError(result)
         else:
-            problem = refusal.problems[0]
+            problem = result.problems[0]
             place = f"{line.type}.{to_line_field(problem.place)}"
             self._report_refused(RefusedLine(line.location, replace(problem, place=place)))
+
+    def _report_taken_key(self, line: ItemLine, message: str, hint: str) -> None:
+        self._report_refused(RefusedLine(line.location, Problem(_KEY_TAKEN, message, f"{line.type}.externalKey", hint)))
 
     def _refer_to_stream(self, text: str) -> dict[str, Any]:
         """Return the reference to a stream, given by its ID or its key."""
@@ -228,7 +307,10 @@ class LineRecorder:
         stream_input = {"externalKey": line.stream, "name": line.stream_name, **self._ownership}
         response = await self._send(STREAM_MUTATION, stream_input)
         if isinstance(response, Refusal) and any(problem.code != "STREAM_EXISTS" for problem in response.problems):
-            raise ImportAbortedError(response)
+            if response.problems[0].place != "name":
+                raise ImportAbortedError(response)
+            # The events create the stream, with its key as its name.
+            self._report_refused(RefusedLine(line.location, replace(response.problems[0], place="title")))
         self._named_streams.add(line.stream)
 
     # Requests
@@ -319,6 +401,13 @@ def _event_inputs(batch: Sequence[EventLine]) -> list[Mapping[str, Any]]:
         else:
             inputs.append(line.event)
     return inputs
+
+
+def _with_earlier_content(line: EventLine) -> EventLine:
+    """Return a line as release 0.1.0 has sent it. Its key is taken, so the server only compares it."""
+    return replace(
+        line, event={**line.event, "content": line.earlier_content or line.event["content"]}, earlier_content=""
+    )
 
 
 def _to_refused_line(line: EventLine, problem: Problem) -> RefusedLine:

@@ -334,7 +334,7 @@ def test_current_branch_of_a_conversation_is_imported() -> None:
     messages = [(e["externalKey"], e["role"], e.get("author"), e["content"]) for e in (line.event for line in lines)]
     assert messages == [
         ("u1", "user", None, "When does the ferry go?"),
-        ("a2", "assistant", "ChatGPT", "At ten."),
+        ("a2", "assistant", "ChatGPT", "At ten\x07."),
         ("u2", "user", None, "[image]\n\nIs this it?\n\n[attachment: ferry.png]"),
         ("t1", "tool", "browser", "Ferry table"),
         ("a3", "assistant", "ChatGPT", "It is."),
