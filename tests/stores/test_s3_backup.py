@@ -5,10 +5,12 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
+from typer.testing import CliRunner
 
 from engine.backup.storage import StorageError, open_storage
 from engine.backup.store_errors import describe_failure
 from engine.model.commands import Remember
+from server.cli.main import app
 from tests.harness.servers.s3_server import BUCKET, requires_s3, run_s3_server, use_endpoint
 from tests.stores.test_backup import back_up, restore
 
@@ -111,3 +113,11 @@ def test_url_of_azure_begins_with_the_container(monkeypatch) -> None:
 def test_text_of_an_unknown_error_is_not_shown() -> None:
     error = OSError("GET https://store.example/a?sig=secret - status code: 418 Teapot: <Error><Code>Brewing</Code>")
     assert describe_failure(error)[0] == "it does not respond, or refuses the request (418 Brewing)"
+
+
+def test_node_with_an_invalid_archive_says_why_it_does_not_start(monkeypatch, tmp_path) -> None:
+    use_endpoint(monkeypatch, "127.0.0.1:1")
+    settings = ["--set", "cluster.etcd=127.0.0.1:1", "--set", "cluster.archive=s3://bucket/folder"]
+    result = CliRunner().invoke(app, ["serve", "--port", "0", "--data", str(tmp_path), *settings])
+    assert result.exit_code == 1
+    assert "BACKUP_LOCATION at AWS_ENDPOINT" in result.output
