@@ -11,7 +11,13 @@ from server.cli.connection import Client
 from server.cli.importers.jsonl import EventLine, ItemLine, Line
 from server.cli.importers.stored_items import find_by_keys, find_principal, find_stored_items
 
-EVENT_COUNT_QUERY = "query ($stream: ItemReference!) { events(stream: $stream, first: 1) { totalCount } }"
+EVENT_COUNT_QUERY = """
+    query ($stream: ItemReference!) {
+        events: items(
+            kinds: ["Event"], where: {stream: $stream}, lifecycle: [CURRENT, ENDED, UPCOMING, FORGOTTEN], first: 1
+        ) { totalCount }
+    }
+"""
 
 
 async def find_imported_items(
@@ -59,19 +65,19 @@ async def _find_items(
 
 async def _find_events(client: Client, streams_by_key: Mapping[str, set[str]], owner: str) -> list[str] | Refusal:
     ids: list[str] = []
-    current_events: Counter[str] = Counter()
-    selection = "retiredAt ... on Event { stream { id externalKey } }"
+    event_counts: Counter[str] = Counter()
+    selection = "... on Event { stream { id externalKey } }"
     async for node in find_by_keys(client, "Event", owner, list(streams_by_key), selection):
         if isinstance(node, Refusal):
             return node
         stream = node["stream"]
         if stream and streams_by_key[node["externalKey"]] & {stream["id"], stream["externalKey"]}:
             ids.append(node["id"])
-            current_events[stream["id"]] += node["retiredAt"] is None
-    for stream_id, count in current_events.items():
+            event_counts[stream["id"]] += 1
+    for stream_id, count in event_counts.items():
         response = await client.execute(EVENT_COUNT_QUERY, stream={"id": stream_id})
         if isinstance(response, Refusal):
             return response
-        if count and response["events"]["totalCount"] == count:
+        if response["events"]["totalCount"] == count:
             ids.append(stream_id)
     return ids

@@ -125,3 +125,13 @@ def test_time_zone_applies_to_every_kind_of_line(memql, zone):
     assert (result.exit_code, "NO_TIME_ZONE" in result.stderr) == (ExitCode.FAILED, True)
     erase(memql, path, f"--time-zone={zone}")
     assert query(memql, "MATCH (n) WHERE n:Memory OR n:Goal OR n:Task OR n:Event RETURN count(*)") == [(0,)]
+
+
+def test_erasure_finds_forgotten_events_and_leaves_those_of_other_files(memql):
+    """The stream goes with its last event."""
+    first, second = (memql.write_file(f"{name}.jsonl", {"stream": "s", "content": name}) for name in ("one", "two"))
+    memql.import_files(first, second)
+    query(memql, "MATCH (s:Stream) FORGET s")
+    for path, kinds in ((first, {"Event": 1}), (second, {"Event": 1, "Stream": 1})):
+        rows = json.loads(memql.run("erase", "--import", path, "--yes", "--format", "json").stdout)
+        assert {row["kind"]: row["items"] for row in rows if row["kind"] in ("Event", "Stream")} == kinds
