@@ -6,6 +6,7 @@ import numpy as np
 
 from engine.embedding.contract import Embedder
 from engine.model.commands import Embedding
+from engine.text.control_characters import remove_control_characters
 from engine.text.passages import split_passages
 from memql.errors import Reason, Refusal
 
@@ -41,6 +42,7 @@ def embed_texts(
     seconds; if it returns a refusal, the work ends with it."""
     passages_by_text = [split_passages(text, embedder.passage_tokens, embedder.count_tokens) for text in texts]
     parts = [text[start:end] for text, spans in zip(texts, passages_by_text, strict=True) for start, end in spans]
+    parts = [clean if (clean := remove_control_characters(part)).strip() else part for part in parts]
     rows = []
     for start in range(0, len(parts), _PASSAGES_PER_CALL):
         result = check() or embedder.embed(parts[start : start + _PASSAGES_PER_CALL])

@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
 
 from engine.model.state import ItemState
+from engine.text.control_characters import blank_control_characters
 from engine.text.facts.clauses import split_sentences
 
 _UP_TO_SENTENCE = re.compile(r".*(?:[.!?…]\s|[。！？\n])", re.DOTALL)
@@ -27,7 +28,7 @@ class Excerpt:
 
 def _text(event: ItemState) -> str:
     content = event.properties.get("content")
-    return content if isinstance(content, str) else ""
+    return blank_control_characters(content) if isinstance(content, str) else ""
 
 
 def group_excerpts(events: Iterable[ItemState], max_characters: int) -> Iterator[list[Excerpt]]:

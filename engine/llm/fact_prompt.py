@@ -13,8 +13,8 @@ from pydantic import BaseModel, ConfigDict
 
 from engine.llm.excerpts import Excerpt
 from engine.llm.language_model import Prompt
+from engine.model.local_time import local_time
 from memql.catalog.predicates import Predicate
-from memql.types.values import instant
 
 PROMPT_VERSION = 2
 """Increase it with each change of the prompt or of the reply. It is recorded with what a model finds."""
@@ -113,7 +113,7 @@ def _create_schema(predicates: Iterable[str]) -> Mapping[str, Any]:
 def _describe_excerpt(excerpt: Excerpt) -> dict[str, object]:
     event = excerpt.event
     return {
-        "time": f"{instant(event.valid_from):%A %Y-%m-%d %H:%M} UTC",
+        "time": f"{local_time(event):%A %Y-%m-%d %H:%M %Z}",
         "author": event.properties.get("author") or event.properties.get("role"),
         "text": excerpt.text.encode("utf-8", "replace").decode(),
     }

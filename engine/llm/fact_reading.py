@@ -15,6 +15,7 @@ from engine.llm.excerpts import Excerpt, find_earlier_excerpts, find_sentence, s
 from engine.llm.fact_prompt import FactReply, FactsReply, create_prompt
 from engine.llm.language_model import Prompt
 from engine.llm.usage import UsageBudget
+from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
 from engine.text.fact_extractor import ExtractedFact, Extraction, ModelUsage
@@ -182,9 +183,9 @@ def _read_fact(
         names_entity=fact.object_is_name, qualifier=fact.qualifier or None, negated=fact.negated,
         text=fact.text.strip() or None, confidence=_EXPLICIT if fact.is_explicit else _IMPLIED,
     )  # fmt: skip
-    start = _midnight(fact.from_date) if fact.from_date else None
+    start = _midnight(fact.from_date, event) if fact.from_date else None
     # Some models write the last possible date for "until now".
-    end = _midnight(fact.to_date) + _DAY if fact.to_date and fact.to_date != date.max else None
+    end = _midnight(fact.to_date, event) + _DAY if fact.to_date and fact.to_date != date.max else None
     if predicate.category in _MOMENTARY:
         if start is not None and end is None:
             end = start + _DAY
@@ -203,5 +204,6 @@ def _is_name(text: str) -> bool:
     return 0 < len(text.strip()) <= MAX_NAME_CHARACTERS
 
 
-def _midnight(day: date) -> int:
-    return micros(datetime.combine(day, time.min, UTC))
+def _midnight(day: date, event: ItemState) -> int:
+    """Return the start of a day for the speaker of an event; for the first day of the calendar, in UTC."""
+    return micros(datetime.combine(day, time.min, UTC if day == date.min else local_time(event).tzinfo))

@@ -76,6 +76,15 @@ def requests(api: Api) -> list[Data]:
     return [read_data(request) for request in api.requests]
 
 
+def test_times_are_those_of_the_speaker(create_extractor: ExtractorFactory, api: Api) -> None:
+    api.script.extend([chat_response({"facts": [fact("moved to Porto", event=1, from_date="2026-05-02")]})])
+    (event,) = create_events("I moved to Porto yesterday.")
+    event = replace(event, properties={**event.properties, "utc_offset": -10 * 3_600})
+    (found_fact,) = create_extractor().extract([event], {event.id}, ["Ada"]).facts
+    assert requests(api)[0]["events"][0]["time"] == "Sunday 2026-05-03 23:00 UTC-10:00"
+    assert iso(found_fact.valid_from) == "2026-05-02T10:00:00Z"
+
+
 def test_fact_cites_its_sentence(create_extractor: ExtractorFactory, api: Api) -> None:
     """Only new events are read. The earlier ones are sent as context."""
     reply = fact("moved to Porto", event=2, from_date="2026-05-01")
