@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import TypeVar
 
 from engine.clock import Clock
-from engine.durable_files import sync_directory
+from engine.durable_files import sync_directory, sync_handle
 from engine.refusals import RefusedError
 from memql.errors import Refusal, unavailable
 from server.auth import api_key_format
@@ -106,6 +106,7 @@ class CredentialDatabase:
             db.row_factory = sqlite3.Row
             db.execute("PRAGMA journal_mode = WAL")
             db.execute("PRAGMA synchronous = FULL")
+            db.execute("PRAGMA fullfsync = ON")  # On macOS, a commit would otherwise stay in the cache of the drive.
             db.executescript(_TABLES)
             if not db.execute("PRAGMA user_version").fetchone()[0]:
                 db.execute(f"PRAGMA user_version = {KEYS_FORMAT}")
@@ -161,7 +162,7 @@ def create_private_file(path: Path, content: bytes) -> bool:
     file = os.open(draft, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600)
     try:
         os.write(file, content)
-        os.fsync(file)
+        sync_handle(file)
         os.link(draft, path)
     except FileExistsError:
         return False

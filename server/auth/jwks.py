@@ -23,6 +23,7 @@ from engine.clock import Clock
 from memql.errors import Refusal, unavailable
 from server.config.auth_settings import Jwt, split_list
 from server.config.listener import is_local
+from server.text_files import decode_text
 
 NO_KEYS: Mapping[str, PyJWK] = MappingProxyType({})
 _MAX_AGE_FACTOR = 2
@@ -76,7 +77,7 @@ class JwksCache:
         try:
             async with asyncio.timeout(self._settings.fetch_timeout_seconds):
                 content = await self._fetch()
-            keys = self._parse_keys(orjson.loads(content))
+            keys = self._parse_keys(orjson.loads(decode_text(content)))
         except (OSError, ValueError, TypeError, TimeoutError, httpx.HTTPError, httpx.InvalidURL) as error:
             log.warning("the keys in `auth.jwt.keys` can't be fetched", problem=_describe_failure(error))
             return

@@ -75,7 +75,7 @@ def ensure_admin_key(data: Path, keys: KeyStore) -> Path | Refusal:
     """
     path = data / ADMIN_KEY
     if path.exists():
-        is_valid = keys.is_valid(path.read_text("ascii", "replace").strip())
+        is_valid = keys.is_valid(path.read_text("utf-8-sig", "replace").strip())
         if isinstance(is_valid, Refusal):
             return is_valid
         if is_valid:

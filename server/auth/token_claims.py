@@ -11,7 +11,16 @@ from typing import Any
 
 from engine.tenant.tenant_source import check_tenant_name
 from memql.errors import Problem, suggest_name
-from server.auth.identity import MAX_OWNERS, ROLES, Identity, PrincipalKind, Role, is_principal_name, make_principal
+from server.auth.identity import (
+    LOCAL,
+    MAX_OWNERS,
+    ROLES,
+    Identity,
+    PrincipalKind,
+    Role,
+    is_principal_name,
+    make_principal,
+)
 from server.config.auth_settings import Jwt, split_list
 
 MAX_EXPIRY = 253_402_214_400
@@ -49,6 +58,8 @@ class ClaimMapping:
         owners = [] if owners is None else owners
         if not isinstance(owners, list) or len(owners) > MAX_OWNERS or not all(map(is_principal_name, owners)):
             return f"this token does not list owners (claim `{settings.owners_claim}`)"
+        if LOCAL.principal.id in (principal, *owners) and role is not Role.ADMIN:
+            return "only an administrator's token may name `local`, the owner of the administrator's private items"
         if int(claims["exp"]) > MAX_EXPIRY:
             return "this token expires after the year 9999"
         kind = PrincipalKind.AGENT if find_claim(claims, settings.agent_claim) is True else PrincipalKind.USER

@@ -53,6 +53,7 @@ def test_claims_of_providers_are_understood(settings, claims, caller) -> None:
     [
         (SUPABASE, {"role": "anon"}, "names no role: authenticated (claim `role`); see `auth.jwt.default_role`"),
         (SUPABASE, {"role": "admin"}, "names no role"),
+        (SUPABASE, {"role": "authenticated", "sub": "local"}, "only an administrator's token"),
         (KEYCLOAK, {"realm_access": ["admin"]}, "names no role"),
         (KEYCLOAK, {"realm_access": {"roles": [["admin"]]}}, "names no role"),
         (ORGANIZATIONS, {"org_id": "org_2aBcD"}, "`tenant_names` and `derive_tenants`"),
