@@ -94,6 +94,7 @@ def test_page_continues_after_a_restart_of_the_server(browser: Browser, example_
     expect(page.get_by_role("heading", name="Items")).to_be_visible()
 
     expect(page.get_by_text("items", exact=False).first).to_be_visible()
+    expect(page.get_by_text("The server can't be reached.")).to_be_hidden()
     page.route(example_server.url.removesuffix("graphql"), lambda route: route.fulfill(body="<p>Another build</p>"))
     example_server.stop()
     expect(page.get_by_text("The server can't be reached.")).to_be_visible()
