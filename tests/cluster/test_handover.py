@@ -394,6 +394,7 @@ def test_node_needs_a_directory_of_its_own(tmp_path: Path) -> None:
         assert problem.code == "CLUSTER_FILE_DAMAGED"
 
 
+@pytest.mark.slow
 def test_server_without_a_cluster_imports_no_client_of_etcd(tmp_path: Path) -> None:
     """Nor those of object stores and of other nodes."""
     program = """if True:

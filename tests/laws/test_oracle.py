@@ -99,6 +99,7 @@ QUERY_FORMS = (
 
 @settings(laws, max_examples=max(5, laws.max_examples // 4))
 @given(st.integers(0, 2**32))
+@pytest.mark.slow
 def test_bound_variables_are_matched_again_at_other_times(seed: int) -> None:
     """They keep their version, also where the item did not exist yet, is retired, or has a relation to itself."""
     rng = random.Random(seed)
@@ -186,6 +187,7 @@ def sort_lists(value: object) -> object:
     return value
 
 
+@pytest.mark.slow
 def test_reviewed_cases_have_the_same_rows_as_in_the_oracle(tmp_path: Path) -> None:
     """Except for searches, state values and other read times, which the oracle doesn't support."""
     tavern = Tavern(tmp_path / "tavern")

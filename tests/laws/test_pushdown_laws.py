@@ -301,6 +301,7 @@ def test_cycle_query_uses_the_graph_engine_only_at_its_position(
 
 
 @given(st.text(min_size=1, max_size=20))
+@pytest.mark.slow
 def test_graph_statement_contains_no_user_input(words: str) -> None:
     """Conditions on values are tested outside of the graph engine; kinds of nodes are parameters."""
     text = f"{TRIANGLE.partition(' RETURN')[0]} WHERE a.text <> $words AND b.text <> '{{}}' RETURN a"

@@ -165,6 +165,7 @@ PAST_QUERIES = (
 
 @laws
 @given(STEPS, st.integers(0, 3), st.integers(0, 1_000))
+@pytest.mark.slow
 def test_results_as_of_a_past_time_do_not_change(steps: list[Step], principal_index: int, time_index: int) -> None:
     """Neither the facts nor the histories of that time, whatever is written afterwards."""
     principal, earlier_step_count = PRINCIPALS[principal_index], 1 + time_index % max(1, len(steps))

@@ -298,6 +298,7 @@ def test_python_functions_are_typed_and_work(workspace: Workspace, server: str) 
         ("(await notes.memories(executor, name='a', limit=1))[0].text.year", "union-attr"),
     ],
 )
+@pytest.mark.slow
 def test_mypy_finds_wrong_usage(workspace: Workspace, statement: str, error: str) -> None:
     workspace.generate_code("python", "generated")
     imports = "from generated import notes\nfrom generated.executors import Executor\n"

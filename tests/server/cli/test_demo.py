@@ -93,6 +93,7 @@ def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dic
         assert {entry["command"] for entry in audit["nodes"] if entry["position"] > position} <= {"foldState"}
 
 
+@pytest.mark.slow
 def test_examples_of_an_earlier_version_stay(tmp_path: Path) -> None:
     """One message says so, however many lines have changed."""
     file = tmp_path / "examples" / "shop" / "talk.jsonl"

@@ -138,6 +138,7 @@ def test_embedded_texts_are_not_logged(api: Api) -> None:
 
 
 @needs_model
+@pytest.mark.slow
 def test_embedder_is_installed_from_a_folder(tmp_path: Path) -> None:
     """Standard output has only the directory, for scripts; messages go to standard error. `status` and `try` then use
     the model."""
@@ -218,6 +219,7 @@ def test_try_calls_the_configured_api(api: Api) -> None:
 @pytest.mark.parametrize(
     "words", [["--help"], ["embedder", "--help"], ["settings"], ["embedder", "install", "--wanted"]]
 )
+@pytest.mark.slow
 def test_commands_do_not_import_an_unused_embedder(words: list[str], tmp_path: Path) -> None:
     """The import takes half a second."""
     code = "import sys; from typer.testing import CliRunner; from server.cli.main import app; "

@@ -253,6 +253,7 @@ def terminal(data: Path, tmp_path: Path) -> Iterator[Callable[..., Terminal]]:
         shell.close()
 
 
+@pytest.mark.slow
 def test_enter_runs_a_complete_query(terminal: Callable[..., Terminal]) -> None:
     r"""If the query is incomplete, Enter continues it on a new line. Errors are shown, and `\q` leaves the shell."""
     shell = terminal()

@@ -113,6 +113,7 @@ def test_model_is_installed_from_a_folder(tmp_path: Path, target: Path, folder: 
 
 
 @needs_model
+@pytest.mark.slow
 def test_model_is_downloaded_from_a_model_hub(target: Path) -> None:
     with serve_hub(MODEL / WEIGHTS) as hub:
         result = run_installation(target, hub)
@@ -122,6 +123,7 @@ def test_model_is_downloaded_from_a_model_hub(target: Path) -> None:
     assert file_names(target) == set(FILES)
 
 
+@pytest.mark.slow
 def test_failed_download_is_reported_with_an_alternative(target: Path, tmp_path: Path) -> None:
     """If the hub has another file than the published one, no such model, or can't be reached."""
     (tmp_path / "weights").write_text("another model")

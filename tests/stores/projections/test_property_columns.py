@@ -157,6 +157,7 @@ CONDITIONS = st.recursive(
 
 @settings(max_examples=200, deadline=None)
 @given(CONDITIONS)
+@pytest.mark.slow
 def test_conditions_select_the_same_rows_with_and_without_columns(tenant: Tenant, condition: str) -> None:
     """The conditions contain nulls, numbers of any size, texts, times and values that a column cannot store, on either
     side."""

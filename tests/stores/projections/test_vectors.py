@@ -442,6 +442,7 @@ def large_index(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Array]:
 
 
 @pytest.mark.parametrize("share", [1.0, 0.5, 0.05, 0.005])
+@pytest.mark.slow
 def test_approximate_search_has_a_recall_of_at_least_95_percent(large_index: tuple[Path, Array], share: float) -> None:
     """For any density of the mask. The number of hits is always the requested one."""
     folder, vectors = large_index
@@ -508,6 +509,7 @@ def test_erasing_the_only_vector_empties_its_space(tmp_path: Path) -> None:
     assert [row[:2] for row in open_index(tmp_path).dump()] == [(2, "other"), (3, "m")]
 
 
+@pytest.mark.slow
 def test_searches_continue_while_files_are_replaced(tmp_path: Path) -> None:
     """A search whose files are deleted runs again. It never fails, and never returns erased vectors."""
     vectors = clustered_vectors(21_000, 8, cluster_count=20)

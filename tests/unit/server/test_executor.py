@@ -295,6 +295,7 @@ def test_document_with_too_many_fields_is_not_compiled(executor: type[CompilingE
     assert results == [None] * len(results)
 
 
+@pytest.mark.slow
 def test_cache_entry_is_removed_with_its_document(executor: type[CompilingExecutor]) -> None:
     """Neither the syntax tree nor the compiled code stays in memory."""
     for n in range(5):

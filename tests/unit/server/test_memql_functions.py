@@ -271,6 +271,7 @@ def test_long_clauses_are_wrapped() -> None:
 
 
 @pytest.mark.parametrize("query", CASE_QUERIES)
+@pytest.mark.slow
 def test_formatting_preserves_the_tree_and_is_stable(query: str) -> None:
     """Formatting a second time changes nothing."""
     if isinstance(parse_statement(query), Refusal):
