@@ -294,7 +294,8 @@ class ProjectionWorker(Worker):
             exc_info=not is_expected,
         )
         with self._condition:
-            if self._phase is WorkerPhase.REBUILDING:
+            # A rebuild that was requested during the failed step hasn't been tried yet.
+            if self._phase is WorkerPhase.REBUILDING and not self._must_rebuild:
                 self._fail(f"the rebuild failed at position {self._applied_position + 1:,}")
                 return
             self._phase = WorkerPhase.REBUILDING

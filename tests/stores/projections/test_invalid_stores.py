@@ -6,6 +6,7 @@ If a store is ahead of the journal, records were lost, and the tenant is not ope
 import random
 import shutil
 import subprocess
+import threading
 from collections.abc import Callable, Iterator
 from pathlib import Path
 
@@ -270,3 +271,24 @@ def test_full_disk_loses_no_acknowledged_write(small_disk: Path) -> None:
     expected = read_stores(tenant)
     tenant.close()
     assert open_and_read_stores(small_disk / "t") == expected
+
+
+def test_requested_rebuild_survives_failure_of_an_earlier_write(tmp_path, monkeypatch) -> None:
+    """An operator frees space and asks for a rebuild while the store is still busy with a write that will fail."""
+    tenant = open_undamaged(tmp_path / "t")
+    assert tenant.wait_for_stores(60)
+    is_writing, is_requested = threading.Event(), threading.Event()
+
+    def fail_once(_records) -> None:
+        monkeypatch.undo()
+        is_writing.set()
+        is_requested.wait(60)
+        raise ProjectionError("the disk is full")
+
+    monkeypatch.setattr(tenant.stores.texts, "apply", fail_once)
+    tenant.write_sync(Remember(text="tea by the river"), ADMIN)
+    assert is_writing.wait(60)
+    tenant.rebuild(["texts"])
+    is_requested.set()
+    assert len(read_stores(tenant)["texts"]) == 1
+    tenant.close()
