@@ -215,7 +215,6 @@ def report(problems: Iterable[str | None]) -> None:
     assert not lines, "\n".join([f"{len(lines)} problems", *lines])
 
 
-@pytest.mark.slow
 def test_files_do_not_import_each_other_in_circles() -> None:
     """Imports for type annotations count too. Only the packages in `MUTUALLY_RECURSIVE` may do it."""
     report(find_cycles(merge_recursive_packages(import_graph())))
@@ -244,7 +243,6 @@ def test_every_module_has_a_docstring() -> None:
     report(str(path) for path in python_files(*PYTHON_FOLDERS) if not ast.get_docstring(parse(path)))
 
 
-@pytest.mark.slow
 def test_texts_are_finished_and_right_on_any_machine() -> None:
     report(
         f"{path}:{problem}"
