@@ -19,6 +19,7 @@ from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact
 from engine.text.gazetteer import BLOCKED, ORGANIZATION, EntityRef, Gazetteer, fold_for_lookup
+from engine.text.roles import read_role
 from engine.write.decide.fact_text import describe_fact
 from memql.types.values import instant
 
@@ -59,14 +60,15 @@ def find_facts(context: StepContext, batch: Batch) -> None:
 
 def _find_segments(view: ReadView, batch: Batch) -> list[tuple[list[ItemState], list[EventPlan]]]:
     """Return for each stream the events of the batch, after a few earlier ones, and the plans of those that may tell
-    facts. An event that names nobody tells none."""
+    facts. An event that names nobody tells none, nor does the output of a tool or a system prompt."""
     streams: dict[int, tuple[list[ItemState], list[EventPlan]]] = {}
     for event in batch.events:
         if event.stream not in streams:
             streams[event.stream] = _preceding_events(view, event), []
         streams[event.stream][0].append(event)
-    for plan in (plan for plan in batch.plans if plan.names):
-        streams[plan.event.stream][1].append(plan)
+    for plan in batch.plans:
+        if plan.names and read_role(plan.event.properties.get("role")) in ("user", "assistant"):
+            streams[plan.event.stream][1].append(plan)
     return [segment for segment in streams.values() if segment[1]]
 
 

@@ -28,13 +28,12 @@ from engine.text.gazetteer import (
     is_ordinary_word,
 )
 from engine.text.nicknames import find_first_name
+from engine.text.roles import ROLE_NAMES, read_role
 from engine.text.time_expressions import TimeSpan, find_time_expressions
 from memql.types.values import instant
 
-_AGENT_ROLES = frozenset("assistant agent bot tool system function developer ai model".split())
-"""Roles of authors that aren't persons."""
-_GENERIC_AUTHORS = _AGENT_ROLES | frozenset(
-    "user human me you i visitor guest customer client caller unknown anonymous none null n/a".split()
+_GENERIC_AUTHORS = frozenset(
+    [*ROLE_NAMES, *"me you i visitor guest customer client caller unknown anonymous none null n/a".split()]
 )
 """Names of authors that name nobody."""
 _MIN_ACCOUNT_DIGITS = 3
@@ -177,7 +176,7 @@ class _EntityLinker:
         parts = author.split()
         if len(parts) == 1 and sum(map(str.isdigit, author)) >= _MIN_ACCOUNT_DIGITS:
             return
-        is_agent = isinstance(role, str) and fold_name(role) in _AGENT_ROLES
+        is_agent = read_role(role) != "user"
         first_name = find_first_name(author)
         has_alias = (
             len(parts) > 1 and not is_agent and len(first_name) >= _MIN_FIRST_NAME and not is_ordinary_word(first_name)

@@ -14,6 +14,7 @@ from engine.model.state import ItemState
 from engine.text.control_characters import blank_control_characters
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
 from engine.text.facts import Fact, Speech, extract_facts, extract_procedures, find_antecedents
+from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.types.values import instant
@@ -21,14 +22,12 @@ from memql.types.values import instant
 _PRONOUN = re.compile(r"\b(?:he|she)\b", re.IGNORECASE)
 _MOMENTARY = ("event", "plan", "decision")
 """Categories of facts that tell of something that happens, unlike those that are true for a while."""
-_MACHINES = ("assistant", "system", "developer", "tool", "function")
-"""Roles of authors who know how things are done, but have no life, and invent or repeat those of others."""
 
 
 class RuleFactExtractor:
     """Implements `FactExtractor`. It is always available."""
 
-    method = "rules 5"
+    method = "rules 6"
     is_slow = False
 
     def extract(
@@ -52,7 +51,8 @@ class RuleFactExtractor:
 
 def _read_event(event: ItemState, context: Sequence[ItemState], names: Collection[str]) -> list[ExtractedFact]:
     speech = _create_speech(event, context, names)
-    if _text(event, "role").lower() in _MACHINES:
+    if read_role(event.properties.get("role")) != "user":
+        # An assistant knows how things are done, but has no life, and invents or repeats those of others.
         told_facts = extract_procedures(speech)
     else:
         if context and _PRONOUN.search(speech.text):

@@ -1,0 +1,24 @@
+"""The roles of messages, under the names that agent frameworks use."""
+
+from typing import Literal
+
+Role = Literal["user", "assistant", "tool", "system"]
+
+ROLE_NAMES: dict[str, Role] = {
+    "user": "user",
+    "human": "user",
+    "assistant": "assistant",
+    "ai": "assistant",
+    "model": "assistant",
+    "bot": "assistant",
+    "agent": "assistant",
+    "tool": "tool",
+    "function": "tool",
+    "system": "system",
+    "developer": "system",
+}
+
+
+def read_role(name: object) -> Role:
+    """Return the role that the `role` of an event stands for. One that is missing or unknown is a person's."""
+    return ROLE_NAMES.get(name.strip().casefold(), "user") if isinstance(name, str) else "user"
