@@ -31,9 +31,11 @@ from engine.lifecycle.similar_memories import find_similar_memories
 from engine.lifecycle.task_proposals import propose_tasks
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Receipt
+from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap
-from engine.text.noise_filter import Noise, detect_noise
+from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
+from engine.text.questions import question_share
 from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)
@@ -66,12 +68,31 @@ def read_batch(context: StepContext, max_events: int) -> tuple[Batch, int]:
     return Batch(events, pending, remembered_ids), position
 
 
-def flag_noise(_: StepContext, batch: Batch) -> None:
-    """Leave out events that are not worth a memory."""
-    for pending in batch.pending:
-        if (flag := detect_noise(event_text(pending.event))) is not None:
-            batch.flags[pending.event.id] = flag
+def flag_noise(context: StepContext, batch: Batch) -> None:
+    """Leave out events that are not worth a memory. A bare yes or no is worth one if it answers a question."""
+    previous_events: dict[int, ItemState] = {}
+    for event in (pending.event for pending in batch.pending):
+        flag = detect_noise(event_text(event))
+        if flag is Noise.PLEASANTRY and is_yes_or_no(event_text(event)):
+            previous = previous_events.get(event.stream) or _read_last_quoted_event(context, event.stream)
+            if previous and _asks_somebody_else(previous, event):
+                flag = None
+        if flag is None:
+            previous_events[event.stream] = event
+        else:
+            batch.flags[event.id] = flag
     batch.pending = [pending for pending in batch.pending if pending.event.id not in batch.flags]
+
+
+def _read_last_quoted_event(context: StepContext, stream: int) -> ItemState | None:
+    """Return the last event of a stream that has a memory."""
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        return view.index.item(context.state.last_memories.get(stream, ""))
+
+
+def _asks_somebody_else(question: ItemState, reply: ItemState) -> bool:
+    speakers = {(event.properties.get("author"), event.properties.get("role")) for event in (question, reply)}
+    return len(speakers) > 1 and question_share(event_text(question)) == 1
 
 
 def embed_events(context: StepContext, batch: Batch) -> None:

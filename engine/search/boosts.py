@@ -1,21 +1,25 @@
 """What raises or lowers the score of an item for a question, beside its words and its meaning: who said it, when it was
-said, what time it tells of, and whether it is a question itself."""
+said, what time it tells of, how long it is, and whether it is a question itself."""
 
 from dataclasses import dataclass
 from datetime import datetime
 
 import numpy as np
+from numpy.typing import NDArray
 
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.search.passages import PassageQuery, find_passages
 from engine.search.question_parser import Question
-from engine.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds
+from engine.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Scores
 from engine.text.time_expressions import DAY, TimeSpan, find_time_spans, mentions_time
 from memql.types.values import micros
 
 BOOST_WEIGHTS = {"speaker": 1.0, "when": 1.0, "said then": 2.0, "about then": 2.0, "question": -2.0}
 """What a full match adds to a score, in standard deviations. An item that only asks answers nothing."""
+LENGTH_WEIGHT = -2.0
+"""Weight of the logarithm of a text's passages. A text counts with its best passage, so among many it has a good one by
+chance: the long replies of an assistant would take most of the hits."""
 LIST_SPEAKER_WEIGHT = 3.0
 """Weight of `speaker` for a question that asks for several things, such as all books that somebody has read."""
 _MAX_DATE_SPAN = 100 * DAY
@@ -52,9 +56,12 @@ class QuestionBoosts:
         self._passage_query = passage_query
         self._accounts: dict[bytes, list[_Account]] = {}
 
-    def boosts(self) -> list[Boost]:
+    def boosts(self, candidates: DenseIds, question_shares: Scores) -> list[Boost]:
+        """Return the boosts for these candidates. `question_shares` says how much of each only asks."""
         question, weights = self._question, BOOST_WEIGHTS
-        boosts = [Boost("question", weights["question"], self._view.stores.texts.question_shares)]
+        boosts = [Boost("question", weights["question"], lambda _: question_shares)]
+        if not question.asks_for_reply and self._log_passages(candidates).any():
+            boosts.append(Boost("length", LENGTH_WEIGHT, self._log_passages))
         if question.speakers:
             authors, codes = self._view.scope.columns.column("author"), sorted(question.speakers)
             weight = LIST_SPEAKER_WEIGHT if question.asks_for_several else weights["speaker"]
@@ -71,6 +78,10 @@ class QuestionBoosts:
         if question.asks_when:
             boosts.append(Boost("when", weights["when"], self._names_time))
         return boosts
+
+    def _log_passages(self, dense_ids: DenseIds) -> NDArray[np.float64]:
+        logarithms: NDArray[np.float64] = np.log(np.maximum(self._view.stores.texts.passage_counts(dense_ids), 1))
+        return logarithms
 
     def _match_moments(self, dense_ids: DenseIds) -> list[float]:
         """Return how well the day of each item matches the times in the question, from 0 to 1."""

@@ -31,7 +31,7 @@ _INVISIBLE = re.compile("[\x80-\x84\x86-\x9f\u200b\u202a-\u202e\u2060\u2066-\u20
 class PromptEntry:
     """What a prompt says about a hit. `time` is in microseconds since 1970, and `utc_offset` the seconds by which
     the speaker's time was ahead of UTC. `notes` say what else is known about the text, such as that a fact in it was
-    corrected."""
+    corrected. `sequence` orders entries of the same time, as all messages of a request without times are."""
 
     time: int
     text: str
@@ -39,6 +39,7 @@ class PromptEntry:
     speaker: str = ""
     notes: tuple[str, ...] = ()
     utc_offset: int = 0
+    sequence: int = 0
 
 
 def estimate_prompt_tokens(text: str) -> int:
@@ -65,9 +66,9 @@ def select_entries(entries: Sequence[PromptEntry], max_tokens: int) -> list[int]
         heading, time = _heading(entries[index]), entries[index].time
         started_at[heading] = min(time, started_at.get(heading, time))
 
-    def position(index: int) -> tuple[int, str, int]:
+    def position(index: int) -> tuple[int, str, int, int]:
         heading = _heading(entries[index])
-        return started_at[heading], heading, entries[index].time
+        return started_at[heading], heading, entries[index].time, entries[index].sequence
 
     return sorted(included, key=position)
 

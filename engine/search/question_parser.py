@@ -9,9 +9,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from engine.text.analyzer import STOP_WORDS, compose, fold, whole_words_pattern
+from engine.text.roles import ROLE_NAMES
 from engine.text.time_expressions import TimeExpression, TimeSpan, find_time_expressions, to_datetime
 
-_ROLE_NAMES = frozenset("user assistant system tool agent bot human ai me you".split())
+_ROLE_NAMES = frozenset([*ROLE_NAMES, "me", "you"])
 """Names of authors that don't refer to the author when they occur in a question."""
 _MIN_NAME_PART = 3
 """Minimum length of a part of a name that stands for the whole name."""
@@ -28,6 +29,12 @@ _LIST_QUESTION = re.compile(
     re.IGNORECASE,
 )
 """Questions such as "Which books has Tim read?", "How many …" and "Where has Ada been?"."""
+_REPLY_QUESTION = re.compile(
+    r"\b(?:did|have|had)(?:n['’]t)? you\b|\byou (?:\w+ )?(?:said|told|gave|wrote|sent|showed|\w{4,}ed)\b"
+    r"|\byour (?:\w+ )?(?:advice|answer|explanation|recommendation|reply|suggestion)s?\b",
+    re.IGNORECASE,
+)
+"""Questions about what the listener has said: "What did you recommend?", "the recipe that you gave me"."""
 _NO_TOPICS = frozenset(
     [
         *STOP_WORDS,
@@ -46,7 +53,7 @@ class Question:
     """`text` is the question without the names of speakers, or only these if it asks for nothing else. `speakers` are
     the codes of these authors, and `time_spans` the times that it names. `asks_when`: the answer is a time.
     `asks_for_several`: it is a list or a number of things. `has_topic`: it names anything else than speakers and times.
-    `is_about_speakers`: it names speakers alone."""
+    `is_about_speakers`: it names speakers alone. `asks_for_reply`: it is about what the assistant has said."""
 
     text: str
     speakers: frozenset[int]
@@ -55,6 +62,7 @@ class Question:
     asks_for_several: bool
     has_topic: bool
     is_about_speakers: bool
+    asks_for_reply: bool = False
 
 
 def find_names(text: str, names: Mapping[int, str]) -> dict[int, str]:
@@ -96,6 +104,7 @@ def parse_question(text: str, authors: Mapping[int, str], now: int | None, years
         asks_for_several=bool(_LIST_QUESTION.match(text)),
         has_topic=has_topic,
         is_about_speakers=is_about_speakers,
+        asks_for_reply=bool(_REPLY_QUESTION.search(text)),
     )
 
 

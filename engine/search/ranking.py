@@ -7,7 +7,7 @@ z-scores unless another fusion is chosen.
 
 import math
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Literal, TypeAlias
 
@@ -114,6 +114,22 @@ class Ranking:
     notices: tuple[str, ...] = ()
     passage_query: PassageQuery = NO_PASSAGE_QUERY
     default_min_relevance: float = 0.0
+
+    def select(self, rows: NDArray[np.bool_]) -> "Ranking":
+        """Return the ranking with these rows only."""
+        if rows.all():
+            return self
+        parts = tuple(
+            replace(part, raw=part.raw[rows], normalized=part.normalized[rows], share=part.share[rows])
+            for part in self.parts
+        )
+        return replace(
+            self,
+            dense_ids=self.dense_ids[rows],
+            totals=self.totals[rows],
+            relevances=self.relevances[rows],
+            parts=parts,
+        )
 
 
 @dataclass(frozen=True, slots=True)

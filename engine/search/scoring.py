@@ -8,6 +8,7 @@ import numpy as np
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.read.read_view import ReadView
 from engine.search.boosts import QuestionBoosts
+from engine.search.copies import find_copies
 from engine.search.graph_proximity import graph_proximity
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.search.query_vectors import QueryVectors
@@ -282,14 +283,30 @@ class SearchScorer:
             self._neighbour_cache[dense_ids.tobytes()] = neighbours
         return neighbours
 
-    def _find_replies(self, candidates: DenseIds) -> Replies:
+    def _find_question_shares(self, candidates: DenseIds, question: Question) -> Scores:
+        """Return how much of each candidate only asks. Who gets a long reply has usually told of their own situation
+        while asking, and that is what later questions are about."""
+        texts = self._view.stores.texts
+        shares = texts.question_shares(candidates)
+        if not question.asks_for_reply:
+            _, following = self._find_neighbours(candidates)
+            shares[texts.passage_counts(following) > 1] = 0
+        return shares
+
+    def _find_replies(self, candidates: DenseIds, shares: Scores) -> Replies:
         """Return the candidates that mostly ask, with the next item in their stream if it answers."""
-        shares = self._view.stores.texts.question_shares(candidates)
         _, following = self._find_neighbours(candidates)
         positions = np.minimum(np.searchsorted(candidates, following), len(candidates) - 1)
         is_answered = (shares >= MIN_QUESTION_SHARE) & (candidates[positions] == following) & (following > 0)
         is_answered &= shares[positions] < MIN_QUESTION_SHARE
         return Replies(np.flatnonzero(is_answered), positions[is_answered])
+
+    def _find_fingerprints(self, ranking: Ranking) -> Scores:
+        """Return a number for each hit that is the same for equal texts, and seldom for others."""
+        cosines = next((part.raw for part in ranking.parts if part.name == "meaning"), None)
+        if cosines is not None:
+            return cosines.round(5)
+        return self._view.stores.texts.scores(self._passage_query.words, ranking.dense_ids)
 
     def _stream_scores(self, dense_ids: DenseIds, scores: Scores) -> Callable[[DenseIds], Scores]:
         """Return a function that scores each candidate by the best word match in its stream."""
@@ -303,13 +320,18 @@ class SearchScorer:
 
     def rank_candidates(self, fusion: Fusion, min_relevance: float | None) -> Ranking | Refusal:
         """Rank the candidates by all signals and boosts, without those of lower relevance."""
-        boosts = QuestionBoosts(self._view, self._question, self._passage_query).boosts() if self._question else []
-        candidates = self._candidates()
-        replies = self._find_replies(candidates) if self._question else None
+        candidates, question = self._candidates(), self._question
+        boosts, replies = [], None
+        if question:
+            shares = self._find_question_shares(candidates, question)
+            boosts = QuestionBoosts(self._view, question, self._passage_query).boosts(candidates, shares)
+            replies = self._find_replies(candidates, shares)
         # The signals refer to this object. If it still referred to them, the masks of the view would stay in memory
         # after the search, until the next search for reference cycles.
         signals, self._signals = self._signals, []
         ranking = rank_candidates(candidates, signals, boosts, fusion, min_relevance, replies)
+        if question:
+            ranking = ranking.select(~find_copies(self._view, ranking.dense_ids, self._find_fingerprints(ranking)))
         if len(candidates) and not len(ranking.dense_ids):
             self._notices.append("no item is relevant enough; a minimum relevance of 0 returns the best ones")
         if self._view.is_overdue():

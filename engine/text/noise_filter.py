@@ -1,4 +1,5 @@
-"""Find events that aren't worth a memory, by their text alone.
+"""Find events that aren't worth a memory, by their text alone. A yes or a no is one of them, unless it answers a
+question, which consolidation checks.
 
 Noise stays an event and is flagged with the reason, but makes no memory. The test is conservative: one word with a
 meaning (a name, a number, "Tokyo" alone) is enough to keep an event. That is why entropy only serves to find
@@ -50,6 +51,9 @@ _ASSENT = frozenset(
     "idk imo brb gg course problem worries worry welcome anytime pleasure glad happy "
     "ja nein doch genau klar gut oui non d'accord bien sí si vale bueno bene va bom sim não да нет хорошо".split()
 )
+_YES_AND_NO = frozenset(
+    "yes yeah yep yup no nope nah sure ja nein doch oui non sí si sim não да нет 是 是的 对 はい いいえ 네".split()
+)
 _FILLERS = frozenset(
     "got get gotcha go going gonna gotta see ya u ur em keep take let lets know think guess hope wait sounds sound "
     "looks look feel thing things stuff much way well yet ever really actually still maybe perhaps anyway like love "
@@ -95,6 +99,12 @@ def detect_noise(text: str) -> Noise | None:
         is_social = is_social or is_laughter or folded in _SOCIAL
         previous = word
     return Noise.PLEASANTRY if is_social else Noise.EMPTY_WORDS
+
+
+def is_yes_or_no(text: str) -> bool:
+    """Return whether a text begins with a word that answers a question by itself."""
+    word = _WORD.search(text)
+    return word is not None and word[0].casefold() in _YES_AND_NO
 
 
 def _is_addressee(text: str, previous: re.Match[str] | None, word: re.Match[str]) -> bool:

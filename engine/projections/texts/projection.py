@@ -17,6 +17,7 @@ from pathlib import Path
 
 import numpy as np
 import orjson
+from numpy.typing import NDArray
 from tantivy import (
     Document,
     Index,
@@ -377,6 +378,10 @@ class TextIndex:
     def name_counts(self, dense_ids: DenseIds) -> Scores:
         """Return the number of names in each version; in a long text, in the passage with the most of them."""
         return self._traits.name_counts(dense_ids)
+
+    def passage_counts(self, dense_ids: DenseIds) -> NDArray[np.int32]:
+        """Return the number of passages of each version; 0 without a text."""
+        return self._traits.passage_counts(dense_ids)
 
     def has_passages(self, dense: int) -> bool:
         """Return whether the text of this version has more than one passage."""

@@ -1,4 +1,4 @@
-"""How much of each text is questions, how many names it has, and whether it has passages, in memory: every search needs
+"""How much of each text is questions, how many names it has, and how many passages, in memory: every search needs
 this of many versions, and it never changes."""
 
 from collections.abc import Sequence
@@ -12,7 +12,7 @@ from engine.projections.texts.documents import DenseIds, Scores, read_pages
 
 _MAX_PERCENT = 100
 
-Trait = TypeVar("Trait", np.int8, np.bool_)
+Trait = TypeVar("Trait", np.int8, np.int32)
 
 
 class TextTraits:
@@ -23,7 +23,7 @@ class TextTraits:
         # The last row stays 0: it stands for all versions beyond.
         self._question_percents = np.zeros(1, np.int8)
         self._name_counts = np.zeros(1, np.int8)
-        self._have_passages = np.zeros(1, np.bool_)
+        self._passage_counts = np.zeros(1, np.int32)
 
     def load(self, searcher: Searcher) -> None:
         """Read the traits of all documents: 0.2 s for 200,000."""
@@ -46,10 +46,10 @@ class TextTraits:
         if (count := int(versions[-1]) + 2) > len(self._question_percents):
             self._question_percents = _extend(self._question_percents, count * 5 // 4)
             self._name_counts = _extend(self._name_counts, count * 5 // 4)
-            self._have_passages = _extend(self._have_passages, count * 5 // 4)
+            self._passage_counts = _extend(self._passage_counts, count * 5 // 4)
         self._question_percents[versions] = least_percents
         self._name_counts[versions] = most_names
-        self._have_passages[versions] = np.bincount(indexes) > 1
+        self._passage_counts[versions] = np.bincount(indexes)
 
     def question_shares(self, dense_ids: DenseIds) -> Scores:
         """Return how much of each version is questions, from 0 to 1."""
@@ -61,7 +61,10 @@ class TextTraits:
         return counts
 
     def has_passages(self, dense: int) -> bool:
-        return bool(self._have_passages.take(dense, mode="clip"))
+        return bool(self._passage_counts.take(dense, mode="clip") > 1)
+
+    def passage_counts(self, dense_ids: DenseIds) -> NDArray[np.int32]:
+        return self._passage_counts.take(dense_ids, mode="clip")
 
 
 def _extend(values: NDArray[Trait], length: int) -> NDArray[Trait]:

@@ -54,6 +54,7 @@ class ScoreSignal(Enum):
     AUTHOR = member("author", "Boost: the text names the author of the hit.")
     TIME = member("time", "Boost: the text names the time of the hit.")
     MENTIONED_TIME = member("mentioned_time", "Boost: the hit mentions the time that the text names.")
+    LENGTH = member("length", "Penalty: the logarithm of the number of the hit's passages.")
     ANY_TIME = member("any_time", "Boost: the text asks for a time, and the hit mentions one.")
     QUESTION = member("question", "The hit is itself a question, at least in part; this lowers its score.")
     NAMES = member("names", "How many names the hit has: a text that names people and places tells more.")

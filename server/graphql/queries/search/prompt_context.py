@@ -49,8 +49,8 @@ MAX_OMITTED = 10
 class PromptContext:
     text: str = field(
         "The hits in the order in which things happened, under headings with day and stream, each with its number, "
-        "such as `[1]`, and its author. Below a hit are the facts in it that are no longer true, or that somebody has "
-        "corrected. Empty if nothing was found."
+        "such as `[1]`, and its author or else its role. Below a hit are the facts in it that are no longer true, or "
+        "that somebody has corrected. Empty if nothing was found."
     )
     tokens: int = field(
         "Estimated tokens of `text`: a third of its bytes in UTF-8. Language models usually count fewer."
@@ -123,13 +123,15 @@ def _create_entries(builder: ResponseBuilder, states: Sequence[ItemState], texts
     view = builder.view
     streams = {state.root: state for state in view.last_known_items({state.stream for state in states} - {0})}
     told_facts = find_told_facts(builder, states)
+    sources = builder.unwrap(view.sources(state.root for state in states if state.stream), {})
     notes = _describe_changes(view, {root for roots in told_facts.values() for root in roots})
     return [
         PromptEntry(
             time=state.valid_from,
+            sequence=state.root,
             text=text,
             stream=str(streams[state.stream].properties.get("name", "")) if state.stream in streams else "",
-            speaker=_describe_speaker(state),
+            speaker=_describe_speaker(state, sources.get(state.root, ())),
             notes=tuple(
                 notes[root].format(utc_offset(state)) for root in told_facts.get(state.root, ()) if root in notes
             ),
@@ -166,8 +168,9 @@ def _describe_changes(view: ReadView, roots: Set[int]) -> Mapping[int, _Note]:
     return notes
 
 
-def _describe_speaker(state: ItemState) -> str:
-    """Return who said it, or what it is if nobody said it."""
-    if state.kind in ("Memory", "Event"):
-        return str(state.properties.get("author") or "")
-    return state.kind
+def _describe_speaker(state: ItemState, sources: Sequence[ItemState]) -> str:
+    """Return who said it, by name or else by role, or what it is if nobody said it."""
+    if state.kind not in ("Memory", "Event"):
+        return state.kind
+    event = next((source for source in sources if source.id == state.properties.get("external_key")), state)
+    return str(state.properties.get("author") or event.properties.get("role") or "")

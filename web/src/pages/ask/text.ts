@@ -114,6 +114,7 @@ export const text = {
     ANY_TIME: ["Names a time", "The question asks for a time, and it names one."],
     NAMES: ["Names", "It names people, places or things, so it tells more."],
     ANSWER: ["Answers", "It answers what was said before it, which matches."],
+    LENGTH: ["Length", "It is long, so one of its passages is likely to match by chance."],
     QUESTION: ["Asks itself", "It is a question itself, so it is less likely to be an answer."],
   } satisfies Record<ScoreSignal, [name: string, meaning: string]>,
 } as const;
