@@ -55,7 +55,7 @@ READERS = {
 }
 """The pages that one reader follows, in this order and in one clone. The server that the first page starts stays on."""
 PROGRAMS = ("./run", "memql", "curl", "cat", "echo", "git", "kill", ".venv/bin/python")
-TESTED_ELSEWHERE = ("graphql", "json", "memql", "python", "toml", "ts")
+TESTED_ELSEWHERE = ("graphql", "js", "json", "memql", "python", "toml", "ts")
 SKIPPED_COMMANDS = ("./run test", "./run lint", "./run types", "./run lock", "git clone")
 LOCKS = ("requirements.lock", "requirements-dev.lock")
 TIMEOUT_SECONDS = 300
