@@ -286,7 +286,12 @@ def check_erasure(directory: Path, seed: int) -> int:
         )
     text = read_everything(world.tenant)
     assert not [word for word in erased_words if word in text]
-    assert world.write(command, ADMIN) == ()
+    repeated = world.tenant.write_sync(command, ADMIN)
+    if command.author:
+        # The name is gone too, so nothing tells it from a mistyped one.
+        assert [problem.code for problem in repeated.problems] == ["NOTHING_SELECTED"]
+    else:
+        assert repeated.ids == ()
     world.tenant.close()
     for path in directory.rglob("*"):
         content = path.read_bytes().lower() if path.is_file() else b""
