@@ -8,7 +8,7 @@ import numpy as np
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.read.read_view import ReadView
 from engine.search.boosts import QuestionBoosts
-from engine.search.copies import find_copies
+from engine.search.duplicates import find_duplicates
 from engine.search.graph_proximity import graph_proximity
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.search.query_vectors import QueryVectors
@@ -331,7 +331,7 @@ class SearchScorer:
         signals, self._signals = self._signals, []
         ranking = rank_candidates(candidates, signals, boosts, fusion, min_relevance, replies)
         if question:
-            ranking = ranking.select(~find_copies(self._view, ranking.dense_ids, self._find_fingerprints(ranking)))
+            ranking = ranking.select(~find_duplicates(self._view, ranking.dense_ids, self._find_fingerprints(ranking)))
         if len(candidates) and not len(ranking.dense_ids):
             self._notices.append("no item is relevant enough; a minimum relevance of 0 returns the best ones")
         if self._view.is_overdue():

@@ -95,10 +95,10 @@ async def test_question_about_a_reply_finds_it(caller, question):
     assert (await search(caller, question))[0] == "advice/1"
 
 
-# Copies
+# Duplicates
 
 
-async def test_copies_of_a_text_are_one_hit(caller):
+async def test_duplicates_are_one_hit(caller):
     for number in range(12):
         await record(caller, f"chat-{number}", ("user", "Which saddle size do I ride?"))
     await record(caller, "fitting", ("user", "After the fitting last spring I changed to a saddle of 155 mm."))
@@ -106,7 +106,7 @@ async def test_copies_of_a_text_are_one_hit(caller):
     assert sorted(key.split("-")[0] for key in hits) == ["chat", "fitting/0"]
 
 
-async def test_same_words_of_two_people_or_about_two_days_are_no_copies(caller):
+async def test_same_words_of_two_people_or_about_two_days_are_not_duplicates(caller):
     await record(caller, "ana", ("user", "The freewheel is loose."), author="Ana")
     await record(caller, "eli", ("user", "The freewheel is loose."), author="Eli")
     for day in ("01", "08"):

@@ -57,7 +57,7 @@ class AbsenceReason(Enum):
     NOT_CURRENT = member("not_current", "It was forgotten or superseded, or isn't true at the time of the search.")
     KIND = member("kind", "Its kind is not searched.")
     FILTER = member("filter", "It doesn't match `where`: `failedFilters` has the parts.")
-    OUTRANKED = member("outranked", "It doesn't match, many others match better, or a copy of its text is a hit.")
+    OUTRANKED = member("outranked", "It doesn't match, many others match better, or a duplicate of it is a hit.")
     RELEVANCE = member("relevance", "It has too little to do with the text, or no item has enough to do with it.")
 
 
