@@ -80,8 +80,9 @@ def write_long_reply(sentence):
 
 
 async def test_long_replies_do_not_crowd_out_what_the_user_said(caller):
+    """The best passage of each reply matches better than what the user said."""
     for number in range(12):
-        reply = write_long_reply(f"A touring bike budget of {number}00 is a small touring bike budget.")
+        reply = write_long_reply(f"Set a touring bike budget of {number}00. " * 30)
         await record(caller, f"chat-{number}", ("assistant", reply))
     await record(caller, "plans", ("user", "We talked it over at home, and the budget for my touring bike is 900."))
     assert (await search(caller, "What is my touring bike budget?"))[0] == "plans/0"
