@@ -29,6 +29,8 @@ class ResumingSubscriber:
         self._tenant = tenant
 
     def _handle_message(self, message: dict[str, Any]) -> None:
+        if message.get("retryable"):  # The subscription ends, and the next one starts at the same cursor.
+            return
         assert "message" not in message, message
         if message["__typename"] not in ("SubscriptionStarted", "ResumeAfter"):
             self._on_message(message)

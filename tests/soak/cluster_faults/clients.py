@@ -46,7 +46,7 @@ TEXTS = """query ($after: String) {
 }"""
 CHANGES = """subscription ($after: String) { memoryChanged(after: $after) { __typename
   ... on Message { cursor } ... on MemoryChanged { memory { text } }
-  ... on ResumeAfter { after } ... on Error { message }
+  ... on ResumeAfter { after } ... on Error { message retryable }
 } }"""
 
 
