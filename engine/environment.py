@@ -7,6 +7,7 @@ from engine.clock import Clock
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
 from engine.text.fact_extractor import FactExtractor
+from engine.text.parsing.parser import Parser
 from engine.text.rule_extractor import RuleFactExtractor
 
 GraphEngine = Literal["kuzu", "ladybug"]
@@ -22,3 +23,5 @@ class Environment:
     embedder: Embedder | None = None
     consolidate: bool = False
     extractor: FactExtractor = field(default_factory=RuleFactExtractor)
+    parser: Parser | None = None
+    """Finds the names in texts, whatever finds their facts."""

@@ -17,6 +17,7 @@ from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.slow_queries import SlowQueryLog
 from engine.text.fact_extractor import FactExtractor
+from engine.text.parsing.parser import Parser
 from engine.write.decide.decision import Decision
 from memql.catalog.catalog import Catalog
 from memql.compiler import Store
@@ -31,6 +32,7 @@ class TenantInterface(Protocol):
     limits: Limits
     embedder: Embedder | None
     extractor: FactExtractor
+    parser: Parser | None
     journal: Journal
     columns: Columns
     adjacency: Adjacency

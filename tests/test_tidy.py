@@ -31,6 +31,7 @@ IMPORTERS = {
     "tantivy": ("engine.projections.texts",),
     "onnxruntime": ("engine.embedding",),
     "tokenizers": ("engine.embedding",),
+    "spacy": ("engine.text.parsing",),
     "openai": ("engine.openai_api",),
     "obstore": ("engine.backup",),
     "grpc": ("server.cluster",),

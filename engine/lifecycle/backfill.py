@@ -10,7 +10,9 @@ from dataclasses import dataclass
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext
-from engine.lifecycle.fact_planner import find_facts
+from engine.lifecycle.contradiction_proposals import propose_replacements
+from engine.lifecycle.entity_names import find_new_names
+from engine.lifecycle.fact_finder import find_facts
 from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.pipeline import write_memories
 from engine.lifecycle.runs import count_results, write_run
@@ -63,6 +65,7 @@ def backfill_facts(
 
 def plan_missing_facts(context: StepContext, batch: Batch) -> None:
     """Plan the facts in events that have a memory."""
+    find_new_names(context, batch)
     plan_memories(context, batch)
     find_facts(context, batch)
 
@@ -71,6 +74,7 @@ def write_facts(context: StepContext, batch: Batch, *, event_count: int) -> None
     """Write the planned facts that are missing. `event_count` is added to the events of the run."""
     batch.fact_counts.clear()
     write_memories(context, batch)
+    propose_replacements(context, batch)
     if counts := count_results(context, batch, event_count=event_count, memory_count=0):
         unwrap(context.tenant.write_sync(FoldState(items=counts), WORKER))
 

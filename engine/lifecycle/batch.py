@@ -10,7 +10,6 @@ from engine.model.commands import (
     CONSOLIDATION_ID,
     Command,
     Embedding,
-    NameEntity,
     Principal,
     Remember,
     RememberFact,
@@ -18,9 +17,11 @@ from engine.model.commands import (
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.tenant_interface import TenantInterface
-from engine.text.fact_extractor import FactExtractor, ModelUsage
+from engine.text.entity_patterns import EntityMention
+from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage
 from engine.text.gazetteer import EntityRef
 from engine.text.noise_filter import Noise
+from engine.text.parsing.tree import ParsedText
 from engine.write.decide.dependents import WITHDRAWN_CODE
 from memql.errors import Reason, Refusal
 
@@ -59,7 +60,7 @@ class EventPlan:
     entities, by their names as written."""
 
     event: ItemState
-    entities: tuple[NameEntity, ...]
+    entities: tuple[Command, ...]
     memory: Remember | None
     names: Mapping[str, EntityRef]
     facts: tuple[RememberFact, ...] = ()
@@ -68,6 +69,16 @@ class EventPlan:
     def commands(self) -> tuple[Command, ...]:
         """The commands in the order of writing. The memory is last: if it exists, everything else does."""
         return (*self.entities, *self.facts, *((self.memory,) if self.memory else ()))
+
+
+@dataclass(frozen=True, slots=True)
+class RecordedFact:
+    """What a fact says that was derived from an event before."""
+
+    predicate: str
+    qualifier: str
+    is_negated: bool
+    object_words: frozenset[str]
 
 
 @dataclass(slots=True)
@@ -81,10 +92,23 @@ class Batch:
     """The ids of events that have one already."""
     flags: dict[str, Noise] = field(default_factory=dict)
     """Why an event gets no memory, by its id."""
+    parses: Mapping[str, ParsedText] = field(default_factory=dict)
+    """The parsed texts of people. This and the next three are by the ids of events."""
+    mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)
+    facts: Mapping[str, Sequence[ExtractedFact]] = field(default_factory=dict)
+    recorded_facts: Mapping[str, Sequence[RecordedFact]] = field(default_factory=dict)
     plans: Sequence[EventPlan] = ()
     fact_counts: Counter[str] = field(default_factory=Counter)
     """The number of facts that were derived from an event, by its id."""
+    rejections: Counter[str] = field(default_factory=Counter)
+    """The number of facts that were left out, by their reason in `REJECTION_REASONS`."""
     usage: ModelUsage = field(default_factory=ModelUsage)
+
+    @property
+    def events_with_memories(self) -> list[ItemState]:
+        """The events that get a memory or have one."""
+        pending = {each.event.id for each in self.pending}
+        return [event for event in self.events if event.id in pending or event.id in self.remembered]
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,9 +125,3 @@ def is_temporary(refusal: Refusal) -> bool:
     """Return whether a later attempt may succeed: a store or the embedder is unavailable, or a queue is full."""
     is_embedder_problem = refusal.problems[0].code.startswith("EMBEDDER_") and refusal.reason is not Reason.INVALID
     return refusal.is_temporary or refusal.reason is Reason.UNAVAILABLE or is_embedder_problem
-
-
-def event_text(event: ItemState) -> str:
-    """Return the text of an event; empty if it has none."""
-    content = event.properties.get("content")
-    return content if isinstance(content, str) else ""

@@ -21,10 +21,11 @@ from engine.lifecycle.batch import (
     EventPlan,
     PendingEvent,
     StepContext,
-    event_text,
     is_temporary,
 )
-from engine.lifecycle.fact_planner import plan_facts
+from engine.lifecycle.contradiction_proposals import propose_replacements
+from engine.lifecycle.entity_names import find_new_names
+from engine.lifecycle.fact_finder import plan_facts
 from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.runs import count_results, start_run
 from engine.lifecycle.similar_memories import find_similar_memories
@@ -34,6 +35,7 @@ from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap
+from engine.text.fact_conversion import read_content
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
 from engine.text.questions import question_share
 from memql.errors import Refusal
@@ -72,8 +74,8 @@ def flag_noise(context: StepContext, batch: Batch) -> None:
     """Leave out events that are not worth a memory. A bare yes or no is worth one if it answers a question."""
     previous_events: dict[int, ItemState] = {}
     for event in (pending.event for pending in batch.pending):
-        flag = detect_noise(event_text(event))
-        if flag is Noise.PLEASANTRY and is_yes_or_no(event_text(event)):
+        flag = detect_noise(read_content(event))
+        if flag is Noise.PLEASANTRY and is_yes_or_no(read_content(event)):
             previous = previous_events.get(event.stream) or _read_last_quoted_event(context, event.stream)
             if previous and _asks_somebody_else(previous, event):
                 flag = None
@@ -92,14 +94,14 @@ def _read_last_quoted_event(context: StepContext, stream: int) -> ItemState | No
 
 def _asks_somebody_else(question: ItemState, reply: ItemState) -> bool:
     speakers = {(event.properties.get("author"), event.properties.get("role")) for event in (question, reply)}
-    return len(speakers) > 1 and question_share(event_text(question)) == 1
+    return len(speakers) > 1 and question_share(read_content(question)) == 1
 
 
 def embed_events(context: StepContext, batch: Batch) -> None:
     """Add the vectors of the texts. An event whose text the embedder refuses gets none."""
     if not context.embedder:
         return
-    texts = [event_text(pending.event) for pending in batch.pending]
+    texts = [read_content(pending.event) for pending in batch.pending]
     results = unwrap(embed_accepted_texts(context.embedder, texts, context.state.check_closing))
     embedded_events = []
     for pending, result in zip(batch.pending, results, strict=True):
@@ -115,7 +117,7 @@ def write_memories(context: StepContext, batch: Batch) -> None:
     state = context.state
     for plan, results in _commit_plans(context, batch.plans):
         event = plan.event
-        batch.fact_counts[event.id] += _count_written_facts(plan, results)
+        batch.fact_counts[event.id] += _count_written_facts(batch, plan, results)
         if plan.memory is None:
             continue
         result = results[-1]
@@ -138,7 +140,7 @@ def write_memories(context: StepContext, batch: Batch) -> None:
             batch.flags[event.id] = Noise.REFUSED
 
 
-def _count_written_facts(plan: EventPlan, results: Sequence[Receipt | Refusal]) -> int:
+def _count_written_facts(batch: Batch, plan: EventPlan, results: Sequence[Receipt | Refusal]) -> int:
     """Return how many facts of a plan were written. One that is refused for good is left out."""
     count = 0
     for fact, result in zip(plan.facts, results[len(plan.entities) :], strict=False):
@@ -147,6 +149,7 @@ def _count_written_facts(plan: EventPlan, results: Sequence[Receipt | Refusal]) 
         elif is_temporary(result):
             raise RefusedError(result)
         elif result.problems[0].code not in GONE_SOURCE_CODES:
+            batch.rejections["refused"] += 1
             log.warning("fact not recorded", id=plan.event.id, predicate=fact.predicate, problem=str(result))
     return count
 
@@ -201,10 +204,12 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     propose_tasks,
     embed_events,
     find_similar_memories,
+    find_new_names,
     plan_memories,
     plan_facts,
     start_run,
     write_memories,
     propose_aliases,
+    propose_replacements,
     record_progress,
 )

@@ -12,7 +12,7 @@ from engine.refusals import unwrap
 from memql.catalog.catalog import RUN_KIND
 from memql.types.values import Value
 
-STEPS_VERSION = 1
+STEPS_VERSION = 2
 """The version of the steps. Increase it when they make other memories or facts of the same events."""
 
 
@@ -50,5 +50,5 @@ def count_results(context: StepContext, batch: Batch, *, event_count: int, memor
         "run_model_calls": batch.usage.calls,
         "run_input_tokens": batch.usage.input_tokens,
         "run_output_tokens": batch.usage.output_tokens,
-    }
+    } | {f"run_rejected_{reason}": count for reason, count in batch.rejections.items()}
     return (StateInput(id=context.state.last_run.id, add={name: count for name, count in counts.items() if count}),)

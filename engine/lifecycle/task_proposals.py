@@ -4,13 +4,14 @@ from collections.abc import Iterator
 
 import structlog
 
-from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext, event_text
+from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
 from engine.model.commands import AddTask, Propose
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.text.commitments import find_commitments
 from engine.text.control_characters import blank_control_characters
+from engine.text.fact_conversion import read_content
 from engine.text.time_expressions import to_datetime
 from memql.errors import Reason, Refusal
 
@@ -36,7 +37,7 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
 
 def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
     """Yield the proposals for an event. What was due before `now`, as in an old conversation, is left out."""
-    text, author = blank_control_characters(event_text(event)), event.properties.get("author")
+    text, author = blank_control_characters(read_content(event)), event.properties.get("author")
     name = author if isinstance(author, str) else ""
     for commitment in find_commitments(text, name, local_time(event)):
         if commitment.due_at <= now:

@@ -17,8 +17,9 @@ from engine.llm.fact_prompt import PROMPT_VERSION, FactsReply
 from engine.llm.fact_reading import STALL_CODES, CallResult, FactReading
 from engine.llm.language_model import LanguageModel, Prompt
 from engine.llm.usage import RunBudget, UsageBudget
-from engine.model.state import NEVER, ItemState
+from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
+from engine.text.fact_conversion import create_event
 from engine.text.fact_extractor import Extraction
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.errors import Refusal
@@ -83,10 +84,7 @@ class ModelFactExtractor:
 
     def extract_text(self, text: str, author: str, moment: int) -> Extraction | Refusal:
         """Return the facts in a text that isn't recorded, as if `author` said it at `moment`."""
-        event = ItemState(
-            "text", 1, 1, 1, "Event", author, "user", 0, 1, NEVER, moment, NEVER, moment, NEVER, (),
-            {"content": text, "author": author}, erased=False,
-        )  # fmt: skip
+        event = create_event(text, author, moment)
         return self.extract([event], {event.id}, [author])
 
     def _complete(self, prompt: Prompt[FactsReply], first: Excerpt, budget: UsageBudget) -> CallResult:

@@ -4,6 +4,7 @@ import unicodedata
 from collections.abc import Mapping
 from dataclasses import dataclass
 
+from memql.catalog.predicates import HOLDER_EXCLUSIVITIES
 from memql.types.values import Value
 
 
@@ -25,6 +26,16 @@ def fact_claim(topic: str, object_: Value) -> str:
     return f"{topic}: {normalize_name(str(object_ or ''))}"
 
 
+def fact_holders(predicate: Value, object_: Value) -> str:
+    """Return the name under which the facts are found that say who owns or leads a thing."""
+    return fact_claim(f"holders {predicate}", object_)
+
+
+def fact_endings(subject: Value, predicate: Value) -> str:
+    """Return the name under which the events are found that end facts with this subject and predicate."""
+    return f"endings {subject} {predicate}"
+
+
 def item_names(kind: str, properties: Mapping[str, Value]) -> list[str]:
     """Return the names under which an item of that kind can be found, the one that identifies it best first."""
     names: list[Value] = [properties.get("external_key")]
@@ -34,6 +45,11 @@ def item_names(kind: str, properties: Mapping[str, Value]) -> list[str]:
     elif kind == "Fact":
         topic = fact_topic(*(properties.get(name) for name in ("subject", "predicate", "qualifier")))
         names += [topic, fact_claim(topic, properties.get("object"))]
+        if properties.get("exclusivity") in HOLDER_EXCLUSIVITIES:
+            names.append(fact_holders(properties.get("predicate"), properties.get("object")))
+        if isinstance(endings := properties.get("ends"), list):
+            predicates = dict.fromkeys(str(ending).partition(" ")[0] for ending in endings)
+            names += [fact_endings(properties.get("subject"), predicate) for predicate in predicates]
     return [name for name in names if isinstance(name, str)]
 
 

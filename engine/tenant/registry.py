@@ -66,6 +66,7 @@ class TenantRegistry:
         self.clock = environment.clock
         self.embedder = environment.embedder
         self.extractor = environment.extractor
+        self.parser = environment.parser
         self._environment = environment
         self._entries: dict[str, _TenantEntry] = {}
         self._condition = threading.Condition()

@@ -70,6 +70,7 @@ class Tenant:
         self.limits = environment.limits
         self.embedder = environment.embedder
         self.extractor = environment.extractor
+        self.parser = environment.parser
         self.log = log
         self.journal = journal = log.journal
         self.columns = Columns(index, journal.position)

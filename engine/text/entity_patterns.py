@@ -7,11 +7,12 @@ that capitalizes nouns. A single word there is no name unless the same text has 
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
 from itertools import pairwise
 
 from engine.text.analyzer import STOP_WORDS
+from engine.text.markup import blank_markup
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 
 MAX_NAME_LENGTH = 120
@@ -103,8 +104,35 @@ _NEVER_NAMES = _FUNCTION | _TIMES | _NO_NAMES
 
 def find_mentions(text: str) -> list[EntityMention]:
     """Return the names in the text, without duplicates and in the order of their first mention."""
+    mentions, rest = find_marked_names(text)
+    return sort_mentions([*mentions, *find_capitalized_names(rest)])
+
+
+def sort_mentions(mentions: Iterable[EntityMention]) -> list[EntityMention]:
+    """Return the first mention of each name, in the order of the text."""
+    unique: dict[str, EntityMention] = {}
+    for mention in sorted(mentions, key=lambda mention: mention.start):
+        if 1 < len(mention.name) <= MAX_NAME_LENGTH:
+            unique.setdefault(mention.name.casefold(), mention)
+    return list(unique.values())
+
+
+def can_be_name(word: str) -> bool:
+    """Return whether a word with a capital letter may be part of a name, unlike "Monday", "OK" and "NEVER"."""
+    return _create_token(word, 0, starts_sentence=False).can_be_name
+
+
+def is_cut_name(text: str, end: int) -> bool:
+    """Return whether a name goes on after the character `end`, as "C++" and "St. Louis" do after their first word."""
+    last_word = text[max(0, end - 6) : end].rpartition(" ")[2]
+    return text.startswith(("+", "#"), end) or (last_word.lower() in _TITLES and text.startswith(". ", end))
+
+
+def find_marked_names(text: str) -> tuple[list[EntityMention], str]:
+    """Return the addresses, handles, tickets and quoted titles in a text, and the text with "|" in place of these and
+    of code."""
     mentions: list[EntityMention] = []
-    rest = _CODE.sub(_blank_out, text)
+    rest = _CODE.sub(_blank_out, blank_markup(text))
     for match in _URL.finditer(rest):
         mentions.append(EntityMention(_clean_url(match[0]), "url", match.start()))
     rest = _URL.sub(_blank_out, rest)
@@ -118,14 +146,9 @@ def find_mentions(text: str) -> list[EntityMention]:
         mentions.append(EntityMention(match[0], None if match[1] in _STANDARDS else "ticket", match.start()))
     for match in (*_QUOTED_TITLE.finditer(rest), *_OWNED_TITLE.finditer(rest)):
         if match.re is _OWNED_TITLE or _is_title(match[1]):
-            mentions.append(EntityMention(" ".join(match[1].split()), None, match.start(1)))
+            mentions.append(EntityMention(" ".join(match[1].split()), "work", match.start(1)))
             rest = rest[: match.start(1)] + "|" * len(match[1]) + rest[match.end(1) :]
-    mentions += _find_capitalized(_TICKET.sub(_blank_out, rest))
-    unique: dict[str, EntityMention] = {}
-    for mention in sorted(mentions, key=lambda mention: mention.start):
-        if 1 < len(mention.name) <= MAX_NAME_LENGTH:
-            unique.setdefault(mention.name.casefold(), mention)
-    return list(unique.values())
+    return mentions, _TICKET.sub(_blank_out, rest)
 
 
 def _is_title(text: str) -> bool:
@@ -200,7 +223,8 @@ def _create_token(word: str, start: int, starts_sentence: bool) -> _Token:
     return _Token(word, folded, start, start + len(word), starts_sentence, has_name_shape, can_be_name)
 
 
-def _find_capitalized(text: str) -> Iterator[EntityMention]:
+def find_capitalized_names(text: str) -> Iterator[EntityMention]:
+    """Yield the names that only their capitals give away, in a text from `find_marked_names`."""
     for line, offset in _lines(text):
         tokens = _tokens(line, offset)
         if _has_meaningless_capitals(line, tokens):

@@ -1,4 +1,4 @@
-"""The interface of what finds facts in events: rules, or a language model."""
+"""The interface of what finds facts in events: rules, the parser or a language model."""
 
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -6,11 +6,19 @@ from typing import Protocol
 
 from engine.model.commands import EndedFact
 from engine.model.state import ItemState
-from memql.catalog.predicates import PREDICATES, Predicate
+from memql.catalog.predicates import PREDICATES, Exclusivity, Predicate
 from memql.errors import Problem, Refusal
 
 CONTEXT_EVENTS = 8
 """Events before the first new one of a stream that an extractor receives with it."""
+
+
+@dataclass(frozen=True, slots=True)
+class EntityDescription:
+    """An entity as a text names it, such as "Porto", "Ada's sister" or "billing service"."""
+
+    name: str
+    category: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -20,6 +28,10 @@ class ExtractedFact:
     `subject` is the name of an entity. `object` is a name too if `names_entity`, otherwise a text. Times are in
     microseconds since 1970; None means that the text doesn't say. `ends` are facts about the subject that were true
     until this one; see `EndedFact`.
+
+    The subject and `object_entity` are created if they don't exist; an object that only `names_entity` is not. A
+    predicate that the catalog lacks needs a `category`. `asserted_at` is the time about which the sentence speaks, if
+    not its own: "I moved to Rome in 2019" doesn't say where somebody lives today.
     """
 
     event: str
@@ -38,6 +50,12 @@ class ExtractedFact:
     happened_from: int | None = None
     happened_to: int | None = None
     ends: tuple[EndedFact, ...] = ()
+    category: str | None = None
+    tense: str | None = None
+    asserted_at: int | None = None
+    exclusivity: Exclusivity | None = None
+    subject_entity: EntityDescription | None = None
+    object_entity: EntityDescription | None = None
 
 
 @dataclass(frozen=True, slots=True)

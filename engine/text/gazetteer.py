@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.text.analyzer import STOP_WORDS, WORD_START, FoldedText, WholeWords, compose, fold
+from engine.text.speakers import is_unnamed_speaker
 
 ORGANIZATION = "organization"
 
@@ -37,13 +38,20 @@ _MAX_ACRONYM_LENGTH = 3
 @dataclass(frozen=True, slots=True)
 class EntityRef:
     """An entity to link to: by its id, or by its external key if the same batch creates it. `named_by` is its owner,
-    unless somebody else has changed it."""
+    unless somebody else has changed it. `is_extracted`: it is still as it was found in a text."""
 
     name: str
     id: str | None = None
     key: str | None = None
     category: str | None = None
     named_by: str | None = None
+    aliases: tuple[str, ...] = ()
+    is_extracted: bool = False
+
+    @property
+    def identity(self) -> tuple[str | None, ...]:
+        """What stays the same when the entity changes."""
+        return (self.id,) if self.id else (self.key, self.named_by)
 
     @property
     def reference(self) -> ItemReference:
@@ -83,18 +91,22 @@ class _SurfaceForm:
 
 @dataclass(slots=True)
 class Lexicon:
-    """Maps names to entities. If two entities share a name, the one that was added first has it."""
+    """Maps names to entities. If two entities share a name, the one that was added first is found in texts."""
 
-    _by_name: dict[str, EntityRef] = field(default_factory=dict)
+    _by_name: dict[str, list[EntityRef]] = field(default_factory=dict)
     _by_word: dict[str, list[_SurfaceForm]] = field(default_factory=dict)
 
     def add(self, name: str, entity: EntityRef) -> None:
         folded = fold_for_lookup(name)
-        existing = self._by_name.get(folded)
-        if not folded or (existing is not None and existing is not BLOCKED):
+        namesakes = self._by_name.get(folded)
+        if not folded:
             return
-        self._by_name[folded] = entity
-        first = WORD_START.search(folded)
+        if namesakes and namesakes[0] is not BLOCKED:
+            namesakes += [entity] if entity is not BLOCKED else []
+            return
+        self._by_name[folded] = [entity]
+        # In a text, "the user" is anybody who uses something.
+        first = None if is_unnamed_speaker(folded) else WORD_START.search(folded)
         # A single Chinese character is a part of too many words to be found in a text.
         if entity is not BLOCKED and first and (len(folded) > 1 or folded.isascii()):
             surfaces = self._by_word.setdefault(first[0], [])
@@ -102,7 +114,10 @@ class Lexicon:
             surfaces.sort(key=lambda surface: -len(surface.folded))
 
     def get(self, name: str) -> EntityRef | None:
-        return self._by_name.get(fold_for_lookup(name))
+        return next(iter(self.get_all(name)), None)
+
+    def get_all(self, name: str) -> Sequence[EntityRef]:
+        return self._by_name.get(fold_for_lookup(name), ())
 
     def has_first_word(self, word: str) -> bool:
         """Return whether a name begins with that word."""
@@ -230,6 +245,8 @@ class Gazetteer:
             id=state.id,
             category=category if isinstance(category, str) else None,
             named_by=None if entity.is_changed_by_others else state.owner,
+            aliases=tuple(_names(state)[1:]),
+            is_extracted=is_extracted(state),
         )
 
 

@@ -43,6 +43,7 @@ def short_forms(name: str) -> set[str]:
     """Return the short forms of a full name, folded: "mel", "mela" and so on for "Melanie Park"."""
     first_name = _fold_first_name(name)
     beginnings = {first_name[:end] for end in range(_MIN_LENGTH, len(first_name))}
+    beginnings |= {f"{beginning}s" for beginning in beginnings if len(beginning) == _MIN_LENGTH} - {first_name}  # Pats
     return beginnings | set(_IRREGULAR.get(first_name, "").split())
 
 

@@ -25,6 +25,9 @@ RESERVED = frozenset(
 """Properties that every item has. A kind cannot declare a property with one of these names."""
 
 
+_NO_GRAPH_COLUMNS = ("utc_offset", "tense", "exclusivity")
+"""Properties for which graphs of earlier releases have no column."""
+
 SEARCHABLE_TYPES = ("string", "string[]", "any")
 """Types of properties that a text search can use."""
 
@@ -56,9 +59,10 @@ class Kind:
         return self.text or "text"
 
     def graph_properties(self) -> list[Property]:
-        """Return the declared scalar properties that the graph store holds. The long text is only in the text index,
-        and graphs of earlier releases have no column for `utc_offset`."""
-        return [p for p in self.properties.values() if p.type in SCALARS and p.name not in (self.text, "utc_offset")]
+        """Return the declared scalar properties that the graph store holds. The long text is only in the text
+        index."""
+        omitted = (self.text, *_NO_GRAPH_COLUMNS)
+        return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
 
 @dataclass(frozen=True, slots=True)
@@ -157,6 +161,9 @@ KINDS = (
             qualifier="string",
             object="string",
             negated="boolean",
+            tense="string",
+            exclusivity="string",
+            ends="string[]",
             category="string",
             confidence="float",
             **_TIME_PROPERTIES,
@@ -254,7 +261,10 @@ KINDS = (
 
 RELATIONS = (
     RelationKind(
-        "DERIVED_FROM", "was derived from", lasting=True, properties=_create_properties(start="integer", end="integer")
+        "DERIVED_FROM",
+        "was derived from",
+        lasting=True,
+        properties=_create_properties(start="integer", end="integer", asserted_at="datetime"),
     ),
     RelationKind("MENTIONS", "mentions an entity"),
     RelationKind("ABOUT", "is about"),
@@ -296,6 +306,16 @@ FINISHED_STATUSES = ("done", "abandoned")
 WORK_KINDS = ("Goal", "Task")
 """The kinds with a status. A goal that is PART_OF another one is a milestone of it."""
 
+REJECTION_REASONS: Mapping[str, str] = {
+    "quotation": "its quotation is in none of the events",
+    "invalid": "it lacks a subject, or has an impossible predicate or time",
+    "entity": "its subject was forgotten, or has the name of several people",
+    "limit": "its event tells more facts than `limits.facts_per_event`",
+    "refused": "it could not be written",
+    "unread": "a text, or a part of it, could not be read for facts",
+}
+"""Why consolidation leaves out a fact. A run counts each reason in the state value `run_rejected_<reason>`."""
+
 STATE = MappingProxyType(
     {
         "access_count": "integer",
@@ -311,6 +331,7 @@ STATE = MappingProxyType(
         "run_model_calls": "integer",
         "run_input_tokens": "integer",
         "run_output_tokens": "integer",
+        **{f"run_rejected_{reason}": "integer" for reason in REJECTION_REASONS},
     }
 )
 """State values that every item has. They are derived in batches, not versioned, and an error under AS OF.

@@ -104,6 +104,7 @@ def serve(
                 + _describe_access(key_requirement, key_file)
                 + (f"open {url}/ in a browser for the web console\n" if app.has_console(settings) else "")
                 + _describe_missing_embedder(settings)
+                + _describe_missing_parser(settings)
                 + f"try it:\n  {example_command(f'{url}/graphql', key_file if key_requirement else '')}\n"
                 "Ctrl-C stops it."
             )
@@ -146,3 +147,16 @@ def _describe_missing_embedder(settings: "Settings") -> str:
     consequence = "searches use words alone" if settings.embedder == "auto" else "texts can't be embedded"
     remedy = f"run `{program_name()} embedder install` (91 MB), then start the server again"
     return f"the embedding model is not installed, so {consequence}: {remedy}\n"
+
+
+def _describe_missing_parser(settings: "Settings") -> str:
+    """Return a line that says how to install the parser's model, or nothing if it is installed or not used."""
+    from engine.text.parsing.model_install import find_model
+    from server.installation import program_name
+
+    if settings.fact_extractor == "rules" or find_model(settings.parser_directory):
+        return ""
+    consequences = {"auto": "rules find only a few facts", "parser": "events don't become memories"}
+    consequence = consequences.get(settings.fact_extractor, "names get no categories")
+    remedy = f"run `{program_name()} parser install` (13 MB), then start the server again"
+    return f"the parser's model is not installed, so {consequence}: {remedy}\n"

@@ -1,6 +1,6 @@
-"""Create the fact extractor that the settings select.
+"""Create the fact extractor and the parser that the settings select.
 
-Heavy imports are loaded only if it uses a language model. No call is sent before the first extraction.
+No model is loaded, and no call is sent, before the first extraction.
 """
 
 import os
@@ -13,14 +13,40 @@ from server.config.embedder_choice import find_key
 if TYPE_CHECKING:
     from engine.clock import Clock
     from engine.llm.model_extractor import ModelFactExtractor
+    from engine.text.fact_extractor import FactExtractor
+    from engine.text.parsing.parser import Parser
     from server.config.settings import Settings
+
+MISSING_PARSER = "the parser's model is not installed: run `memql parser install`"
+
+
+def create_parser(settings: "Settings") -> "Parser | None":
+    """Create the parser, unless rules are chosen or its model is missing. If the parser is chosen by name, events wait
+    for its model instead."""
+    from engine.text.parsing.model_install import find_model
+    from engine.text.parsing.parser import Parser
+
+    if settings.fact_extractor == "rules":
+        return None
+    directory = find_model(settings.parser_directory)
+    if directory is None and settings.fact_extractor != "parser":
+        return None
+    return Parser(directory or settings.parser_directory)
+
+
+def choose_fact_extractor(settings: "Settings", clock: "Clock", parser: "Parser | None") -> "FactExtractor":
+    """Return what finds facts: the language model of the settings, or else the parser, or else rules."""
+    from engine.text.parsing.extractor import ParserFactExtractor
+    from engine.text.rule_extractor import RuleFactExtractor
+
+    return create_fact_extractor(settings, clock) or (ParserFactExtractor(parser) if parser else RuleFactExtractor())
 
 
 def create_fact_extractor(
     settings: "Settings", clock: "Clock", environ: Mapping[str, str] = os.environ
 ) -> "ModelFactExtractor | None":
-    """Create the extractor with the language model of the settings, or return None if facts are found by rules."""
-    if settings.fact_extractor == "rules":
+    """Create the extractor with the language model of the settings, or return None if they choose none."""
+    if settings.fact_extractor != "openai":
         return None
     from engine.llm.language_model import LanguageModel, LanguageModelOptions
     from engine.llm.model_extractor import ModelFactExtractor

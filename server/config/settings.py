@@ -132,9 +132,13 @@ class Settings(BaseSettings):
     embedder: Literal["auto", "none", "minilm", "openai"] = "auto"
     """Embedder for semantic search: auto is MiniLM if it is installed, and none otherwise. With none, search uses words
     only and adds a notice. Only openai sends texts to another machine."""
-    fact_extractor: Literal["rules", "openai"] = "rules"
-    """What finds the facts in events: rules for English on this machine, or a language model. Only openai sends texts
-    to another machine."""
+    fact_extractor: Literal["auto", "parser", "rules", "openai"] = "auto"
+    """What finds the facts in events: a parser for English, rules that find far fewer, or a language model. auto is the
+    parser if its model is installed, and rules otherwise. Only openai sends texts to another machine."""
+    parser_directory: Path = Field(
+        default_factory=lambda: user_data_path("memql", appauthor=False) / "models" / "en-core-web-sm"
+    )
+    """Directory of the parser's model, where `memql parser install` puts it. All data directories share it."""
     log_format: Literal["auto", "console", "json"] = "auto"
     """Format of log lines; auto is console on a terminal and JSON otherwise."""
     log_level: Literal["debug", "info", "warning", "error"] = "info"

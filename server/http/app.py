@@ -28,7 +28,6 @@ from engine.clock import Clock, create_ulid
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.tenant.registry import TenantRegistry
-from engine.text.rule_extractor import RuleFactExtractor
 from server.auth.authenticator import Authenticator
 from server.auth.end_users import PRINCIPAL_HEADER
 from server.auth.local_access import find_key_requirement
@@ -37,7 +36,7 @@ from server.auth.startup import open_key_store
 from server.cluster.contract import Cluster
 from server.config.auth_settings import split_list
 from server.config.embedder_choice import end_requests
-from server.config.fact_extractor_choice import create_fact_extractor
+from server.config.fact_extractor_choice import choose_fact_extractor, create_parser
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.schema import INTERNAL_ERROR, Schema
@@ -283,6 +282,7 @@ def make_app_from_settings(
     # Each open tenant uses about twenty files. The default limit of 1,024 exists for programs that use select().
     _, maximum = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (maximum, maximum))
+    parser = create_parser(settings)
     registry = TenantRegistry(
         settings.data,
         Environment(
@@ -291,7 +291,8 @@ def make_app_from_settings(
             engine=settings.graph_engine,
             embedder=embedder,
             consolidate=True,
-            extractor=create_fact_extractor(settings, clock) or RuleFactExtractor(),
+            extractor=choose_fact_extractor(settings, clock, parser),
+            parser=parser,
         ),
         peers.tenants if peers else None,
         is_shared=isinstance(peers, ServerProcess),

@@ -65,6 +65,9 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
     embedder = embedder_status(settings, tenants.registry.embedder)
     if embedder.state == "failed":
         reasons.append(f"embedder `{embedder.model}`: {embedder.problem}")
+    parser = tenants.registry.parser
+    if parser and parser.problem:
+        reasons.append(f"parser: {parser.problem}")
     for name in tenants.registry.names():
         if not tenants.registry.is_open(name):
             continue
@@ -83,6 +86,7 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
         "data": str(tenants.registry.data_directory),
         "graph_engine": settings.graph_engine,
         "embedder": {"model": embedder.model, "state": embedder.state, "problem": embedder.problem or None},
+        "fact_extractor": tenants.registry.extractor.method,
         "tenants": tenant_reports,
     } | ({"cluster": cluster} if cluster else {})
 

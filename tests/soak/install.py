@@ -42,6 +42,7 @@ class User:
         self.environ = inherited | {
             "MEMQL_DATA": str(folder / "data"),
             "MEMQL_EMBEDDING__MINILM_DIRECTORY": str(folder / "model"),
+            "MEMQL_PARSER_DIRECTORY": str(folder / "parser"),
             "MEMQL_PORT": "0",
             "HF_HUB_DISABLE_TELEMETRY": "1",
         }
@@ -108,10 +109,14 @@ def install(user: User, source: str | None) -> None:
 def check_start_without_model(user: User) -> None:
     with user.serve(last_line="Ctrl-C stops it.") as output:
         require(f"`{user.memql} embedder install`" in output, "the command that installs the model")
+        require(f"`{user.memql} parser install`" in output, "the command that installs the parser")
 
 
 def check_demo(user: User) -> None:
     user.run(user.memql, "embedder", "install")
+    user.run(user.memql, "parser", "install")
+    facts = user.run(user.memql, "parser", "try", "I teach chemistry at a secondary school.", "--format", "json")
+    require("Ada teaches chemistry at a secondary school" in facts, "the parser to find a fact")
     with user.serve("--demo", last_line="x-memql-tenant: demo") as output:
         hits = user.run(user.memql, "search", QUESTION, "--tenant", "demo", "--first", "1", "--explain")
         require("it's the gull" in hits, "the README's search to find the gull")

@@ -160,6 +160,7 @@ def test_memories_mention_the_entities_in_their_text(world: World) -> None:
              for item in world.items_of_kind("Entity")]  # fmt: skip
     assert entities == [
         ("usr_ada", "tide tables", None),
+        ("usr_ada", "the user", "user/the user"),
         ("usr_ada", "Tom Okafor", "user/tom okafor"),
         ("usr_bo", "Tom Okafor", "user/tom okafor"),
     ]
@@ -272,7 +273,7 @@ def test_memories_written_by_users_are_linked_too(world: World) -> None:
 
 def test_without_an_embedder_only_similarity_is_missing(open_world: Callable[..., World]) -> None:
     world = open_world(None)
-    world.record("I met Tom Okafor.", "I met Tom Okafor.")
+    world.record("I wrote to Tom Okafor.", "I wrote to Tom Okafor.")
     assert world.links("SIMILAR_TO") == []
     assert [len(world.links(kind)) for kind in ("DERIVED_FROM", "FOLLOWS", "MENTIONS")] == [3, 1, 2]
 

@@ -123,10 +123,13 @@ def test_a_conversation_tells_whom_words_mean(world: World) -> None:
     ]
 
 
-def test_facts_about_unknown_subjects_are_left_out(world: World) -> None:
+def test_people_without_names_have_facts_too(world: World) -> None:
     """An author such as `user` names nobody, and neither does "my sister"."""
     say(world, "user: I live in Porto.", "Ada: My sister lives in Rome.", "Ada: Does Tom live in Braga?")
-    assert texts(world) == []
+    assert world.links("SUBJECT") == [
+        ("The user lives in Porto", "the user"),
+        ("Ada's sister lives in Rome", "Ada's sister"),
+    ]
 
 
 def test_times_of_facts_and_memories(world: World) -> None:

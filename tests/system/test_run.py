@@ -50,6 +50,7 @@ def installed_clone(clone: Path) -> Path:
     (scripts / "memql").chmod(0o755)
     (clone / ".venv" / "made-by-run").touch()
     (clone / ".venv" / "embedder").write_text(f"{clone / 'a model'}\n")
+    (clone / ".venv" / "parser").write_text(f"{clone / 'a parser'}\n")
     (clone / "a model").mkdir()
     (clone / "a model" / "model.safetensors").touch()
     for lock in LOCKS:
@@ -141,6 +142,16 @@ def test_embedder_is_installed_once(installed_clone: Path, tools: Path, argument
         assert result.stdout == f"started {' '.join(arguments or ['serve', '--demo'])}\n"
         assert result.stderr == ""
     assert read_embedder_commands(installed_clone) == ["embedder install --wanted"]
+
+
+def test_parser_is_installed_once_unless_rules_are_chosen(installed_clone: Path, tools: Path) -> None:
+    note = installed_clone / ".venv" / "parser"
+    note.unlink()
+    run(installed_clone, tools, MEMQL_FACT_EXTRACTOR="rules")
+    run(installed_clone, tools, "settings")
+    assert not note.exists()
+    assert run(installed_clone, tools).stdout == "started serve --demo\n"
+    assert note.read_text() == "started parser install --wanted\n"
 
 
 def test_embedder_is_not_installed_if_not_needed(installed_clone: Path, tools: Path) -> None:

@@ -4,12 +4,12 @@ Only a change that is certain becomes an insight. Another place or employer alon
 also lives in Portugal: somebody must have said that it's new.
 """
 
-import re
 from collections.abc import Iterator, Mapping
 
 from engine.lifecycle.insights.group_data import GroupData
 from engine.lifecycle.insights.insight import DerivedInsight
 from engine.lifecycle.insights.replaced_facts import ReplacedFact
+from engine.text.facts.changes import tells_of_change
 from memql.catalog.predicates import PREDICATES, Predicate
 
 _STATED_CHANGES = {
@@ -29,12 +29,6 @@ _CHANGING_ATTRIBUTES = frozenset(
     "license plate|budget|dream job".split("|")
 )
 """Attributes that last for long, but not forever. An order number belongs to an order."""
-_CHANGE_WORDS = re.compile(
-    r"\b(?:mov(?:e|ed|ing)|relocat\w+|new job|start(?:ed)?|join(?:ed)?|hired|land(?:ed)?|switch(?:ed)?|chang(?:e|ed)"
-    r"|became|now|no longer|any ?more|used to|these days)\b",
-    re.IGNORECASE,
-)
-"""Words by which a sentence tells of a change, and not only of a state."""
 
 
 def find_changes(group: GroupData) -> Iterator[DerivedInsight]:
@@ -57,7 +51,7 @@ def _find_wording(pair: ReplacedFact, predicates: Mapping[str, Predicate]) -> st
         if name != "works_as" and not (old.object[:1].isupper() and new.object[:1].isupper()):
             return None  # "A bakery" may be Acme.
         is_recorded = not (new.has_event or pair.is_of_one_day)
-        return wording if is_recorded or pair.was_ended or _CHANGE_WORDS.search(new.quote.sentence) else None
+        return wording if is_recorded or pair.was_ended or tells_of_change(new.quote.sentence) else None
     if pair.is_of_one_day or (name == "attribute" and new.qualifier not in _CHANGING_ATTRIBUTES):
         return None  # Within a day, people rather correct themselves.
     if name in PREDICATES:

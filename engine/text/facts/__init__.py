@@ -17,17 +17,18 @@ from itertools import dropwhile
 from typing import TypeAlias
 
 from engine.text.facts.antecedents import NOBODY, Antecedents
+from engine.text.facts.changes import adjust_changes, find_endings
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.idioms import is_idiom, is_other_sense
-from engine.text.facts.objects import POSSESSIVES, read_object, split_object
+from engine.text.facts.objects import read_object, split_object
 from engine.text.facts.predicates import PHRASES, PredicatePhrases
+from engine.text.facts.sincerity import is_joke, is_sincere
 from engine.text.facts.statements import read_procedure, read_statements
 from engine.text.facts.subjects import Subject, read_name, read_relative
 from engine.text.facts.tenses import add_validity, fact_tense, is_passing, read_perfect, start_tense
 from engine.text.own_words import keep_own_words
 from engine.text.time_expressions import TimeExpression, find_time_expressions
-from memql.catalog.predicates import PREDICATES
 
 __all__ = ["Antecedents", "Fact", "Mention", "Speech", "extract_facts", "extract_procedures", "find_antecedents"]
 
@@ -49,12 +50,12 @@ class Speech:
 
 def extract_facts(speech: Speech) -> list[Fact]:
     """Return the facts that a text tells, in order. What it says of "we" is a fact about the author."""
-    return [] if _JOKE.search(speech.text) else _TextReader(speech).read()
+    return [] if is_joke(speech.text) else _TextReader(speech).read()
 
 
 def extract_procedures(speech: Speech) -> list[Fact]:
     """Return only those facts that say how something is done."""
-    return [] if _JOKE.search(speech.text) else _TextReader(speech).read_procedures()
+    return [] if is_joke(speech.text) else _TextReader(speech).read_procedures()
 
 
 def find_antecedents(speech: Speech) -> Antecedents:
@@ -92,41 +93,12 @@ def _index_phrases() -> dict[str, list[_Pattern]]:
 _PATTERNS = _index_phrases()
 _VERBS = VerbReader(tuple(_PATTERNS))
 
-_JOKE = re.compile(
-    r"\b(?:kidding|jk|joking|as if|yeah right|said no one|in my dreams|april fools?)\b|/s\b|🙄|🙃|\bnot!",
-    re.IGNORECASE,
-)
-_IRONY = re.compile(
-    r"\W*(?:(?:oh|ah|yay|wow|ugh)\W+)?(?:great|wonderful|fantastic|perfect|lovely|brilliant),", re.IGNORECASE
-)
 _AMUSED = re.compile(r"\b(?:lol|lmao|(?:ha){2,}|(?:he){2,})\b|😂|🤣|😜|😉", re.IGNORECASE)
 _AMUSED_CERTAINTY = 0.7
 """The part of the confidence that remains beside laughter."""
 _CERTAINTY = {1: 0.9, 2: 0.7, 3: 0.8}
 """How reliable a statement is, by the person of its subject."""
 _CONDITIONS = frozenset("if unless imagine suppose assuming pretend wish whenever maybe perhaps".split())
-_HEARSAY = frozenset("apparently supposedly allegedly reportedly".split())
-_FICTION = re.compile(
-    r"\bin (?:my|the|a|an|this|our|his|her|another) (?:\w+ )?(?:novel|film|movie|play|musical|dream|story|game|script)"
-    r"\b(?! industry| business)|\bin (?:another|(?:a|my) (?:previous|past|former|next)) life\b"
-    r"|\bmarried to (?:(?:my|his|her) (?:job|work|phone)\b|(?!(?:an?|my|his|her|one|some\w+)\b)(?-i:[a-z]))",
-    re.IGNORECASE,
-)
-"""Words that make a sentence one about a work, a dream or another life."""
-_BACKGROUND = re.compile(
-    r"\b(?:when|while|once|originally|initially|temporarily|at first|as an? (?:kid|child|boy|girl|teenager"
-    r"|student)|in my (?:\w+ )?(?:teens|twenties|thirties|forties|fifties)|back (?:then|in the day)"
-    r"|for (?:a|an|the|one|two|three|four|five|six|\d+|some|several|a few) (?:\w+ )?"
-    r"(?:while|days?|weeks?|months?|years?|summer|winter|semester|term)"
-    r"|at (?:noon|midnight|lunchtime|\d+|one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve))(?:\b|[ap]m)",
-    re.IGNORECASE,
-)
-"""Words that make a change one of long ago, one that didn't last, or one of an hour: it says nothing about today."""
-_EMPLOYMENT = re.compile(
-    r"\s+as (?:an?|the|their|our|head|lead|chief|senior|junior)\b"
-    r"(?! (?:guest|member|volunteer|user|customer|listener|speaker|participant|student|fan|visitor|subscriber)\b)"
-)
-"""What follows the name of a company that somebody joins to work there."""
 _LINKS = frozenset(
     "and but so because although though also plus cause 'cause well yeah yes yep no oh hey hi okay ok actually btw "
     "anyway then honestly".split()
@@ -137,8 +109,6 @@ _CIRCUMSTANCES = frozenset(
     "tonight twice when while without yesterday young aged".split()
 )
 """Words that may follow an event without an object: "got married in Rome"."""
-_HABITS = {"playing": "plays", "eating": "eats", "drinking": "drinks", "learning": "learns", "studying": "studies"}
-"""What somebody no longer does who has stopped it, and its predicate."""
 
 
 class _TextReader:
@@ -179,10 +149,7 @@ class _TextReader:
         times = self._times[first:last]
         statements = (add_validity(fact, times) for fact in read_statements(text, words, author))
         facts = [*statements, *self._read_clauses(words, times)]
-        if _BACKGROUND.search(text, start, end):
-            facts = [replace(fact, ends=()) for fact in facts if not fact.is_start]
-        else:
-            facts += _find_new_employers(text, facts)
+        facts = adjust_changes(text, start, end, facts)
         facts.sort(key=lambda fact: (fact.object or fact.subject).start)
         return [self._add_sentence(fact, sentence) for fact in facts]
 
@@ -193,10 +160,7 @@ class _TextReader:
 
     def _tells_facts(self, sentence: Sequence[Word]) -> bool:
         text, start, end = self._speech.text, sentence[0].start, sentence[-1].end
-        if sentence[-1].text == "?" or len(sentence) > MAX_SENTENCE_WORDS or _IRONY.match(text, start):
-            return False
-        is_hearsay = not _HEARSAY.isdisjoint(word.lower for word in sentence)
-        return not (is_hearsay or _FICTION.search(text, start, end))
+        return sentence[-1].text != "?" and len(sentence) <= MAX_SENTENCE_WORDS and is_sincere(text, start, end)
 
     # Clauses
 
@@ -311,6 +275,7 @@ class _TextReader:
             following = next((word.lower for word in words if word.start >= value.end), "")
             if phrases.particle not in ("", following) or is_other_sense(value.text, following):
                 return []
+        has_happened = tense == "past" and not group.is_negated
         return [
             Fact(
                 subject.mention,
@@ -320,7 +285,7 @@ class _TextReader:
                 tense=tense,
                 confidence=_CERTAINTY[subject.person],
                 is_start=phrases.is_start,
-                ends=_ended_facts(phrases, value) if tense == "past" and not group.is_negated else (),
+                ends=find_endings(phrases, value.text if value else "") if has_happened else (),
             )
             for value in values
         ]
@@ -366,28 +331,3 @@ def _match_words(words: Sequence[Word], index: int, patterns: Sequence[frozenset
             return None
         index += 1
     return index
-
-
-def _ended_facts(phrases: PredicatePhrases, value: Mention | None) -> tuple[str, ...]:
-    """Return which facts end with an event: "sold my car" ends that somebody has a car."""
-    words = value.text.split() if value else []
-    if words and phrases.name == "stops" and (habit := _HABITS.get(words[0].lower())):
-        return (" ".join([habit, *words[1:]]),)
-    ending = " ".join(words[1:] if words and words[0].lower() in POSSESSIVES else words)
-    return tuple(f"{ended} {ending}".strip() for ended in phrases.ends)
-
-
-def _find_new_employers(text: str, facts: Sequence[Fact]) -> list[Fact]:
-    """Return where people work who have joined a company. Others join a gym: it is a company if they left another one
-    in the same sentence, or joined it "as a designer"."""
-    has_left = any(ended.startswith("works_at") for fact in facts for ended in fact.ends)
-    return [
-        replace(fact, predicate=PREDICATES["works_at"], tense="present", is_start=True)
-        for fact in facts
-        if fact.predicate.name == "joins"
-        and fact.tense == "past"
-        and not fact.is_negated
-        and fact.object
-        and fact.object.text[:1].isupper()
-        and (has_left or _EMPLOYMENT.match(text, fact.object.end))
-    ]

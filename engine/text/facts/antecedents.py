@@ -55,7 +55,7 @@ class Antecedents:
         if pronoun := _PRONOUNS.get(word.lower):
             return self._after_pronoun(pronoun)
         if word.lower in ROLE_PREDICATES:
-            return self._without(word.lower)
+            return self.after_stranger(word.lower)
         return NOBODY if word.is_capitalized and previous in _BEFORE_PERSON else self
 
     def _after_pronoun(self, pronoun: _Pronoun) -> "Antecedents":
@@ -63,7 +63,8 @@ class Antecedents:
             return self
         return Antecedents(self.he, None) if pronoun == "he" else Antecedents(None, self.she)
 
-    def _without(self, role: str) -> "Antecedents":
+    def after_stranger(self, role: str) -> "Antecedents":
+        """Return the antecedents after somebody without a name, such as "a friend"."""
         return Antecedents(
             None if role not in _ROLES["she"] else self.he, None if role not in _ROLES["he"] else self.she
         )

@@ -10,11 +10,14 @@ from memql.catalog.predicates import Predicate
 
 @dataclass(frozen=True, slots=True)
 class Mention:
-    """A name or a value, and the characters of the text that stand for it: "Mina" and "I"."""
+    """A name or a value, and the characters of the text that stand for it: "Mina" and "I". If it is an entity,
+    `category` says what kind, and `relation` whose relative or friend: "Ada's sister"."""
 
     text: str
     start: int
     end: int
+    category: str | None = None
+    relation: str | None = None
 
 
 def quote_words(text: str, words: Sequence[Word]) -> Mention:
@@ -36,7 +39,9 @@ class Fact:
     `is_start`: the text tells how this state began, as in "I moved to Porto". `ends` are the facts about the subject
     that are no longer true after an event: predicates, each followed by the last words of an object if it is known.
 
-    `confidence` is between 0 and 1. `start` and `end` are the characters of the sentence."""
+    `confidence` is between 0 and 1. `start` and `end` are the characters of the sentence. `is_hedged`: the speaker
+    isn't sure. `text` is the fact as a sentence, unless it is made of its parts, and `object_entity` what the object is
+    about: "PostgreSQL" for "PostgreSQL 16"."""
 
     subject: Mention
     predicate: Predicate
@@ -52,3 +57,6 @@ class Fact:
     confidence: float = 0.9
     is_start: bool = False
     ends: tuple[str, ...] = ()
+    is_hedged: bool = False
+    text: str | None = None
+    object_entity: Mention | None = None

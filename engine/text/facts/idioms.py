@@ -4,13 +4,9 @@ from collections.abc import Sequence
 
 from engine.text.facts.clauses import VerbGroup, Word
 from engine.text.facts.predicates import PredicatePhrases
+from engine.text.facts.vocabulary import FAMILIAR_THINGS
 
 _TASTES = frozenset("like love enjoy adore hate dislike prefer".split())
-_FAMILIAR = frozenset(
-    "cold heat sun sea ocean beach mountains outdoors rain snow wind city country countryside forest woods desert "
-    "theatre theater opera ballet gym water".split()
-)
-"""What "the" doesn't refer to something at hand: "I love the sea", unlike "I love the photo"."""
 _BEGINNINGS = frozenset("start begin stop".split())
 _INNER_VERBS = frozenset(
     "think thinking realize realizing realise realising feel feeling see seeing wonder wondering notice noticing "
@@ -45,7 +41,7 @@ def is_idiom(phrases: PredicatePhrases, group: VerbGroup, words: Sequence[Word])
     if group.verb in _TASTES:
         if words[0].lower == "to" and first.lower in _INNER_VERBS | _POLITE_VERBS:
             return True
-        is_at_hand = words[0].lower == "the" and first.lower not in _FAMILIAR and not first.is_capitalized
+        is_at_hand = words[0].lower == "the" and first.lower not in FAMILIAR_THINGS and not first.is_capitalized
         return is_at_hand or following in ("that", "who", "which")
     if group.verb in _BEGINNINGS and first.lower in _INNER_VERBS:
         return True
@@ -58,7 +54,12 @@ def is_idiom(phrases: PredicatePhrases, group: VerbGroup, words: Sequence[Word])
             return group.tense == "past" or following in ("on", "when", "every")
         case "studies":
             return words[0].lower == "the"
-    return not set(_OTHER_OBJECTS.get(phrases.name, "").split()).isdisjoint(word.lower for word in words[:3])
+    return has_other_object(phrases.name, [word.lower for word in words])
+
+
+def has_other_object(predicate: str, words: Sequence[str]) -> bool:
+    """Return whether a predicate is meant differently with an object that begins with these words."""
+    return not set(_OTHER_OBJECTS.get(predicate, "").split()).isdisjoint(words[:3])
 
 
 def is_other_sense(trait: str, following: str) -> bool:

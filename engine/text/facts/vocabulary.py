@@ -74,6 +74,11 @@ POSSESSIONS = frozenset(
     "triplets cable collection blog podcast channel membership subscription".split()
 )
 """What it is worth to know that a person has, unlike "an idea" or "a great day"."""
+FAMILIAR_THINGS = frozenset(
+    "cold heat sun sea ocean beach mountains outdoors rain snow wind city country countryside forest woods desert "
+    "theatre theater opera ballet gym water".split()
+)
+"""What "the" doesn't refer to something at hand: "I love the sea", unlike "I love the photo"."""
 
 
 def is_trait(phrase: str, head: str) -> bool:
@@ -128,7 +133,7 @@ def is_possession(head: str) -> bool:
     return not {head, singular}.isdisjoint(POSSESSIONS | ROLE_PREDICATES.keys())
 
 
-_NO_PLACES = frozenset(
+SOFTWARE = frozenset(
     "android angular ansible arch asana asp aws azure bitbucket bluesky brave chatgpt chrome claude confluence copilot "
     "css debian deno discord django docker dropbox eclipse edge elasticsearch emacs evernote excel facebook fastapi "
     "fedora figma firebase firefox flask git github gitlab gmail go golang google graphql grafana haskell heroku "
@@ -137,7 +142,9 @@ _NO_PLACES = frozenset(
     "perl photoshop php postgres postgresql powerpoint pycharm python pytorch rabbitmq rails react redis redshift ruby "
     "rust safari salesforce sap scala sentry sharepoint signal sketch slack snowflake spark spotify sqlite stripe "
     "supabase svelte swift teams telegram tensorflow terraform tiktok trello twitter typescript ubuntu vercel vim vue "
-    "webpack whatsapp windows word zig zoom "
+    "webpack whatsapp windows word zig zoom".split()
+)
+_NO_PLACES = SOFTWARE | frozenset(
     "accounting api app branch bug bugs channel chapter column config design desk engineering error errors exception "
     "finance floor folder gate group headquarters hq hr inbox issue legal level marketing office offices operations "
     "page phase plan platform product release research room row sales seat section server settings sheet slide stage "

@@ -1,6 +1,7 @@
 """Decide that an item supersedes another one. An entity that supersedes another one is the same thing under another
 name: what refers to the old entity then refers to the new one, which gets its names as aliases."""
 
+import re
 from dataclasses import replace
 
 from engine.model.commands import Link, Principal, RememberFact, ReviseItem, SupersedeItem
@@ -20,7 +21,8 @@ _OWN_RELATIONS = frozenset({"DERIVED_FROM", "SUPERSEDES"})
 _FACT_FIELDS = frozenset(
     {"predicate", "object", "qualifier", "negated", "confidence", "happened_from", "happened_to", "metadata"}
 )
-"""What a fact keeps when its subject gets another name. Its text has the old name."""
+"""What a fact keeps when its subject gets another name."""
+_FACT_PROPERTIES = ("category", "tense", "exclusivity", "ends")
 
 
 def supersede_item(view: DecisionView, command: SupersedeItem, principal: Principal) -> Decision:
@@ -43,7 +45,7 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
         if new.domain != "organization" and is_seen_by_others and relation.source == other.root:
             continue  # Whoever reads that item can't see the new entity.
         if relation.kind == "SUBJECT" and relation.target == old.root:
-            _move_fact(staged_view, view.item_by_root(relation.source), new, principal)
+            _move_fact(staged_view, view.item_by_root(relation.source), old, new, principal)
         else:
             _move_relation(staged_view, relation, old.root, new.root)
     return Decision(tuple(staged_view.events), decision.ids)
@@ -78,7 +80,7 @@ def _move_relation(view: StagedView, relation: RelationState, old: int, new: int
     view.add_events([moved_relation])
 
 
-def _move_fact(view: StagedView, fact: ItemState, subject: ItemState, principal: Principal) -> None:
+def _move_fact(view: StagedView, fact: ItemState, old: ItemState, subject: ItemState, principal: Principal) -> None:
     """Record the same fact about another subject, from the same sources. What is known about that may exclude it."""
     view.add_events([ItemRetired(fact.id, fact.root, fact.dense)])
     object_entity = next(iter(neighbours(view, "OBJECT", fact.root)), None)
@@ -87,12 +89,16 @@ def _move_fact(view: StagedView, fact: ItemState, subject: ItemState, principal:
         for relation in view.relations_at(fact.root)
         if relation.kind == "DERIVED_FROM" and relation.source == fact.root
     ]
+    text = str(fact.properties.get("text"))
     # A private fact takes no words from an entity of somebody else.
-    keeps_text = fact.domain != "organization" and fact.owner != subject.owner
+    if fact.domain == "organization" or fact.owner == subject.owner:
+        old_name = re.compile(rf"(?<!\w){re.escape(str(old.properties.get('name')))}(?!\w)")
+        text = old_name.sub(lambda _: str(subject.properties.get("name")), text)
     command = RememberFact.model_validate(
         {name: value for name, value in fact.properties.items() if name in _FACT_FIELDS}
-        | ({"text": fact.properties.get("text")} if keeps_text else {})
         | {
+            "text": text,
+            "properties": {name: fact.properties[name] for name in _FACT_PROPERTIES if name in fact.properties},
             "subject": subject.id,
             "object_entity": None if object_entity is None else view.item_by_root(object_entity).id,
             "owner": fact.owner,

@@ -1,55 +1,46 @@
 """Decide what is known about entities: a fact that is known gets further sources, and one that contradicts others ends
-their validity.
+their validity, or is ended by those that were told later."""
 
-Two facts exclude each other if they have the same subject, predicate and qualifier, and if the predicate has one object
-at a time, or if one denies the other. They are never valid at the same time.
-"""
-
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
+from datetime import datetime
 
-from engine.model.commands import EndedFact, Link, Principal, RememberFact
-from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded
-from engine.model.item_names import NameQuery, fact_claim, fact_topic, normalize_name
+from engine.model.commands import Link, Principal, RememberFact
+from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide import items
-from engine.write.decide.decision import Decision, DecisionView, create_version, find_owner, neighbours
+from engine.write.decide.decision import Decision, DecisionView, find_owner, neighbours
+from engine.write.decide.fact_rivals import Claim, ends, find_exclusive_rivals, find_rivals, says_same
 from engine.write.decide.fact_text import describe_fact
+from engine.write.decide.fact_validity import (
+    change_validity,
+    end_fact,
+    end_known_fact,
+    find_assertions,
+    find_ending_events,
+    format_ending,
+    read_assertion,
+)
 from engine.write.decide.staged_view import StagedView
 from engine.write.decide.validation import Validator
 from memql.catalog.catalog import PROPERTY_NAME
-from memql.catalog.predicates import PARTNER_ROLES, Predicate
+from memql.catalog.predicates import FACT_CATEGORIES, Predicate
 from memql.errors import conflict, invalid, not_found, suggest_name
 from memql.types.values import FOREVER, Value, instant, micros
 
 _OWN_FIELDS = ("predicate", "object", "qualifier", "negated", "text", "ends")
 """Fields of the command that aren't properties, or that `_fact_properties` converts."""
-_QUALIFIERS: Mapping[str, Sequence[str]] = {"partner": PARTNER_ROLES}
-"""The qualifiers of predicates whose facts an event can end."""
 _IDENTITY = ("subject", "predicate", "qualifier", "negated")
 """Properties that say what a fact is about. They can't be changed."""
 
 
 def remember_fact(view: DecisionView, command: RememberFact, principal: Principal) -> Decision:
     """Record a fact, or the new sources of one that is known, and end the facts that aren't true anymore."""
-    decision = _record_fact(view, command, principal)
-    if not command.ends:
-        return decision
-    staged_view = StagedView(view)
-    staged_view.add_events(decision.events)
-    fact = staged_view.item(decision.ids[0])
-    assert fact
-    for ended in command.ends:
-        _end_known_fact(staged_view, ended, fact)
-    return Decision(tuple(staged_view.events), decision.ids)
-
-
-def _record_fact(view: DecisionView, command: RememberFact, principal: Principal) -> Decision:
     validator = Validator(view.catalog, view.limits)
-    predicate = _find_predicate(validator, command.predicate)
+    predicate = _find_predicate(validator, command)
     start, end = validator.resolve_valid_time(command.valid_from, command.valid_to, view.recorded_at, "")
     validator.raise_problems()
     assert predicate
@@ -59,42 +50,95 @@ def _record_fact(view: DecisionView, command: RememberFact, principal: Principal
     subject_name = _name_in_fact(subject, command.subject, owner, command.domain)
     object_name = _name_in_fact(object_entity, command.object_entity, owner, command.domain) if object_entity else ""
     properties = _fact_properties(command, predicate, subject.id, subject_name, command.object or object_name)
-    rivals = _find_rivals(view, properties, predicate, owner, command.domain)
-    current = [rival for rival in rivals if rival.valid_from <= start < rival.valid_to]
-    if same := next((rival for rival in current if _says_same(rival.properties, properties)), None):
-        return _add_sources(view, same, command, principal)
-    following = next((rival for rival in rivals if start < rival.valid_from < end), None)
-    if following and _says_same(following.properties, properties):
-        return _extend(view, following, start, current, command, principal)
-    if following:
-        end = following.valid_from
-    links = [Link(kind="SUBJECT", target=subject.id, valid_from=instant(start)), *command.links]
-    if object_entity:
-        links.insert(1, Link(kind="OBJECT", target=object_entity.id, valid_from=instant(start)))
-    command = command.model_copy(
+    entities = {"SUBJECT": subject} | ({"OBJECT": object_entity} if object_entity else {})
+    links = [Link(kind=kind, target=entity.id, valid_from=instant(start)) for kind, entity in entities.items()]
+    new_fact = command.model_copy(
         update={
             **dict.fromkeys(_OWN_FIELDS),
+            "owner": owner,
             "properties": {**command.properties, **properties},
-            "links": tuple(links),
-            "valid_from": instant(start),
-            "valid_to": None if end == FOREVER else instant(end),
+            "links": (*links, *command.links),
         }
     )
+    assertions = (read_assertion(link.properties) for link in command.links)
+    asserted_at = min((time for time in assertions if time is not None and start <= time < end), default=None)
     staged_view = StagedView(view)
-    created = items.create_item(staged_view, command, principal)
-    staged_view.add_events(created.events)
-    new_fact = staged_view.item(created.ids[0])
-    assert new_fact
-    for rival in current:
-        _end_contradicted_fact(staged_view, rival, new_fact)
-    return Decision(tuple(staged_view.events), created.ids)
+    fact = _record_fact(staged_view, new_fact, start, end, start if asserted_at is None else asserted_at, principal)
+    for ended in command.ends:
+        end_known_fact(staged_view, ended, fact, asserted_at)
+    return Decision(tuple(staged_view.events), (fact.id,))
 
 
-def _find_predicate(validator: Validator, name: str) -> Predicate | None:
-    catalog = validator.catalog
+def _record_fact(
+    view: StagedView, command: RememberFact, start: int, end: int, asserted_at: int, principal: Principal
+) -> ItemState:
+    """Record a fact that is true from `start` to `end`, as far as what was asserted at other times allows."""
+    claim = {**command.properties, "happened_from": command.happened_from, "happened_to": command.happened_to}
+    rivals = find_rivals(view, claim, str(command.owner), command.domain)
+    same = [rival for rival in rivals if says_same(rival.properties, claim)]
+    others = [rival for rival in rivals if not says_same(rival.properties, claim)]
+    endings = list(find_ending_events(view, claim, str(command.owner), command.domain))
+    other_assertions = [time for rival in others if rival.valid_to > start for time in find_assertions(view, rival)]
+    if any(start < time <= asserted_at for time in (*other_assertions, *(time for time, _ in endings))):
+        start = asserted_at  # What is said later counts, also if it dates the change back to before the other.
+    next_end, _ = _find_successor(view, claim, asserted_at, others, endings)
+    fact = next((each for each in same if each.valid_to > asserted_at and each.valid_from < min(end, next_end)), None)
+    if fact:
+        if start < fact.valid_from:
+            change_validity(view, fact, start, fact.valid_to)
+        view.add_events(_add_sources(view, fact, command, principal))
+        if fact.properties.get("exclusivity") == "none":
+            return fact
+    else:
+        times = {"valid_from": instant(start), "valid_to": None if end == FOREVER else instant(end)}
+        created = items.create_item(view, command.model_copy(update=times), principal)
+        view.add_events(created.events)
+        fact = view.item(created.ids[0])
+        assert fact
+    for rival in others:
+        if rival.valid_from <= asserted_at and start < rival.valid_to and ends(view, claim, rival.properties):
+            end_fact(view, rival, start, fact, resume_at=end)
+    _end_by_successor(view, view.item_by_root(fact.root), claim, asserted_at, next_end, endings)
+    return view.item_by_root(fact.root)
+
+
+def _find_successor(
+    view: DecisionView, claim: Claim, after: int, rivals: Sequence[ItemState], endings: Sequence[tuple[int, ItemState]]
+) -> tuple[int, ItemState | None]:
+    """Return the first time after an assertion at which a known fact ends it, and that fact."""
+    candidates: list[tuple[int, ItemState | None]] = [(FOREVER, None)]
+    for rival in rivals:
+        if rival.valid_to > after and ends(view, rival.properties, claim):
+            candidates += [(time, rival) for time in (rival.valid_from, *find_assertions(view, rival)) if time > after]
+    for time, event in endings:
+        happened = event.properties.get("happened_to")
+        if time > after:
+            is_dated = isinstance(happened, datetime) and after < micros(happened) < time
+            candidates.append((micros(happened) if isinstance(happened, datetime) and is_dated else time, event))
+    return min(candidates, key=lambda candidate: candidate[0])
+
+
+def _end_by_successor(
+    view: StagedView, fact: ItemState, claim: Claim, asserted_at: int, moment: int,
+    endings: Sequence[tuple[int, ItemState]],
+) -> None:  # fmt: skip
+    """End a fact that arrives after the one that ends it. That takes a version of its own, so that it continues if the
+    other is forgotten."""
+    if moment >= fact.valid_to:
+        return
+    # The rivals have changed, if this fact has interrupted one.
+    rivals = find_rivals(view, claim, fact.owner, fact.domain)
+    moment, successor = _find_successor(view, claim, asserted_at, rivals, endings)
+    if successor and moment < fact.valid_to:
+        end_fact(view, fact, moment, successor)
+
+
+def _find_predicate(validator: Validator, command: RememberFact) -> Predicate | None:
+    """Return the predicate of a fact. One that the catalog lacks needs a category, unless the catalog is open."""
+    catalog, name, category = validator.catalog, command.predicate, command.properties.get("category")
     if predicate := catalog.predicates.get(name):
         return predicate
-    if catalog.open and PROPERTY_NAME.match(name):
+    if (catalog.open or category in FACT_CATEGORIES) and PROPERTY_NAME.match(name):
         return Predicate(name, "")
     hint = suggest_name(name, catalog.predicates) or "declare it with `declarePredicate`"
     validator.add_problem("UNKNOWN_PREDICATE", f"no predicate `{name[:80]}`", "predicate", hint)
@@ -137,124 +181,24 @@ def _fact_properties(
         properties["qualifier"] = command.qualifier
     if command.negated:
         properties["negated"] = True
+    if command.ends:
+        properties["ends"] = list(map(format_ending, command.ends))
     return properties
 
 
-# Facts that exclude each other
-
-
-def _find_rivals(
-    view: DecisionView, properties: Mapping[str, Value], predicate: Predicate, owner: str, domain: str
-) -> list[ItemState]:
-    """Return the facts that can't be valid at the same time as one with these properties, in the order of their valid
-    times."""
-    name = fact_topic(*(properties.get(name) for name in ("subject", "predicate", "qualifier")))
-    if not predicate.is_functional or properties.get("negated"):  # Only the same object matters.
-        name = fact_claim(name, properties.get("object"))
-    candidates = view.items_named(NameQuery(name, ("Fact",), frozenset([owner]), limit=None))
-    return sorted(
-        (
-            fact
-            for fact in candidates
-            if not (fact.retired or fact.erased)
-            and fact.domain == domain
-            and all(fact.properties.get(name) == properties.get(name) for name in ("subject", "predicate", "qualifier"))
-            and _is_excluded(fact.properties, properties, predicate)
-        ),
-        key=lambda fact: fact.valid_from,
-    )
-
-
-def _is_excluded(one: Mapping[str, Value], other: Mapping[str, Value], predicate: Predicate) -> bool:
-    if _object_key(one) == _object_key(other):
-        return True
-    return predicate.is_functional and not one.get("negated") and not other.get("negated")
-
-
-def _says_same(one: Mapping[str, Value], other: Mapping[str, Value]) -> bool:
-    return _object_key(one) == _object_key(other) and bool(one.get("negated")) == bool(other.get("negated"))
-
-
-def _object_key(properties: Mapping[str, Value]) -> str:
-    return normalize_name(str(properties.get("object", "")))
-
-
-def _end_contradicted_fact(view: StagedView, fact: ItemState, new_fact: ItemState) -> None:
-    """End the validity of a fact when that of the new one begins. If the new one ends before it, the fact continues
-    afterwards, as another item with the same sources."""
-    if fact.valid_from < new_fact.valid_from:
-        _change_validity(view, fact, fact.valid_from, new_fact.valid_from, new_fact.root)
-    else:
-        view.add_events([ItemRetired(fact.id, fact.root, fact.dense, new_fact.root)])
-    _relate(view, new_fact.root, "SUPERSEDES", fact.root)
-    if new_fact.valid_to < fact.valid_to:
-        continuation = ItemRecorded(
-            view.generate_id("fact"), view.next_dense, view.next_dense, 1, 0, "Fact", fact.owner, fact.domain,
-            new_fact.valid_to, fact.valid_to, labels=fact.labels,
-            properties={name: value for name, value in fact.properties.items() if name != "external_key"},
-            vector=view.vector(fact),
-        )  # fmt: skip
-        view.add_events([continuation])
-        for kind in ("SUBJECT", "OBJECT", "DERIVED_FROM"):
-            for root in neighbours(view, kind, fact.root):
-                _relate(view, continuation.root, kind, root)
-
-
-def _end_known_fact(view: StagedView, ended: EndedFact, event: ItemState) -> None:
-    """End the fact that an event makes untrue, if one is known. It isn't clear which one if there are several that
-    differ: who has sold "the car" may have another one."""
-    moment = event.valid_from if ended.at is None else micros(ended.at)
-    subject, predicate = event.properties.get("subject"), ended.predicate
-    topics = [fact_topic(subject, predicate, role) for role in (None, *_QUALIFIERS.get(predicate, ()))]
-    facts = {
-        fact.root: fact
-        for topic in topics
-        for fact in view.items_named(NameQuery(topic, ("Fact",), frozenset([event.owner]), limit=None))
-        if (fact.domain, fact.properties.get("subject"), fact.properties.get("predicate"))
-        == (event.domain, subject, predicate)
-        and fact.valid_from <= moment < fact.valid_to
-        and not (fact.retired or fact.erased or fact.properties.get("negated"))
-        and f" {_object_key(fact.properties)}".endswith(f" {normalize_name(ended.object or '')}".rstrip())
-    }
-    if len({_object_key(fact.properties) for fact in facts.values()}) != 1:
-        return
-    for fact in facts.values():
-        if fact.valid_from < moment:
-            _change_validity(view, fact, fact.valid_from, moment, event.root)
-            _relate(view, event.root, "SUPERSEDES", fact.root)
-
-
-def _change_validity(view: StagedView, fact: ItemState, valid_from: int, valid_to: int, successor: int = 0) -> None:
-    version = create_version(view, fact, view.vector(fact), valid_from=valid_from, valid_to=valid_to, by=successor)
-    view.add_events([version])
-
-
-def _relate(view: StagedView, source: int, kind: str, target: int) -> None:
-    read_version = view.item_by_root(target).version if kind == "DERIVED_FROM" else 0
-    row = view.next_row
-    view.add_events(
-        [
-            RelationRecorded(
-                view.generate_id("rel"), row, row, 1, 0, kind, source, target, 1.0, view.recorded_at,
-                read_version=read_version,
-            )
-        ]
-    )  # fmt: skip
-
-
-# Known facts
-
-
-def _add_sources(view: DecisionView, fact: ItemState, command: RememberFact, principal: Principal) -> Decision:
+def _add_sources(
+    view: DecisionView, fact: ItemState, command: RememberFact, principal: Principal
+) -> list[RelationRecorded]:
     """Return the relations to the sources of the command that the fact doesn't have yet."""
     known_sources = set(neighbours(view, "DERIVED_FROM", fact.root))
     owner = ItemRecorded(
         fact.id, fact.root, fact.dense, fact.version, 0, fact.kind, fact.owner, fact.domain, fact.valid_from,
         reason=command.reason or "",
     )  # fmt: skip
+    own_links = [link for link in command.links if link.kind not in ("SUBJECT", "OBJECT")]
     links = [
         items.RequestedLink(link, f"links[{index}].target", ())
-        for index, link in enumerate(command.links)
+        for index, link in enumerate(own_links)
         if link.kind == "DERIVED_FROM"
     ]
     relations, _ = items.create_relations(view, owner, links, principal)
@@ -264,28 +208,7 @@ def _add_sources(view: DecisionView, fact: ItemState, command: RememberFact, pri
             row = view.next_row + len(new_relations)
             new_relations.append(replace(relation, row=row, root=row))
             known_sources.add(relation.target)
-    return Decision(tuple(new_relations), (fact.id,))
-
-
-def _extend(
-    view: DecisionView, fact: ItemState, start: int, current: Sequence[ItemState], command: RememberFact,
-    principal: Principal,
-) -> Decision:  # fmt: skip
-    """Let a known fact begin earlier, and add the sources of the command."""
-    staged_view = StagedView(view)
-    _change_validity(staged_view, fact, start, fact.valid_to)
-    extended_fact = staged_view.item_by_root(fact.root)
-    for rival in current:
-        _end_contradicted_fact(staged_view, rival, extended_fact)
-    staged_view.add_events(_add_sources(staged_view, extended_fact, command, principal).events)
-    return Decision(tuple(staged_view.events), (fact.id,))
-
-
-def find_rivals(view: DecisionView, fact: ItemRecorded | ItemState) -> list[ItemState]:
-    """Return the fact and those that can't be valid at the same time, in the order of their valid times."""
-    name = str(fact.properties.get("predicate"))
-    predicate = view.catalog.predicates.get(name) or Predicate(name, "")
-    return _find_rivals(view, fact.properties, predicate, fact.owner, fact.domain)
+    return new_relations
 
 
 def check_revision(view: DecisionView, decision: Decision) -> None:
@@ -303,7 +226,9 @@ def check_revision(view: DecisionView, decision: Decision) -> None:
 
 def check_contradictions(view: DecisionView, fact: ItemRecorded) -> None:
     """Refuse a version of a fact if another fact says something else for the same time."""
-    for rival in find_rivals(view, fact):
-        if rival.root != fact.root and rival.valid_from < fact.valid_to and fact.valid_from < rival.valid_to:
+    for rival in find_exclusive_rivals(view, fact):
+        # Earlier releases let opposites be valid together.
+        is_other = rival.root != fact.root and rival.properties.get("predicate") == fact.properties.get("predicate")
+        if is_other and rival.valid_from < fact.valid_to and fact.valid_from < rival.valid_to:
             message = f"`{rival.id}` says something else for the same time"
             raise RefusedError(conflict("CONTRADICTS", message, "valid_from", "end the validity of that fact first"))

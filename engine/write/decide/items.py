@@ -1,5 +1,6 @@
 """Decide commands on items: create, revise, retire and supersede."""
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cache
@@ -343,11 +344,12 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
 
 
 def _adapt_fact_text(old: Mapping[str, Value], new: Mapping[str, Value]) -> str:
-    """Return the text of a fact whose object may have changed. If it ended with the object, it does so again."""
+    """Return the text of a fact whose object may have changed. The new object replaces the old one."""
     text, old_object = str(old.get("text", "")), str(old.get("object", ""))
-    if not old_object or not text.endswith(old_object):
+    matches = list(re.finditer(rf"(?<!\w){re.escape(old_object)}(?!\w)", text)) if old_object else []
+    if not matches:
         return text
-    return text.removesuffix(old_object) + str(new.get("object", ""))
+    return text[: matches[-1].start()] + str(new.get("object", "")) + text[matches[-1].end() :]
 
 
 def retire_item(view: DecisionView, command: RetireItem, principal: Principal) -> Decision:

@@ -7,7 +7,7 @@ from itertools import dropwhile
 from engine.model.events import ItemRecorded
 from engine.model.state import ItemState
 from engine.write.decide.decision import DecisionView, create_version
-from engine.write.decide.facts import find_rivals
+from engine.write.decide.fact_rivals import ends, find_rivals, says_same
 
 
 def reopen_facts(
@@ -24,7 +24,13 @@ def reopen_facts(
             continue
         lasting = dropwhile(lambda version: _successor(view, version) in removed, reversed(versions))
         remaining = next(lasting, versions[0])
-        rivals = [rival for rival in find_rivals(view, fact) if rival.root not in removed and rival.root != root]
+        rivals = [
+            rival
+            for rival in find_rivals(view, fact.properties, fact.owner, fact.domain)
+            if rival.root not in removed
+            and rival.root != root
+            and (says_same(rival.properties, fact.properties) or ends(view, rival.properties, fact.properties))
+        ]
         following = min((rival for rival in rivals if rival.valid_from >= fact.valid_to), key=_start, default=None)
         valid_to, successor = remaining.valid_to, _successor(view, remaining)
         if following and following.valid_from < valid_to:

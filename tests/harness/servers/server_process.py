@@ -33,7 +33,7 @@ class ServerProcess:
     def __init__(self, data: Path, **settings: object) -> None:
         self.data = data
         (self.port,) = find_free_ports(1)
-        self._settings = {"embedder": "none", "log_level": "error", **settings}
+        self._settings = {"embedder": "none", "fact_extractor": "rules", "log_level": "error", **settings}
         self._process: ForkedProcess | subprocess.Popen[str] | None = None
 
     def start(self) -> None:

@@ -1,0 +1,64 @@
+"""The step of consolidation that finds the names which a text introduces.
+
+Only people introduce names. What an assistant writes mentions the entities that exist, and the output of a tool adds
+addresses and tickets.
+"""
+
+from collections.abc import Iterator
+
+from engine.lifecycle.batch import Batch, StepContext
+from engine.model.state import ItemState
+from engine.refusals import unwrap
+from engine.text.analyzer import compose
+from engine.text.control_characters import remove_control_characters
+from engine.text.entity_patterns import (
+    EntityMention,
+    find_capitalized_names,
+    find_marked_names,
+    find_mentions,
+    sort_mentions,
+)
+from engine.text.fact_conversion import read_content
+from engine.text.parsing.names import find_names
+from engine.text.parsing.tree import ParsedText
+from engine.text.roles import read_role
+from engine.text.speakers import is_from_person
+
+
+def find_new_names(context: StepContext, batch: Batch) -> None:
+    """Find the names in the events that have or get a memory: with the parser if there is one, otherwise by their
+    capitals."""
+    events = batch.events_with_memories
+    if parser := context.tenant.parser:
+        spoken = [event for event in events if is_from_person(event)]
+        parses = unwrap(parser.parse([read_content(event) for event in spoken]))
+        batch.parses = {event.id: parsed for event, parsed in zip(spoken, parses, strict=True)}
+    batch.mentions = {event.id: _find_mentions(event, batch.parses.get(event.id)) for event in events}
+
+
+def read_plain_text(event: ItemState) -> str:
+    """Return the text of an event as names are looked up in it."""
+    return compose(remove_control_characters(read_content(event)))
+
+
+def _find_mentions(event: ItemState, parsed: ParsedText | None) -> list[EntityMention]:
+    if read_role(event.properties.get("role")) == "tool":
+        return sort_mentions(each for each in find_marked_names(read_plain_text(event))[0] if each.category != "work")
+    if not is_from_person(event):
+        return []
+    if parsed is None:
+        return find_mentions(read_plain_text(event))
+    marked_names, rest = find_marked_names(read_plain_text(event))
+    return sort_mentions([*marked_names, *_locate_names(event, parsed, rest)])
+
+
+def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[EntityMention]:
+    """Yield the names of a parsed text that are still in `rest`, the text without code and marked names."""
+    names = [(name.text, name.category) for sentence in parsed.sentences for name in find_names(sentence)]
+    for start, end in parsed.foreign:
+        paragraph = find_marked_names(compose(read_content(event)[start:end]))[1]
+        names += [(mention.name, "thing") for mention in find_capitalized_names(paragraph)]
+    rest = rest.replace("’", "'")
+    for name, category in dict.fromkeys(names):
+        if (start := rest.find(compose(name))) >= 0:
+            yield EntityMention(compose(name), category, start)

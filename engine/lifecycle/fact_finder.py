@@ -1,0 +1,102 @@
+"""The step of consolidation that asks the extractor for the facts in a batch of events."""
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+import numpy as np
+
+from engine.lifecycle.batch import WORKER, Batch, EventPlan, RecordedFact, StepContext
+from engine.lifecycle.memory_planner import plan_memories
+from engine.model.item_names import normalize_name
+from engine.model.state import ItemState
+from engine.read.read_options import ReadOptions
+from engine.read.read_view import ReadView
+from engine.refusals import unwrap
+from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact
+from engine.text.roles import read_role
+from engine.text.speakers import find_speaker
+
+_FIRST_CHUNK = 256
+"""Versions that are searched first for the events before one, and then four times as many."""
+_REJECTION_REASONS = {"LLM_CITATION": "quotation", "LLM_FACT": "invalid"}
+"""Why a fact is rejected, by the code of the extractor's problem. Other codes mean that a text wasn't read."""
+
+
+def plan_facts(context: StepContext, batch: Batch) -> None:
+    """Find the facts together with the memories, unless the extractor is slow: see `engine.lifecycle.fact_worker`."""
+    if not context.extractor.is_slow:
+        find_facts(context, batch)
+
+
+def find_facts(context: StepContext, batch: Batch) -> None:
+    """Find the facts that the planned events tell, and plan them again: facts say whom a name means."""
+    if not batch.plans:
+        return
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        segments = _find_segments(view, batch)
+        batch.recorded_facts = _find_recorded_facts(view, [plan.event for plan in batch.plans])
+    facts: dict[str, list[ExtractedFact]] = defaultdict(list)
+    for events, plans in segments:
+        names = {name for plan in plans for written, entity in plan.names.items() for name in (written, entity.name)}
+        new_events, predicates = {plan.event.id for plan in plans}, context.tenant.catalog.predicates
+        extraction = unwrap(context.extractor.extract(events, new_events, names, predicates))
+        batch.usage += extraction.usage
+        batch.rejections.update(_REJECTION_REASONS.get(problem.code, "unread") for problem in extraction.rejections)
+        for fact in extraction.facts:
+            facts[fact.event].append(fact)
+    batch.fact_counts.update({event: len(recorded) for event, recorded in batch.recorded_facts.items()})
+    max_facts = context.tenant.limits.facts_per_event
+    batch.rejections["limit"] += sum(max(0, len(each) - max_facts) for each in facts.values())
+    batch.facts = {event: each[:max_facts] for event, each in facts.items()}
+    if facts:
+        plan_memories(context, batch)
+
+
+def _find_segments(view: ReadView, batch: Batch) -> list[tuple[list[ItemState], list[EventPlan]]]:
+    """Return for each stream the events of the batch, after a few earlier ones, and the plans of those that may tell
+    facts. The output of a tool tells none, nor does a system prompt or an assistant without a name."""
+    streams: dict[int, tuple[list[ItemState], list[EventPlan]]] = {}
+    for event in batch.events:
+        if event.stream not in streams:
+            streams[event.stream] = _preceding_events(view, event), []
+        streams[event.stream][0].append(event)
+    for plan in batch.plans:
+        if find_speaker(plan.event) and read_role(plan.event.properties.get("role")) in ("user", "assistant"):
+            streams[plan.event.stream][1].append(plan)
+    return [segment for segment in streams.values() if segment[1]]
+
+
+def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:
+    """Return the last events before `event` in its stream, in their order."""
+    columns, dense_ids = view.scope.columns, np.empty(0, np.int64)
+    end, size = event.dense, _FIRST_CHUNK
+    while end > event.stream and len(dense_ids) < CONTEXT_EVENTS:
+        start = max(end - size, event.stream)
+        is_event = columns.column("stream")[start:end] == event.stream
+        is_event &= columns.column("kind")[start:end] == columns.codes["Event"]
+        is_event &= columns.column("died")[start:end] > view.position
+        dense_ids = np.concatenate([np.flatnonzero(is_event) + start, dense_ids])
+        end, size = start, size * 4
+    return view.items(dense_ids[-CONTEXT_EVENTS:].tolist())
+
+
+def _find_recorded_facts(view: ReadView, events: Sequence[ItemState]) -> dict[str, list[RecordedFact]]:
+    """Return what all versions of the facts say that were derived from these events, also of retired ones."""
+    ids = {event.root: event.id for event in events}
+    steps = unwrap(view.expand(list(ids), "in", ["DERIVED_FROM"], include_retired_sources=True))
+    if not len(steps.ends):
+        return {}
+    columns = view.scope.columns
+    is_fact = columns.column("kind")[steps.ends] == columns.codes.get("Fact", -1)
+    fact_indexes, versions = columns.versions(steps.ends[is_fact], view.position)
+    event_roots = steps.origins[is_fact][fact_indexes].tolist()
+    recorded: dict[str, dict[RecordedFact, None]] = defaultdict(dict)
+    for event_root, fact in zip(event_roots, view.items(versions.tolist()), strict=True):
+        predicate, qualifier, object_ = (
+            str(fact.properties.get(it) or "") for it in ("predicate", "qualifier", "object")
+        )
+        words = frozenset(normalize_name(object_).split())
+        recorded[ids[event_root]][RecordedFact(predicate, qualifier, bool(fact.properties.get("negated")), words)] = (
+            None
+        )
+    return {event: list(facts) for event, facts in recorded.items()}

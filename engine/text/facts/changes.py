@@ -1,0 +1,117 @@
+"""Decide by its words what a fact changes: which facts it ends, and whether it replaces those with another object. This
+is the same for facts from rules, from the parser and from a language model.
+
+A wrong fact that ends a right one is the worst error, so what is doubtful ends nothing.
+"""
+
+import re
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import cache
+from importlib.resources import files
+
+from engine.text.facts.fact import Fact
+from engine.text.facts.predicates import PredicatePhrases
+from memql.catalog.predicates import PREDICATES, Exclusivity
+
+_HABITS = {"playing": "plays", "eating": "eats", "drinking": "drinks", "learning": "learns", "studying": "studies"}
+"""What somebody no longer does who has stopped it, and its predicate."""
+_POSSESSOR = re.compile(r"\A(?:(?:my|our|his|her|their|your) |.*?'s )", re.IGNORECASE)
+_CIRCUMSTANCE = re.compile(r" (?:to|for|because|after|at|in|on|since|when)\b.*")
+_BACKGROUND = re.compile(
+    r"\b(?:when|while|once|originally|initially|temporarily|at first|as an? (?:kid|child|boy|girl|teenager"
+    r"|student)|in my (?:\w+ )?(?:teens|twenties|thirties|forties|fifties)|back (?:then|in the day)"
+    r"|for (?:a|an|the|one|two|three|four|five|six|\d+|some|several|a few) (?:\w+ )?"
+    r"(?:while|days?|weeks?|months?|years?|summer|winter|semester|term)"
+    r"|at (?:noon|midnight|lunchtime|\d+|one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve))(?:\b|[ap]m)",
+    re.IGNORECASE,
+)
+"""Words that make a change one of long ago, one that didn't last, or one of an hour: it says nothing about today."""
+_EMPLOYMENT = re.compile(
+    r"\s+as (?:an?|the|their|our|head|lead|chief|senior|junior)\b"
+    r"(?! (?:guest|member|volunteer|user|customer|listener|speaker|participant|student|fan|visitor|subscriber)\b)"
+)
+"""What follows the name of a company that somebody joins to work there."""
+_CHANGE = re.compile(
+    r"\b(?:mov(?:e|ed|ing)|relocat\w+|new job|start(?:ed)?|join(?:ed)?|hired|land(?:ed)?|switch(?:ed)?|chang(?:e|ed)"
+    r"|became|now|nowadays|no longer|any ?more|used to|these days|instead|took over|taken over)\b",
+    re.IGNORECASE,
+)
+_ADDITION = re.compile(
+    r"\b(?:also|additionally|as well|too|on the side|(?:second|side|weekend|another) (?:job|gig)|part-time"
+    r"|on (?:weekends|\w+days))\b",
+    re.IGNORECASE,
+)
+_ALSO = re.compile(r"(?<=\w )also\b", re.IGNORECASE)
+_ONE_AT_A_TIME = frozenset("drives weighs earns costs runs_on reports_to is_hosted_on expires_on".split())
+"""Open predicates that mostly have one object at a time."""
+HOLDING_PREDICATES = frozenset("owns leads manages maintains heads chairs is_responsible_for".split())
+"""Open predicates whose object mostly has one subject at a time."""
+_OTHER_REGIONS = "england scotland wales britain uk us usa america europe asia africa korea russia holland"
+
+
+def find_endings(phrases: PredicatePhrases, object_text: str) -> tuple[str, ...]:
+    """Return which facts end with an event: "sold my car" ends that somebody has a car."""
+    words = object_text.split()
+    if words and phrases.name == "stops" and (habit := _HABITS.get(words[0].lower())):
+        return (" ".join([habit, *words[1:]]),)
+    ending = _POSSESSOR.sub("", _CIRCUMSTANCE.sub("", object_text), count=1) if "has" in phrases.ends else object_text
+    return tuple(f"{ended} {ending}".strip() for ended in phrases.ends)
+
+
+def adjust_changes(text: str, start: int, end: int, facts: Sequence[Fact]) -> list[Fact]:
+    """Return the facts of the sentence at these characters without the changes that say nothing about today, and with
+    those that follow from them."""
+    if _BACKGROUND.search(text, start, end):
+        return [replace(fact, ends=()) for fact in facts if not fact.is_start]
+    return [*facts, *_find_new_employers(text, facts)]
+
+
+def _find_new_employers(text: str, facts: Sequence[Fact]) -> list[Fact]:
+    """Return where people work who have joined a company. Others join a gym: it is a company if they left another one
+    in the same sentence, or joined it "as a designer"."""
+    has_left = any(ended.startswith("works_at") for fact in facts for ended in fact.ends)
+    employers = []
+    for fact in facts:
+        name = fact.object_entity or fact.object
+        has_joined = fact.predicate.name == "joins" and fact.tense == "past" and not fact.is_negated
+        if has_joined and name and name.text[:1].isupper() and (has_left or _EMPLOYMENT.match(text, name.end)):
+            employer = replace(name, category="organization") if fact.object_entity else None
+            employment = replace(fact, predicate=PREDICATES["works_at"], object=name, object_entity=employer, text=None)
+            employers.append(replace(employment, tense="present", is_start=True))
+    return employers
+
+
+def tells_of_change(sentence: str) -> bool:
+    """Return whether a sentence tells of a change, and not only of a state."""
+    return _CHANGE.search(sentence) is not None
+
+
+def find_exclusivity(fact: Fact, sentence: str) -> Exclusivity | None:
+    """Return how a fact relates to those with another object, if not as its predicate says."""
+    name, is_new = fact.predicate.name, (fact.is_start or tells_of_change(sentence)) and not fact.is_hedged
+    object_text = fact.object.text if fact.object else ""
+    if fact.is_negated or fact.tense != "present":
+        return None
+    if name in HOLDING_PREDICATES and name not in PREDICATES and fact.object_entity:
+        return "new_holder" if is_new and not _ALSO.search(sentence) else "holder"
+    if name in _ONE_AT_A_TIME or (name == "uses" and fact.qualifier):
+        return "none" if _ALSO.search(sentence) else "single" if is_new else "uncertain"
+    if not fact.predicate.is_functional:
+        return None
+    if name in ("works_at", "works_as") and (_ALSO.search(sentence) or (_ADDITION.search(sentence) and not is_new)):
+        return "none"
+    # Who lives in Porto also lives in Portugal, and in a flat. "A bakery" may be Acme.
+    is_unnamed = name in ("lives_in", "works_at", "comes_from") and object_text == object_text.lower()
+    if name == "lives_in" and (is_unnamed or re.search(r"\balso live", sentence, re.IGNORECASE)):
+        return "none"
+    is_wider = is_unnamed or (name in ("lives_in", "comes_from") and object_text.lower() in _read_regions())
+    return "uncertain" if fact.is_hedged or (is_wider and not is_new) else None
+
+
+@cache
+def _read_regions() -> frozenset[str]:
+    """Return the names of countries, from the time zone database, and of some other regions, in lower case."""
+    lines = files("tzdata").joinpath("zoneinfo", "iso3166.tab").read_text("utf-8").splitlines()
+    countries = (line.partition("\t")[2].partition(" (")[0].lower() for line in lines if not line.startswith("#"))
+    return frozenset([*countries, *_OTHER_REGIONS.split()])

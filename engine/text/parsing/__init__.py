@@ -1,0 +1,1 @@
+"""Find names and facts in English texts with a dependency parser."""

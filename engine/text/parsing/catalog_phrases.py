@@ -1,0 +1,146 @@
+"""Find the predicate of the catalog that a parsed clause expresses, by the phrases that the rules use too."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from engine.text.facts.predicates import PHRASES, PredicatePhrases
+from engine.text.facts.vocabulary import is_employer, is_job, is_place, is_possession, is_street, is_trait
+from engine.text.parsing.clauses import Clause
+from engine.text.parsing.referents import Referents
+from engine.text.parsing.tree import Sentence, Token, join_tokens
+
+_ANY_NAME = "~"
+
+
+@dataclass(frozen=True, slots=True)
+class PhraseMatch:
+    """A phrase of the catalog in a clause. `object` is the head of what follows it, and `first` the position at which
+    that begins."""
+
+    row: PredicatePhrases
+    object: Token | None
+    first: int
+
+
+def _index_phrases() -> dict[str, dict[tuple[frozenset[str], ...], list[PredicatePhrases]]]:
+    """Return the rows by their verb and the words after it, the longest first."""
+    index: dict[str, dict[tuple[frozenset[str], ...], list[PredicatePhrases]]] = {}
+    pairs = [(phrase.split(), row) for row in PHRASES for phrase in row.phrases]
+    for (verb, *rest), row in sorted(pairs, key=lambda pair: -len(pair[0])):
+        index.setdefault(verb, {}).setdefault(tuple(frozenset(word.split("|")) for word in rest), []).append(row)
+    return index
+
+
+_PATTERNS = _index_phrases()
+
+
+def match_phrases(
+    sentence: Sentence, clause: Clause, complements: Sequence[Token], referents: Referents
+) -> list[PhraseMatch]:
+    """Return the rows of the longest phrase that fits a clause and its object. `complements` follow the verb."""
+    verb, words = clause.verb.lemma, [*complements]
+    if clause.is_passive or (clause.aspect == "ability" and clause.is_negated):
+        helper = next(token for token in reversed(clause.auxiliaries) if token.dep in ("aux", "auxpass"))
+        verb, words = "can't" if clause.aspect == "ability" else helper.lemma, [clause.verb, *words]
+    elif clause.verb.lower == "got" and clause.aspect == "present":
+        verb = "have"
+    for pattern, rows in _PATTERNS.get(verb, {}).items():
+        count = _match_words(words, pattern, referents)
+        if count is None:
+            continue
+        rest = words[count:]
+        head = _find_head(sentence, rest) if rest else None
+        first = rest[0].index if rest else 0
+        matches = [PhraseMatch(row, head, first) for row in rows if _fits(row, head, rest, referents)]
+        if matches:
+            return matches
+    return []
+
+
+def _match_words(words: Sequence[Token], pattern: Sequence[frozenset[str]], referents: Referents) -> int | None:
+    """Return how many words a pattern covers, or None if they differ."""
+    count = 0
+    for alternatives in pattern:
+        while count < len(words) and words[count].pos == "ADV" and words[count].lower not in alternatives:
+            count += 1
+        if count == len(words):
+            return None
+        if _ANY_NAME in alternatives and (name := referents.find_name(words[count])):
+            count += name.last - words[count].index + 1
+        elif words[count].lower in alternatives:
+            count += 1
+        else:
+            return None
+    return count
+
+
+def _find_head(sentence: Sentence, tokens: Sequence[Token]) -> Token:
+    """Return the head of the phrase with which some tokens begin."""
+    head = tokens[0]
+    while (parent := sentence.head(head)) in tokens and parent is not head:
+        head = parent
+    return head
+
+
+def _fits(row: PredicatePhrases, head: Token | None, rest: Sequence[Token], referents: Referents) -> bool:
+    """Return whether a phrase can have this object."""
+    kind = row.object_kind
+    is_object = head is not None and head.dep not in ("prep", "agent", "advmod", "npadvmod", "advcl", "prt")
+    if kind in ("none", "end"):
+        return (
+            not is_object
+            and (head is None or head.dep != "prt")
+            and (kind == "none" or head is None or head.dep != "advmod")
+        )
+    if head is None or not is_object or row.particle not in ("", *(token.lower for token in rest)):
+        return False
+    phrase = join_tokens([token for token in rest if token.index <= head.index and token.dep != "det"]).lower()
+    name, entity = referents.find_name(head), referents.resolve(head)
+    match kind:
+        case "name" | "language":
+            return (
+                name is not None or head.text != head.lower or head.pos == "NUM" or _is_uncapitalized_name(head, rest)
+            )
+        case "place":
+            is_other = name is not None and (name.category in ("product", "work", "event") or not is_place(name.text))
+            return (name is not None or _is_uncapitalized_name(head, rest)) and not is_other
+        case "person":
+            return entity is not None and entity.category == "person"
+        case "employer":
+            return name is not None or is_employer(phrase, head.lower) or _is_uncapitalized_name(head, rest)
+        case "street":
+            return is_street(head.lower)
+        case "job":
+            return is_job(phrase, head.lower)
+        case "trait":
+            return is_trait(phrase, head.lower) and not (head.pos == "ADJ" and head.child("prep"))
+        case "possession":
+            return is_possession(head.lower)
+        case "own":
+            return head.child("det", "poss") is not None
+        case "noun":
+            return head.pos in ("NOUN", "PROPN")
+    return True
+
+
+def _is_uncapitalized_name(head: Token, tokens: Sequence[Token]) -> bool:
+    """Return whether a word is a name from somebody who writes no capitals: "i live in leeds"."""
+    is_bare = tokens[0] is head or tokens[0].dep == "compound"
+    is_written_small = all(token.text == token.lower for token in tokens)
+    is_proper = head.pos == "PROPN" or bool(head.entity_type) or head.tag == "NNS"
+    return is_bare and is_written_small and is_proper and head.lower not in _ORDINARY_PLACES and head.text.isalpha()
+
+
+_ORDINARY_PLACES = frozenset(
+    "home work school town nights weekends weekdays sales apartments dorms classes movies games bars hours days weeks "
+    "months years times mornings evenings things people friends kids children clients events concerts parties places "
+    "meetings restaurants museums parks shops".split()
+)
+
+
+def find_conjuncts(head: Token, tokens: Sequence[Token]) -> Iterator[Token]:
+    """Yield the members of a list such as "tea, coffee and milk"."""
+    yield head
+    for child in head.find_children("conj"):
+        if child in tokens:
+            yield from find_conjuncts(child, tokens)

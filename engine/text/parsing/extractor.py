@@ -1,0 +1,103 @@
+"""Find facts in events with the parser. The result for an event depends on it and on the few events before it, however
+many are read at once."""
+
+import re
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from dataclasses import astuple, replace
+
+from engine.model.state import ItemState
+from engine.refusals import RefusedError, unwrap
+from engine.text.fact_conversion import convert_fact, create_speech, read_content
+from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
+from engine.text.facts import Antecedents, Fact, Speech, extract_procedures
+from engine.text.parsing.answers import Completion, complete_answer, complete_denial
+from engine.text.parsing.parser import MAX_PARSED_CHARACTERS, Parser
+from engine.text.parsing.text_facts import TextReader
+from engine.text.speakers import find_speaker, is_from_person
+from memql.catalog.predicates import PREDICATES, Predicate
+from memql.errors import Problem, Refusal
+
+_PERSON_PRONOUN = re.compile(r"\b(?:he|she)\b", re.IGNORECASE)
+_THING_PRONOUN = re.compile(r"\b(?:it|them) (?:now|any ?more|these days)\b", re.IGNORECASE)
+
+
+class ParserFactExtractor:
+    """Implements `FactExtractor` with a dependency parser for English. Safe to use from any thread."""
+
+    method = "parser 1"
+    is_slow = False
+
+    def __init__(self, parser: Parser) -> None:
+        self.parser = parser
+
+    def extract(
+        self,
+        events: Sequence[ItemState],
+        new_events: Collection[str],
+        names: Collection[str],
+        predicates: Mapping[str, Predicate] = PREDICATES,
+    ) -> Extraction | Refusal:
+        """Return the facts in the new events, or a refusal if the parser's model can't be loaded."""
+        facts: list[ExtractedFact] = []
+        rejections: list[Problem] = []
+        try:
+            for number, event in enumerate(events):
+                if event.id not in new_events:
+                    continue
+                told = self._read_event(event, events[max(0, number - CONTEXT_EVENTS) : number], names)
+                facts += filter(None, (convert_fact(event, fact) for fact in told))
+                if is_from_person(event) and len(read_content(event)) > MAX_PARSED_CHARACTERS:
+                    message = f"only the first {MAX_PARSED_CHARACTERS:,} characters were read for facts"
+                    rejections.append(Problem("TEXT_TOO_LONG", message, event.id, "record it as several events"))
+        except RefusedError as error:
+            return error.refusal
+        return Extraction(tuple(facts), rejections=tuple(rejections))
+
+    def limit_calls(self, max_calls: int) -> "ParserFactExtractor":
+        """Return this extractor, which calls no language model."""
+        return self
+
+    def _read_event(self, event: ItemState, context: Sequence[ItemState], names: Collection[str]) -> Iterator[Fact]:
+        speech = create_speech(event, context, names)
+        if speech is None:
+            return
+        if not is_from_person(event):
+            # An assistant knows how things are done, but has no life, and invents or repeats those of others.
+            yield from (fact for fact in extract_procedures(speech) if fact.predicate.name == "how_to")
+            return
+        own = next((each for each in reversed(context) if find_speaker(each) == speech.author), None)
+        liked_thing = None
+        if context and is_from_person(context[-1]) and _PERSON_PRONOUN.search(speech.text):
+            speech = replace(speech, antecedents=self._find_antecedents(context[-1], speech))
+        if own and _THING_PRONOUN.search(speech.text):
+            liked_thing = self._read_earlier(own, names).liked_thing
+        yield from self._create_reader(speech, read_content(event), liked_thing).read()
+        question = read_content(context[-1]) if context and context[-1] is not own else ""
+        answer = complete_answer(question, speech.text)
+        for completion in (answer, complete_denial(speech.text, read_content(own) if own else "")):
+            yield from self._read_completion(completion, speech) if completion else ()
+
+    def _create_reader(self, speech: Speech, content: str, liked_thing: str | None = None) -> TextReader:
+        (parsed,) = unwrap(self.parser.parse([content]))
+        return TextReader(replace(speech, text=speech.text[:MAX_PARSED_CHARACTERS]), parsed, liked_thing)
+
+    def _read_earlier(self, event: ItemState, names: Collection[str]) -> TextReader:
+        speech = create_speech(event, (), names)
+        assert speech, "a person always is somebody"
+        reader = self._create_reader(speech, read_content(event))
+        reader.read()
+        return reader
+
+    def _find_antecedents(self, previous: ItemState, speech: Speech) -> Antecedents:
+        """Return whom "he" and "she" mean after an event. Those who take part in the conversation are "I" and "you"."""
+        antecedents = self._read_earlier(previous, speech.names).antecedents
+        return Antecedents(
+            *(None if name in (speech.author, speech.addressee) else name for name in astuple(antecedents))
+        )
+
+    def _read_completion(self, completion: Completion, speech: Speech) -> Iterator[Fact]:
+        """Yield what a completed sentence says with a predicate of the catalog. Its source is the incomplete one."""
+        reader = self._create_reader(replace(speech, text=completion.sentence), completion.sentence)
+        for fact in reader.read():
+            if fact.predicate.name in PREDICATES:
+                yield replace(fact, start=completion.start, end=completion.end)

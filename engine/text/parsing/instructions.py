@@ -1,0 +1,51 @@
+"""Read standing instructions: "Always answer in British English", "From now on, never suggest meat"."""
+
+import re
+
+from engine.text.facts.fact import Fact, Mention
+from engine.text.facts.vocabulary import INSTRUCTIONS
+from engine.text.parsing.clause_facts import describe_subject
+from engine.text.parsing.tree import Sentence, join_tokens
+from engine.text.parsing.vocabulary import INSTRUCTION_VERBS
+from engine.text.parsing.wording import Wording
+from memql.catalog.predicates import PREDICATES
+
+_OPENING = re.compile(
+    r"(?:(?:and|also|so|oh|ok|okay|btw)\W+)*(?:please\W+)?"
+    r"(?:i (?:want|need|would like|'d like) you to |you (?:must|should) )?"
+    r"(?:(?P<lasting>from now on|going forward|in (?:the )?future)\W+(?:please\W+)?)?"
+    r"(?:(?P<always>always|remember to always|make sure to always) "
+    r"|(?P<never>never|do ?n't ever) |(?P<not>do ?n[o']t ))?",
+)
+_CALL_ME = re.compile(
+    r"(?:(?:please|just|you can) )*call me (?P<name>[A-Z][\w-]+)\W*(?:from now on\W*)?\Z", re.IGNORECASE
+)
+_VERBS = INSTRUCTIONS | INSTRUCTION_VERBS | {"keep"}
+_VAGUE_OBJECTS = frozenset(["it", "them", "that", "this", "up", "your", "yourself", "going", "pushing", "in", "on"])
+_MAX_WORDS = 40
+
+
+def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact | None:
+    """Return the instruction that a sentence gives for all that follows, if it gives one."""
+    tokens = [*sentence.tokens]
+    author, text = Mention(speaker, sentence.start, sentence.start, "person"), join_tokens(tokens)
+    if (called := _CALL_ME.match(text)) and called["name"][0].isupper():
+        name = Mention(called["name"], sentence.start, sentence.end)
+        return Fact(
+            author, PREDICATES["named"], name, text=f"{describe_subject(author)} wants to be called {name.text}"
+        )
+    opening = _OPENING.match(text.lower())
+    if opening is None or not any(opening[name] for name in ("lasting", "always", "never")) or tokens[-1].text == "?":
+        return None
+    steps = [token for token in tokens if len(join_tokens(tokens[: token.index + 1])) > opening.end()][: _MAX_WORDS + 1]
+    while steps and steps[-1].text in ".!":
+        steps.pop()
+    if not 1 < len(steps) <= _MAX_WORDS or steps[0].lower not in _VERBS:
+        return None
+    is_manner = steps[1].lower in ("in", "on", "your") and steps[0].lower in INSTRUCTION_VERBS | {"reply", "write"}
+    if steps[1].lower in _VAGUE_OBJECTS and not is_manner:
+        return None
+    words, is_negated = wording.write(steps), bool(opening["never"] or opening["not"])
+    text = f"{describe_subject(author)}'s standing instruction: {'never' if is_negated else 'always'} {words}"
+    value = Mention(words, steps[0].start, steps[-1].end)
+    return Fact(author, PREDICATES["rule"], value, is_negated=is_negated, text=text)

@@ -1,0 +1,146 @@
+"""Find the names in parsed sentences, each whole and with the category of what it names."""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_name
+from engine.text.facts.vocabulary import ROLE_PREDICATES, SOFTWARE, TRAITS
+from engine.text.noise_filter import UNINFORMATIVE_WORDS
+from engine.text.parsing.tree import Sentence, Token, join_tokens
+
+_CATEGORIES = {
+    "PERSON": "person", "GPE": "place", "LOC": "place", "FAC": "place", "ORG": "organization", "PRODUCT": "product",
+    "WORK_OF_ART": "work", "EVENT": "event", "LAW": "thing",
+}  # fmt: skip
+"""The categories of entities, by the types of spaCy that name one."""
+_NO_NAME_TYPES = frozenset("NORP LANGUAGE DATE TIME MONEY PERCENT QUANTITY ORDINAL CARDINAL".split())
+_JOINS = frozenset("of the de la le du del di da van von der for and in on".split())
+_MARKS = frozenset("- & ' 's . /".split())
+_SUBJECTS = ("nsubj", "nsubjpass", "poss")
+_GREETINGS = frozenset("hi hey hello dear thanks bye morning congrats sorry".split())
+_PRODUCT_SHAPE = re.compile(r"[a-z][A-Z](?<!Mc[A-Z])(?<!Mac[A-Z])|\w\.[a-z]{2}|\w[+#]|[A-Za-z]\d|\A[A-Z]{2,}[a-z]")
+_CODE_SHAPE = re.compile(
+    r"[_=(){}<>\[\]\\@:;*$%|~\"]|\A[a-z]{2,}[A-Z]|(?:Error|Exception|Warning)\Z|\A\W|\A\d+[A-Z]{1,2}\Z"
+)
+"""Identifiers and amounts, which have capitals too."""
+_PLACE_WORDS = frozenset(
+    "airport avenue bar bay beach bistro bridge cafe café canyon castle center centre city coast garden gardens hall "
+    "hotel island islands lake mall market mountain mountains museum park restaurant river road square station street "
+    "theater theatre tower trail valley".split()
+)
+_ORGANIZATION_WORDS = frozenset(
+    "academy agency association bank club college company corp foundation gmbh group hospital inc institute labs llc "
+    "ltd school society studio studios team university".split()
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Name:
+    """A name, and the positions of its first and last token in the sentence."""
+
+    text: str
+    category: str
+    first: int
+    last: int
+
+
+def find_names(sentence: Sentence) -> list[Name]:
+    """Return the names in a sentence, in order."""
+    if _is_all_capitalized(sentence.tokens):
+        return []
+    runs = (run for run in _find_runs(sentence) if _is_name(sentence, run))
+    return [Name(join_tokens(run), _find_category(sentence, run), run[0].index, run[-1].index) for run in runs]
+
+
+def _is_all_capitalized(tokens: Sequence[Token]) -> bool:
+    """Return whether a sentence is shouted, or is a title."""
+    words = [token for token in tokens if token.text.isalpha()]
+    return len(words) > 4 and all(token.text[0].isupper() for token in words)
+
+
+def _is_name_word(token: Token) -> bool:
+    if token.text == token.lower or not can_be_name(token.text) or _CODE_SHAPE.search(token.text):
+        return False
+    if token.index and token.pos in ("NOUN", "ADJ", "X"):  # The tagger doesn't know many names.
+        return True
+    return token.pos == "PROPN" or (token.entity_type in _CATEGORIES and (token.index > 0 or token.pos == "NOUN"))
+
+
+def _find_runs(sentence: Sentence) -> Iterator[Sequence[Token]]:
+    tokens, index = sentence.tokens, 0
+    while index < len(tokens):
+        if not _is_name_word(tokens[index]) or _is_opening_word(sentence, index):
+            index += 1
+            continue
+        last = index
+        while last - index < MAX_NAME_WORDS and (following := _find_continuation(tokens, last)):
+            last = following
+        yield tokens[index : last + 1]
+        index = last + 1
+
+
+def _is_opening_word(sentence: Sentence, index: int) -> bool:
+    """Return whether a word has its capital only because it comes first: "Woah Ada", "Visiting Ada"."""
+    token = sentence.tokens[index]
+    if index > 0 or token.text[1:] != token.lower[1:]:
+        return False
+    return token.lower in UNINFORMATIVE_WORDS or (not token.entity_type and token.lower.endswith(("ing", "ly", "ed")))
+
+
+def _find_continuation(tokens: Sequence[Token], last: int) -> int:
+    """Return the position of the next word of a name that has reached `last`, or 0 if it ends there."""
+    for index in range(last + 1, min(last + 4, len(tokens))):
+        token, between = tokens[index], tokens[last + 1 : index]
+        if not _is_name_word(token):
+            continue
+        is_one_entity = bool(token.entity_type) and all(each.entity_type == token.entity_type for each in between)
+        is_attached = all(each.start == tokens[each.index - 1].end for each in (*between, token))
+        if not between:
+            return index
+        if all(each.text in _MARKS or each.text.isdigit() for each in between):
+            is_hyphenated = is_attached and between[0].text == "-"
+            is_person = "PERSON" in (token.entity_type, tokens[last].entity_type) and between[0].text != "."
+            return index if is_hyphenated or (is_one_entity and not is_person and between[0].text != "/") else 0
+        is_listed = between[0].lower in ("and", "in", "on", "for") and token.entity_type not in ("WORK_OF_ART", "LAW")
+        is_joined = all(each.lower in _JOINS for each in between) and not is_listed
+        return index if is_joined and (is_one_entity or between[0].lower == "of") else 0
+    return 0
+
+
+def _is_name(sentence: Sentence, run: Sequence[Token]) -> bool:
+    text, head = join_tokens(run), run[-1]
+    if not 1 < len(text) <= MAX_NAME_LENGTH or (sum(map(str.isalpha, text)) < 2 and not text.endswith(("++", "#"))):
+        return False
+    if all(token.entity_type in _NO_NAME_TYPES or token.pos == "ADJ" or token.lower in TRAITS for token in run):
+        return False  # "Thai food", "in English"
+    if len(run) > 1:
+        return True
+    if head.lower in ROLE_PREDICATES or head.lower in UNINFORMATIVE_WORDS:
+        return False
+    starts_sentence = not any(token.text[0].isalnum() for token in sentence.tokens[: head.index])
+    follows_mark = sentence.word_at(head.index - 1) in ("-", "–", "—", ":", "!", '"', "“", "(")
+    if not (starts_sentence or follows_mark) or head.text[1:] != head.lower[1:] or head.lower in SOFTWARE:
+        return True
+    is_addressed = head.entity_type == "PERSON" and head.dep == "npadvmod"
+    is_subject = head.dep in _SUBJECTS or sentence.word_at(head.index + 1) == "and"
+    return head.pos == "PROPN" and (is_subject or is_addressed or (follows_mark and bool(head.entity_type)))
+
+
+def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
+    """Return the category of a name. Its shape and its neighbours are more reliable than the small model."""
+    head, before, after = run[-1], sentence.word_at(run[0].index - 1), sentence.word_at(run[-1].index + 1)
+    if before in ('"', "“") and after in ('"', "”", ",", ".", "!"):
+        return "work"
+    if head.lower in _PLACE_WORDS and len(run) > 1:
+        return "place"
+    if len(run) > 1 and not _ORGANIZATION_WORDS.isdisjoint((head.lower, run[0].lower)):
+        return "organization"
+    if any(token.lower in SOFTWARE or _PRODUCT_SHAPE.search(token.text) for token in run):
+        return "product"
+    is_greeted = before in _GREETINGS or (before == "," and after in ("", "!", ".", "?") and head.dep == "npadvmod")
+    if (is_greeted and len(run) == 1) or before in ROLE_PREDICATES:
+        return "animal" if ROLE_PREDICATES.get(before) == "pet" else "person"
+    category = next((_CATEGORIES[token.entity_type] for token in run if token.entity_type in _CATEGORIES), "thing")
+    is_countable = before in ("a", "an", "my", "our") or (before == "the" and category == "person")
+    return "thing" if is_countable and category in ("person", "place") and head.dep != "compound" else category

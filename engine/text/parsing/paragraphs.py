@@ -1,0 +1,59 @@
+"""Cut a text into the paragraphs that are worth parsing: prose, in English."""
+
+import re
+from collections.abc import Iterator
+
+from engine.text.control_characters import blank_control_characters
+from engine.text.markup import blank_markup
+
+MAX_PARAGRAPH_CHARACTERS = 2_000
+"""Longer paragraphs are parsed in parts, so that the parser needs little memory and other tenants get their turn."""
+
+_BREAK = re.compile(r"\s*\n(?![a-z])\s*|(?<=[.!?])\s*\n\s*|\s{3,}")
+"""A line that begins with a small letter continues the one before, as in a mail."""
+_NO_PROSE = re.compile(
+    r"^[ \t]*(?:[-*+•]|\d{1,3}[.)])(?=\s)|^[ \t]*\|.*|\[[^\]\n]{0,300}\](?!\()|\*\*|`|[\ud800-\udfff]"
+    r"|[\U0001f000-\U0001faff☀-➿\ufe0f\u200d]",
+    re.MULTILINE,
+)
+"""Marks of lists, rows of tables, descriptions in brackets, emphasis and emoji."""
+_WORD = re.compile(r"[^\W\d_]+")
+_ENGLISH = frozenset("the and i my we our is are was have has to of for with you it that this at on not".split())
+_FOREIGN = frozenset(
+    "ich wir sie und ist nicht ein eine einen der das den dem mit mein meine habe bin sind auf für ik het een niet van "
+    "mijn zijn je nous est et les une des du pas mon suis avec pour dans que qui le la el los las una por para con yo "
+    "mi soy tengo estoy pero muy es de eu não uma meu minha sou tenho em il che non sono ho di della och är jag jeg "
+    "og er ikke nie jest się ja ve bir".split()
+)
+"""Frequent words of other languages with Latin letters."""
+_APOSTROPHES = str.maketrans("’‘\n\r\t\xa0", "''    ")
+
+
+def split_paragraphs(text: str) -> Iterator[tuple[int, str]]:
+    """Yield the prose of a text, each paragraph with its first character. Its characters keep their positions."""
+    prose = _NO_PROSE.sub(lambda match: " " * len(match[0]), blank_markup(blank_control_characters(text)))
+    start = 0
+    for end, next_start in [*(match.span() for match in _find_breaks(prose)), (len(prose), 0)]:
+        while end - start > MAX_PARAGRAPH_CHARACTERS:
+            limit = start + MAX_PARAGRAPH_CHARACTERS
+            cut = prose.rfind(". ", start, limit) + 1 or prose.rfind(" ", start, limit) + 1 or limit
+            yield start, prose[start:cut].translate(_APOSTROPHES)
+            start = cut
+        if prose[start:end].strip():
+            yield start, prose[start:end].translate(_APOSTROPHES)
+        start = next_start
+
+
+def _find_breaks(text: str) -> Iterator[re.Match[str]]:
+    """Yield the runs of white space that end a paragraph. Each is read once, however long it is."""
+    for space in re.finditer(r"\s+", text):
+        if space[0] != " " and _BREAK.match(text, space.start()):
+            yield space
+
+
+def is_english(paragraph: str) -> bool:
+    """Return whether a paragraph may be English. The parser would find clauses in any language."""
+    words = _WORD.findall(paragraph.lower())
+    latin_count = sum(word[0] < "\u0250" for word in words)
+    foreign_count, english_count = (sum(word in known for word in words) for known in (_FOREIGN, _ENGLISH))
+    return latin_count * 2 > len(words) and foreign_count <= english_count

@@ -1,0 +1,114 @@
+"""spaCy's English pipeline, loaded at its first use. This is the only module that imports spaCy."""
+
+import threading
+import warnings
+from collections.abc import Sequence
+from pathlib import Path
+from typing import TYPE_CHECKING
+from weakref import WeakValueDictionary
+
+from engine.text.parsing.paragraphs import MAX_PARAGRAPH_CHARACTERS, is_english, split_paragraphs
+from engine.text.parsing.tree import ParsedText, Sentence, Token
+from memql.errors import Refusal, unavailable
+
+if TYPE_CHECKING:
+    from spacy.language import Language
+    from spacy.tokens import Span
+
+MAX_PARSED_CHARACTERS = 50_000
+"""Characters of one text that are parsed, in about a second. A longer text is a document rather than speech."""
+_CHARACTERS_PER_CALL = 4 * MAX_PARAGRAPH_CHARACTERS
+_INSTALL_HINT = "run `memql parser install`, or set `fact_extractor` to rules"
+
+
+class Parser:
+    """Parses texts with the model in `directory`. Safe to use from any thread."""
+
+    def __init__(self, directory: Path) -> None:
+        self.directory = directory
+        self.problem: Refusal | None = None
+        """Why the model could not be loaded the last time."""
+        self._pipeline: Language | None = None
+        self._lock = threading.Lock()
+        self._parsed: WeakValueDictionary[str, ParsedText] = WeakValueDictionary()
+        """The results that a caller still has. So the steps of one batch share them, and no text stays after it."""
+
+    def load(self) -> Refusal | None:
+        """Load the model unless it is loaded, which takes some seconds and 150 MB."""
+        with self._lock:
+            if self._pipeline is None:
+                try:
+                    import spacy
+
+                    # The model on Hugging Face is older than spaCy, which reads it all the same.
+                    warnings.filterwarnings("ignore", r"\[W095\]")
+                    self._pipeline, self.problem = spacy.load(self.directory, exclude=["senter"]), None
+                except Exception as error:  # spaCy passes on the errors of whatever reads a damaged file.
+                    cause = f"{type(error).__name__}: {str(error).partition(chr(10))[0][:200]}"
+                    message = f"the parser's model in {self.directory} can't be loaded ({cause})"
+                    self.problem = unavailable("PARSER_UNAVAILABLE", message, _INSTALL_HINT)
+            return self.problem
+
+    def parse(self, texts: Sequence[str]) -> list[ParsedText] | Refusal:
+        """Return the sentences of each text, or a refusal if the model can't be loaded."""
+        with self._lock:
+            results = {text: parsed for text in texts if (parsed := self._parsed.get(text))}
+        sentences: dict[str, list[Sentence]] = {text: [] for text in texts if text not in results}
+        foreign: dict[str, list[tuple[int, int]]] = {text: [] for text in sentences}
+        calls: list[list[tuple[str, int, str]]] = []
+        characters = _CHARACTERS_PER_CALL
+        for text in sentences:
+            for start, paragraph in split_paragraphs(text[:MAX_PARSED_CHARACTERS]):
+                if not is_english(paragraph):
+                    foreign[text].append((start, start + len(paragraph)))
+                    continue
+                if characters >= _CHARACTERS_PER_CALL:
+                    calls.append([])
+                    characters = 0
+                calls[-1].append((text, start, paragraph))
+                characters += len(paragraph)
+        if calls and (refusal := self.load()):
+            return refusal
+        for call in calls:
+            self._parse_paragraphs(call, sentences)
+        with self._lock:
+            for text, found in sentences.items():
+                results[text] = self._parsed[text] = ParsedText(found, foreign[text])
+        return [results[text] for text in texts]
+
+    def _parse_paragraphs(self, paragraphs: Sequence[tuple[str, int, str]], results: dict[str, list[Sentence]]) -> None:
+        """Add the sentences of paragraphs, each given with its text and its first character, to those of the text."""
+        assert self._pipeline
+        # Without the zone, spaCy would keep each word that it has ever seen.
+        with self._lock, self._pipeline.memory_zone():
+            documents = self._pipeline.pipe([paragraph for _, _, paragraph in paragraphs])
+            for (text, start, _), document in zip(paragraphs, documents, strict=True):
+                sentences = (_convert_sentence(span, start) for span in document.sents)
+                results[text] += [sentence for sentence in sentences if sentence.tokens]
+
+
+def _convert_sentence(span: "Span", offset: int) -> Sentence:
+    """Return a sentence without its white space, as plain objects that outlive the memory zone."""
+    words = [word for word in span if not word.is_space]
+    indexes = {word.i: index for index, word in enumerate(words)}
+    tokens = [
+        Token(
+            text=word.text,
+            lemma=word.lemma_.lower(),
+            pos=word.pos_,
+            tag=word.tag_,
+            dep=word.dep_,
+            entity_type=word.ent_type_,
+            start=offset + word.idx,
+            end=offset + word.idx + len(word.text),
+            index=index,
+            head=indexes.get(word.head.i, index),
+            first=min(index, indexes.get(word.left_edge.i, indexes.get(word.left_edge.i + 1, index))),
+            last=max(index, indexes.get(word.right_edge.i, indexes.get(word.right_edge.i - 1, index))),
+        )
+        for index, word in enumerate(words)
+    ]
+    for token in tokens:
+        if token.head != token.index:
+            tokens[token.head].children.append(token)
+    return Sentence(tokens)

@@ -1,0 +1,84 @@
+"""Parsed sentences: tokens with their parts of speech and dependencies, in the labels of spaCy's English models."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+
+@dataclass(eq=False, slots=True)
+class Token:
+    """A word or a mark. `start` and `end` are its characters in the text. `index`, `head`, `first` and `last` are
+    positions in its sentence: its own, that of the token on which it depends, and the ends of its phrase."""
+
+    text: str
+    lemma: str
+    pos: str
+    tag: str
+    dep: str
+    entity_type: str
+    start: int
+    end: int
+    index: int
+    head: int
+    first: int
+    last: int
+    children: list["Token"] = field(default_factory=list, repr=False)
+
+    @property
+    def lower(self) -> str:
+        return self.text.lower()
+
+    def child(self, *dependencies: str) -> "Token | None":
+        """Return the first token that depends on this one in one of these ways."""
+        return next((child for child in self.children if child.dep in dependencies), None)
+
+    def find_children(self, *dependencies: str) -> list["Token"]:
+        return [child for child in self.children if child.dep in dependencies]
+
+    def covers(self, other: "Token") -> bool:
+        """Return whether the other token is in the phrase of this one."""
+        return self.first <= other.index <= self.last
+
+
+@dataclass(eq=False, frozen=True, slots=True)
+class Sentence:
+    tokens: Sequence[Token]
+
+    @property
+    def start(self) -> int:
+        return self.tokens[0].start
+
+    @property
+    def end(self) -> int:
+        return self.tokens[-1].end
+
+    @property
+    def root(self) -> Token:
+        return next((token for token in self.tokens if token.head == token.index), self.tokens[0])
+
+    def head(self, token: Token) -> Token:
+        return self.tokens[token.head]
+
+    def phrase(self, token: Token) -> Sequence[Token]:
+        """Return a token with all that depends on it."""
+        return self.tokens[token.first : token.last + 1]
+
+    def word_at(self, index: int) -> str:
+        """Return the token at a position in lower case; nothing outside the sentence."""
+        return self.tokens[index].lower if 0 <= index < len(self.tokens) else ""
+
+
+@dataclass(eq=False, frozen=True, slots=True, weakref_slot=True)
+class ParsedText:
+    """The English sentences of a text. `foreign` are the characters of its paragraphs in other languages."""
+
+    sentences: Sequence[Sentence]
+    foreign: Sequence[tuple[int, int]] = ()
+
+
+def join_tokens(tokens: Sequence[Token]) -> str:
+    """Return tokens as text, with a space where the text has any characters between them."""
+    parts = [
+        f" {token.text}" if number and token.start > tokens[number - 1].end else token.text
+        for number, token in enumerate(tokens)
+    ]
+    return "".join(parts)

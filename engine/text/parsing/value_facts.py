@@ -1,0 +1,157 @@
+"""Read clauses that give a value: "My name is Ines", "I'm 34", "The launch deadline moved to 12 May"."""
+
+import re
+from collections.abc import Sequence
+
+from engine.text.facts.fact import Fact, Mention
+from engine.text.facts.vocabulary import ATTRIBUTES, ROLE_PREDICATES
+from engine.text.parsing.clause_facts import describe_subject, write_clause
+from engine.text.parsing.clauses import Clause
+from engine.text.parsing.phrases import is_specific
+from engine.text.parsing.referents import Referents
+from engine.text.parsing.tree import Token, join_tokens
+from engine.text.parsing.wording import Wording
+from memql.catalog.predicates import PREDICATES
+
+_CHANGE_VERBS = frozenset(
+    "move change shift postpone push reschedule increase raise rise drop reduce lower cut set extend go slip "
+    "schedule".split()
+)
+_BIRTHDAYS = frozenset(["birthday", "birth date", "date of birth"])
+_AIMS = frozenset("goal dream aim plan ambition".split())
+_ADDRESS = re.compile(r"\w[.:/@]\w|\d")
+"""The shape of a host, a path or a number."""
+_MAX_VALUE_WORDS = 12
+
+
+def read_value_facts(
+    clause: Clause, complements: Sequence[Token], speaker: str, referents: Referents, wording: Wording
+) -> list[Fact] | None:
+    """Return the facts of a clause that gives a value; None if it is another kind of clause."""
+    subject, verb = clause.subject, clause.verb
+    is_state = verb.lemma == "be" and clause.aspect == "present"
+    is_change = verb.lemma in _CHANGE_VERBS and clause.aspect in ("past", "perfect", "present")
+    if subject is None or not complements or clause.is_negated or not (is_state or is_change or verb.lemma == "turn"):
+        return None
+    reader = _ValueReader(clause, subject, complements, referents, wording)
+    author = Mention(speaker, subject.start, subject.end, "person")
+    if subject.lower == "i":
+        fact = reader.read_identity(author) if is_state or verb.lemma == "turn" else None
+    else:
+        fact = (reader.read_own_attribute(author) if is_state else None) or reader.read_value_of_thing()
+    return [fact] if fact else None
+
+
+class _ValueReader:
+    def __init__(
+        self, clause: Clause, subject: Token, complements: Sequence[Token], referents: Referents, wording: Wording
+    ) -> None:
+        self._clause, self._subject, self._tokens = clause, subject, complements
+        self._referents, self._wording = referents, wording
+
+    def read_identity(self, author: Mention) -> Fact | None:
+        """Read "I'm Ines" and "I'm 34"."""
+        first, words = self._tokens[0], [token.lower for token in self._tokens]
+        name = self._referents.find_name(first)
+        if name and name.first == first.index and first.dep in ("attr", "compound") and len(words) <= 3:
+            is_person = name.category == "person" or name.text.split()[0] in author.text.split()
+            if is_person and name.last == self._tokens[-1].index:
+                return self._create(
+                    author, "named", name.text, text=f"{describe_subject(author)} is called {name.text}"
+                )
+        is_age = words[0].isdigit() and len(words[0]) == 2 and words[1:3] in ([], ["years", "old"])
+        is_age |= words[0] == "a" and words[2:6] in (["-", "year", "-", "old"],) and words[1].isdigit()
+        if is_age:
+            age = next(word for word in words if word.isdigit())
+            return self._create(author, "age", age, text=f"{describe_subject(author)} is {age} years old")
+        return None
+
+    def read_own_attribute(self, author: Mention) -> Fact | None:
+        """Read "My email is …", "My favourite colour is …" and "My goal is to …"."""
+        subject = self._subject
+        phrase = self._wording.sentence.phrase(subject)
+        if (
+            phrase[0].lower not in ("my", "our")
+            or subject.lower in ROLE_PREDICATES
+            or subject.child("poss") != phrase[0]
+        ):
+            return None
+        words = [token for token in phrase[1:] if token.lower not in ("new", "current", "all", "absolute", ",")]
+        topic, value = join_tokens(words).lower(), self._write_value(self._tokens)
+        text = f"{describe_subject(author)}'s {topic} is {self._wording.write(self._tokens)}"
+        head = next((token for token in self._tokens if token.head == self._clause.verb.index), self._tokens[0])
+        if (len(self._tokens) > _MAX_VALUE_WORDS and subject.lower not in _AIMS) or not value:
+            return None
+        if topic in ("name", "full name"):
+            value = value if value != value.lower() else value.title()
+            is_name = len(self._tokens) <= 4 and head.pos != "VERB" and all(word[0].isupper() for word in value.split())
+            text = f"{describe_subject(author)} is called {value}"
+            return self._create(author, "named", value, text=text) if is_name else None
+        if topic in _BIRTHDAYS:
+            day = join_tokens([token for token in self._tokens if token.lower != "on"])
+            is_date = any(character.isdigit() for character in day)
+            return (
+                self._create(author, "birthday", day, text=text.replace(self._wording.write(self._tokens), day))
+                if is_date
+                else None
+            )
+        first, _, rest = topic.partition(" ")
+        if first in ("favorite", "favourite", "fave", "fav") and rest and is_specific(head, self._tokens):
+            if any(word in rest.split() for word in ("part", "thing", "one", "way", "moment", "memory")):
+                return None
+            return self._create(author, "favorite", value, qualifier=rest, text=text, head=head)
+        if subject.lower in _AIMS and head.pos == "VERB" and is_specific(head, self._tokens):
+            return self._create(author, "wants", value.removeprefix("to "), text=text)
+        is_value = head.pos != "ADJ" and (is_specific(head, self._tokens) or _ADDRESS.search(value))
+        return (
+            self._create(author, "attribute", value, qualifier=topic, text=text)
+            if topic in ATTRIBUTES and is_value
+            else None
+        )
+
+    def read_value_of_thing(self) -> Fact | None:
+        """Read the date, the amount or the location of a thing. A later one replaces it."""
+        thing = self._referents.resolve(self._subject)
+        if thing is None or thing.category not in ("thing", "product", "event"):
+            return None
+        tokens = self._tokens
+        if self._clause.verb.lemma != "be":
+            starts = [n for n, token in enumerate(tokens) if token.lower == "to" or (token.lower == "for" and not n)]
+            tokens = tokens[starts[0] :] if starts else ()
+        end = next((n for n, token in enumerate(tokens) if token.lower in ("because", "instead", "from", ",")), None)
+        tokens = [token for token in tokens[:end] if token.lower != "due"]
+        if not tokens or len(tokens) > _MAX_VALUE_WORDS:
+            return None
+        start = tokens[1:] if tokens[0].pos == "ADP" and not self._wording.find_time(tokens[0]) else tokens
+        if not start:
+            return None
+        if time := self._wording.find_time(start[0]):
+            qualifier, tokens = "date", [token for token in start if self._wording.find_time(token) is time]
+        elif any(token.pos in ("NUM", "SYM") for token in start[:2]) and tokens[0].lower not in ("at", "on", "in"):
+            qualifier = "amount"
+        elif start is not tokens and (self._referents.find_name(start[-1]) or _ADDRESS.search(join_tokens(start))):
+            qualifier = "location" if tokens[0].lower in ("at", "on", "in", "to") else ""
+        else:
+            qualifier = ""
+        if not qualifier:
+            return None
+        text = write_clause(self._clause, thing, self._tokens, self._wording)
+        return self._create(
+            thing, "attribute", self._write_value(tokens), qualifier=qualifier, text=text, head=start[-1]
+        )
+
+    def _write_value(self, tokens: Sequence[Token]) -> str:
+        while len(tokens) > 1 and tokens[0].lower in ("a", "an", "the", "at", "on", "in", "to", "for"):
+            tokens = tokens[1:]
+        return self._wording.write(tokens)
+
+    def _create(
+        self, subject: Mention, predicate: str, value: str, *, text: str, qualifier: str | None = None,
+        head: Token | None = None,
+    ) -> Fact:  # fmt: skip
+        is_name = head is not None and self._referents.find_name(head) is not None
+        return Fact(
+            subject, PREDICATES[predicate], Mention(value, self._tokens[0].start, self._tokens[-1].end),
+            qualifier=qualifier, text=text, is_hedged=self._clause.is_hedged,
+            object_entity=self._referents.resolve(head) if head and is_name else None,
+        )  # fmt: skip

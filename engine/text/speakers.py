@@ -1,0 +1,53 @@
+"""Say who speaks in an event. A person's message without a name is one of "the user": its owner."""
+
+import re
+
+from engine.model.state import ItemState
+from engine.text.roles import ROLE_NAMES, read_role
+
+THE_USER = "the user"
+"""The name of an owner's entity until they tell another one, and its alias afterwards."""
+
+_GENERIC_AUTHORS = frozenset(
+    [*ROLE_NAMES, *"me you i visitor guest customer client caller unknown anonymous none null n/a".split(), THE_USER]
+)
+"""Names of authors that name nobody."""
+_MIN_ACCOUNT_DIGITS = 3
+"""Digits from which an author in one word is an account number."""
+_UNNAMED = re.compile(rf"{THE_USER}(?: \(.+\))?", re.IGNORECASE)
+
+
+def find_author_name(event: ItemState) -> str | None:
+    """Return the name of an event's author, unless it is a role or an account number."""
+    author = _read_author(event)
+    is_account = len(author.split()) == 1 and sum(map(str.isdigit, author)) >= _MIN_ACCOUNT_DIGITS
+    return author if author and not is_account else None
+
+
+def find_speaker(event: ItemState) -> str | None:
+    """Return the name of whom "I" means in an event; None for a tool, or an assistant without a name.
+
+    Where several users meet, in the organization or under account numbers, each is "the user" with that number or the
+    owner's id."""
+    if name := find_author_name(event):
+        return name
+    if not is_from_person(event):
+        return None
+    account = _read_author(event) or (event.owner if event.domain == "organization" else "")
+    return f"{THE_USER} ({account})" if account else THE_USER
+
+
+def is_from_person(event: ItemState) -> bool:
+    """Return whether a person speaks in an event. Some applications put the role into the field of the author."""
+    return read_role(event.properties.get("role") or event.properties.get("author")) == "user"
+
+
+def is_unnamed_speaker(name: str) -> bool:
+    """Return whether this is a name that `find_speaker` makes for somebody without one."""
+    return _UNNAMED.fullmatch(name) is not None
+
+
+def _read_author(event: ItemState) -> str:
+    author = event.properties.get("author")
+    is_name = isinstance(author, str) and " ".join(author.casefold().split()) not in _GENERIC_AUTHORS
+    return str(author) if is_name else ""
