@@ -45,6 +45,8 @@ def item_names(kind: str, properties: Mapping[str, Value]) -> list[str]:
     elif kind == "Fact":
         topic = fact_topic(*(properties.get(name) for name in ("subject", "predicate", "qualifier")))
         names += [topic, fact_claim(topic, properties.get("object"))]
+        if properties.get("exclusivity") and properties.get("qualifier"):  # An event ends it, whatever the qualifier.
+            names.append(fact_topic(properties.get("subject"), properties.get("predicate"), None))
         if properties.get("exclusivity") in HOLDER_EXCLUSIVITIES:
             names.append(fact_holders(properties.get("predicate"), properties.get("object")))
         if isinstance(endings := properties.get("ends"), list):

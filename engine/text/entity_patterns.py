@@ -145,13 +145,13 @@ def find_marked_names(text: str) -> tuple[list[EntityMention], str]:
     for match in _TICKET.finditer(rest):
         mentions.append(EntityMention(match[0], None if match[1] in _STANDARDS else "ticket", match.start()))
     for match in (*_QUOTED_TITLE.finditer(rest), *_OWNED_TITLE.finditer(rest)):
-        if match.re is _OWNED_TITLE or _is_title(match[1]):
+        if match.re is _OWNED_TITLE or is_title(match[1]):
             mentions.append(EntityMention(" ".join(match[1].split()), "work", match.start(1)))
             rest = rest[: match.start(1)] + "|" * len(match[1]) + rest[match.end(1) :]
     return mentions, _TICKET.sub(_blank_out, rest)
 
 
-def _is_title(text: str) -> bool:
+def is_title(text: str) -> bool:
     """Return whether a quotation is the title of a work: several words, all capitalized but the small ones."""
     words = text.split()
     return (

@@ -3,6 +3,8 @@
 import re
 from dataclasses import dataclass
 
+from engine.text.noise_filter import UNINFORMATIVE_WORDS
+
 _QUESTIONS = (
     (r"what do you do(?: for (?:a living|work))?|what(?:'s| is) your (?:job|profession|occupation)", "I work as a {}."),
     (r"where do you live|where are you (?:based|living)|(?:which|what) city do you live in", "I live in {}."),
@@ -54,7 +56,7 @@ def complete_answer(question: str, answer: str) -> Completion | None:
         verb = {"are": ("am not ", "am "), "do": ("don't ", "")}[asked["verb"].lower()][bool(reply["yes"])]
         return Completion(f"I {verb}{asked['rest']}.", 0, reply.end())
     fragment = _FRAGMENT.match(answer)
-    if fragment is None or _NO_ANSWERS.search(fragment["words"]):
+    if fragment is None or _NO_ANSWERS.search(fragment["words"]) or fragment["words"].lower() in UNINFORMATIVE_WORDS:
         return None
     for pattern, form in _PATTERNS:
         if match := pattern.search(question):

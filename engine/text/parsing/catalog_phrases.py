@@ -42,6 +42,8 @@ def match_phrases(
     if clause.is_passive or (clause.aspect == "ability" and clause.is_negated):
         helper = next(token for token in reversed(clause.auxiliaries) if token.dep in ("aux", "auxpass"))
         verb, words = "can't" if clause.aspect == "ability" else helper.lemma, [clause.verb, *words]
+    elif clause.aspect == "wish":
+        verb = "want"
     elif clause.verb.lower == "got" and clause.aspect == "present":
         verb = "have"
     for pattern, rows in _PATTERNS.get(verb, {}).items():
@@ -96,11 +98,10 @@ def _fits(row: PredicatePhrases, head: Token | None, rest: Sequence[Token], refe
         return False
     phrase = join_tokens([token for token in rest if token.index <= head.index and token.dep != "det"]).lower()
     name, entity = referents.find_name(head), referents.resolve(head)
+    is_year = head.pos == "NUM" and row.name in ("born_in", "birthday")
     match kind:
         case "name" | "language":
-            return (
-                name is not None or head.text != head.lower or head.pos == "NUM" or _is_uncapitalized_name(head, rest)
-            )
+            return name is not None or head.text != head.lower or is_year or _is_uncapitalized_name(head, rest)
         case "place":
             is_other = name is not None and (name.category in ("product", "work", "event") or not is_place(name.text))
             return (name is not None or _is_uncapitalized_name(head, rest)) and not is_other

@@ -17,6 +17,7 @@ from engine.text.parsing.vocabulary import (
     HABIT_WORDS,
     LASTING_ADJECTIVES,
     LIGHT_VERBS,
+    PURSUITS,
     SOLITARY_VERBS,
     TALK_VERBS,
     TASTE_VERBS,
@@ -159,15 +160,21 @@ class ClauseReader:
         if head.pos == "VERB" and (head.lemma in TALK_VERBS or head.lemma == "be"):
             return False
         is_activity = (head.tag == "VBG" and head.lemma not in LIGHT_VERBS) or head.lemma in SOLITARY_VERBS
+        is_activity = is_activity and all(child in self._tokens for child in head.find_children("prep", *OBJECTS))
         if not (is_specific(head, tokens) or is_activity or head.index in self._referents.pronouns):
             return False
-        if clause.verb.lemma in TASTE_VERBS:  # "I love the colours" is about a picture at hand.
-            article = head.child("det")
+        if clause.verb.lemma in TASTE_VERBS and match.object:  # "I love the colours" is about a picture at hand.
+            article = head.child("det") or match.object.child("det")
             is_at_hand = article is not None and article.lower in ("the", "this", "these", "that")
-            return not is_at_hand or head.lower in FAMILIAR_THINGS or head.text != head.lower
+            return not is_at_hand or head.lower in FAMILIAR_THINGS or self._follows_article(head)
         if row.name in ("eats", "drinks", "plays") and clause.aspect == "progressive":
             return row.name == "plays" and not self._is_passing(row.predicate)
         return not self._is_passing(row.predicate)
+
+    def _follows_article(self, head: Token) -> bool:
+        """Return whether a name comes right after "the", as in "the Beatles" but not in "the idea Tom!"."""
+        name = self._referents.find_name(head)
+        return name is not None and self._wording.sentence.word_at(name.first - 1) == "the"
 
     def _is_passing(self, predicate: Predicate) -> bool:
         """Return whether a state holds only for some days: "I'm working at the harbour today"."""
@@ -295,7 +302,8 @@ class ClauseReader:
 
     def _is_frequency(self, token: Token) -> bool:
         head = self._wording.sentence.head(token)
-        return token.lower in HABIT_WORDS or any(each.dep == "npadvmod" for each in (token, head))
+        is_adverbial = any(each.dep == "npadvmod" and each.head == self._clause.verb.index for each in (token, head))
+        return token.lower in HABIT_WORDS or (is_adverbial and token.pos != "NUM")
 
     def _has_content(self) -> bool:
         """Return whether the verb and its object say something that is more than talk."""
@@ -308,6 +316,14 @@ class ClauseReader:
         if verb.lemma in ("see", "try", "stay", "give", "come", "keep") and self._clause.aspect in ("past", "perfect"):
             is_event = has_name or (self._time is not None and verb.lemma != "keep")
             return is_event and head is not None and is_specific(head, self._words)
+        words = (verb.lemma, self._wording.sentence.word_at(verb.index + 1))
+        if words in PURSUITS and head is not None and self._clause.aspect in ("progressive", "perfect progressive"):
+            return is_specific(head, self._words)
+        if words[1] in ("the", "a") and (chance := verb.child("dobj")) and chance.lower in ("chance", "opportunity"):
+            action = chance.child("acl", "relcl")
+            return (
+                self._clause.aspect in ("past", "perfect") and action is not None and is_specific(action, self._words)
+            )
         if verb.lemma in TALK_VERBS or f"{verb.lemma}{particles}" in TALK_VERBS:
             return False
         if head is None:
@@ -328,10 +344,13 @@ class ClauseReader:
             return self._describes(head, has_detail=has_detail)
         if head and head.dep == "xcomp" and head.tag == "VB":  # "I had to", "I got to"
             return clause.aspect in ("past", "perfect") and head.lemma not in TALK_VERBS and has_detail
-        if clause.aspect == "ability":
+        if clause.aspect in ("ability", "wish"):
             return False
         if clause.aspect == "progressive":
-            return verb.lemma not in ("go", "get", "have", "do", "eat", "drink", "watch", "head") or has_detail
+            is_sport = verb.lemma == "do" and head is not None and not head.child("det", "poss")
+            return (
+                verb.lemma not in ("go", "get", "have", "do", "eat", "drink", "watch", "head") or has_detail or is_sport
+            )
         if clause.aspect == "present" and verb.lemma in ("get", "go", "find", "make"):
             return is_habit
         return True
@@ -386,16 +405,20 @@ def write_clause(clause: Clause, subject: Mention, complements: Sequence[Token],
         clause.subject is None or clause.subject.lower in ("i", "we") or bool(clause.subject.child("conj"))
     )
     finite = next(token for token in verbs if token.pos in ("VERB", "AUX") or token is clause.verb)
-    singular_verbs = [finite] if is_first_person and finite.tag != "MD" else []
+    is_unchanged = finite.tag == "MD" or (finite is clause.verb and clause.aspect == "past" and finite.lemma != "be")
+    singular_verbs = [finite] if is_first_person and not is_unchanged else []
     words = wording.write(
         [*verbs, *(token for token in complements if token not in verbs)], singular_verbs=singular_verbs
     )
     words = words.replace("isn't", "is not").replace("gonna", "going to").replace("hasn't", "has not")
+    if clause.subject is None and words.startswith("been "):
+        words = f"has {words}"
     return f"{describe_subject(subject)} {words}"
 
 
-def describe_subject(subject: Mention) -> str:
-    """Return how a sentence about an entity begins."""
-    is_description = subject.text[0].islower() and subject.category == "thing" and "'s " not in subject.text
+def describe_subject(subject: Mention, *, is_first: bool = True) -> str:
+    """Return the words for an entity in a sentence, by default at its beginning."""
+    last_word = subject.text.rpartition(" ")[2]
+    is_description = last_word.islower() and subject.category == "thing" and "'s " not in subject.text
     words = f"the {subject.text}" if is_description else subject.text
-    return f"T{words[1:]}" if words.startswith("the ") else words
+    return f"T{words[1:]}" if is_first and words.startswith("the ") else words

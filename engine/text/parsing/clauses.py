@@ -8,10 +8,12 @@ from typing import Literal, TypeAlias
 from engine.text.parsing.tree import Sentence, Token
 
 Aspect: TypeAlias = Literal[
-    "present", "progressive", "perfect", "perfect progressive", "past", "used to", "future", "ability"
+    "present", "progressive", "perfect", "perfect progressive", "past", "used to", "future", "ability", "wish"
 ]
 
-SUBJECTS = ("nsubj", "nsubjpass")
+SUBJECTS = ("nsubj", "nsubjpass", "csubj")
+_WITHOUT_SUBJECT = ("past", "perfect", "perfect progressive")
+"""Tenses in which people leave out "I": "Been working on my thesis"."""
 _FINITE = ("VBD", "VBP", "VBZ", "MD")
 _CONDITIONS = frozenset("if unless whether whenever assuming suppose supposing provided".split())
 _REASONS = frozenset("because since as although though while so cause 'cause cuz after".split())
@@ -20,6 +22,8 @@ _DOUBTS = frozenset("maybe perhaps hopefully possibly ideally almost nearly appa
 _FACTIVE = frozenset("turn know realize realise remember mention note forget find learn announce confirm admit".split())
 """Verbs that assert the clause after them, as "glad" and the like do."""
 _HEDGES = frozenset("think guess believe reckon suppose".split())
+_REQUESTS = frozenset("hear see know ask chat talk discuss understand get have add make use check explore".split())
+"""What people "would like to" do in this conversation."""
 _QUESTION_TAGS = ("WP", "WRB", "WDT", "WP$")
 
 
@@ -148,14 +152,19 @@ def _create_clause(sentence: Sentence, verb: Token, previous: Clause | None, *, 
     if subject is None and previous:
         subject = previous.subject
         if verb.tag not in _FINITE and not any(token.dep != "neg" for token in auxiliaries):
-            if previous.outer_verb or verb.tag != previous.verb.tag:
+            if previous.outer_verb or (
+                verb.tag != previous.verb.tag and (verb.tag, previous.verb.tag) != ("VB", "VBP")
+            ):
                 return None
             auxiliaries = previous.auxiliaries
     aspect = _find_aspect(verb, auxiliaries)
-    if aspect is None or (subject is None and (verb.first < verb.index - 3 or aspect not in ("past", "perfect"))):
+    if aspect is None or (subject is None and (verb.first < verb.index - 3 or aspect not in _WITHOUT_SUBJECT)):
         return None
     is_hedged = is_hedged or any(child.lower == "probably" for child in verb.children)
     inner = verb.child("xcomp")
+    if aspect == "wish":
+        is_wish = verb.lemma in ("love", "like") and inner is not None and inner.lemma not in _REQUESTS
+        return Clause(verb, subject, auxiliaries, "wish") if is_wish and inner and not inner.child(*SUBJECTS) else None
     if inner and inner.tag == "VB" and inner.index - verb.index <= 3:
         if verb.lower == "used" and aspect == "past":
             return Clause(inner, subject, auxiliaries, "used to", is_hedged, verb)
@@ -178,12 +187,16 @@ def _find_aspect(verb: Token, auxiliaries: tuple[Token, ...]) -> Aspect | None:
     """Return the tense of a verb, or None if it is no statement: an infinitive, "would" or "should"."""
     helpers = [token for token in auxiliaries if token.dep in ("aux", "auxpass")]
     if not helpers:
+        if verb.lower == "quit":  # Its past looks like its present.
+            return "past"
         return "present" if verb.tag in ("VBP", "VBZ", "VB") else "past" if verb.tag in ("VBD", "VBN") else None
     first = helpers[0]
     if first.lower in ("will", "'ll", "wo", "ll"):
         return "future"
     if first.lower in ("can", "ca"):
         return "ability"
+    if first.lower in ("would", "'d") and verb.tag == "VB":
+        return "wish"
     if first.tag in ("MD", "TO") or first.lower == "'d":
         return None
     if first.tag == "VBD":

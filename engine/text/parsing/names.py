@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
-from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_name
+from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_name, is_title
 from engine.text.facts.vocabulary import ROLE_PREDICATES, SOFTWARE, TRAITS
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 from engine.text.parsing.tree import Sentence, Token, join_tokens
@@ -49,8 +49,20 @@ def find_names(sentence: Sentence) -> list[Name]:
     """Return the names in a sentence, in order."""
     if _is_all_capitalized(sentence.tokens):
         return []
-    runs = (run for run in _find_runs(sentence) if _is_name(sentence, run))
+    titles = list(_find_titles(sentence.tokens))
+    others = (run for run in _find_runs(sentence) if _is_name(sentence, run))
+    runs = [*titles, *(run for run in others if not any(run[0] in title for title in titles))]
+    runs.sort(key=lambda run: run[0].index)
     return [Name(join_tokens(run), _find_category(sentence, run), run[0].index, run[-1].index) for run in runs]
+
+
+def _find_titles(tokens: Sequence[Token]) -> Iterator[Sequence[Token]]:
+    """Yield the titles of works in quotation marks."""
+    marks = [token.index for token in tokens if token.text in '"“”']
+    for start, end in zip(marks[::2], marks[1::2], strict=False):
+        words = tokens[start + 1 : end - (tokens[end - 1].text in ".,!")]
+        if words and words[0].text[0].isupper() and is_title(join_tokens(words)):
+            yield words
 
 
 def _is_all_capitalized(tokens: Sequence[Token]) -> bool:

@@ -59,7 +59,7 @@ class PhraseSelector:
             tokens += phrase or ()
         if head.pos == "ADP" and head.dep != "prt" and len(tokens) == 1 and head.index not in self._timed:
             return None
-        return _remove_loose_marks(sorted(tokens, key=lambda token: token.index))
+        return _remove_loose_marks(sorted(tokens, key=lambda token: token.index)) if head.children else tokens
 
     def _is_unclear(self, token: Token) -> bool:
         if token.index in self._resolved or token.index in self._timed:
@@ -67,8 +67,9 @@ class PhraseSelector:
         verb = self._sentence.head(token)
         if token.dep in SUBJECTS and (verb.dep == "relcl" or (token.lower == "it" and self._is_reason(verb))):
             return token.lower in ("you", "u")
-        if token.lower in ("this", "that", "these"):
-            return (token.pos == "PRON" and verb.dep != "relcl") or (token.lower == "that" and token.dep == "det")
+        if token.lower in ("this", "that", "these") and token.dep != "mark":
+            is_dated = bool(self._timed)  # "I painted that lake last year" says enough.
+            return verb.dep != "relcl" if token.dep != "det" else token.lower == "that" and not is_dated
         return token.lower in UNCLEAR_WORDS and token.dep != "expl"
 
     def _is_reason(self, verb: Token) -> bool:
@@ -76,7 +77,7 @@ class PhraseSelector:
 
     def _is_aside(self, token: Token) -> bool:
         """Return whether a phrase is a filler, addresses somebody, or is a clause that says something else."""
-        if token.index in self._timed:
+        if token.index in self._timed or self._sentence.word_at(token.index + 1) == "-":
             return False
         before, size = self._sentence.word_at(token.first - 1), token.last - token.first + 1
         match token.dep:
@@ -89,7 +90,8 @@ class PhraseSelector:
                 is_fronted = token.index < token.head
                 return opener not in _CLAUSE_OPENERS or size > _MAX_OPTIONAL_TOKENS or (is_fronted and opener == "to")
             case "relcl" | "acl" | "ccomp":
-                return before == "," or size > _MAX_OPTIONAL_TOKENS
+                is_opinion = token.lemma == "be" and token.dep == "relcl" and token.child("acomp") is not None
+                return before in (",", "-") or size > _MAX_OPTIONAL_TOKENS or is_opinion
             case "conj":
                 return token.pos in ("VERB", "AUX") and (token.child(*SUBJECTS) is not None or token.tag[:3] == "VBD")
         return False

@@ -76,7 +76,7 @@ class Referents:
             return self._mention(own_name)
         called = next((child for child in head.find_children("acl") if child.lower in ("named", "called")), None)
         apposition = (called.child("oprd", "dobj") if called else None) or head.child("appos")
-        if apposition and head.tag == "NN" and (name := self.find_name(apposition)):
+        if apposition and head.tag == "NN" and head.lower not in VAGUE_NOUNS and (name := self.find_name(apposition)):
             return self._mention(name)
         return self._resolve_description(head) if head.pos in ("NOUN", "PROPN") else None
 
@@ -186,7 +186,7 @@ class Referents:
     def _resolve_pronouns(self, antecedents: Antecedents) -> Antecedents:
         """Note whom each pronoun means. Return the antecedents after the sentence."""
         for token in self._sentence.tokens:
-            if token.lower in SPEAKER_WORDS and token.text != "US":
+            if token.lower in SPEAKER_WORDS and token.text != "US" and not _is_hyphenated(self._sentence, token):
                 self.pronouns[token.index] = self._speaker
             elif token.lower in ("he", "him", "his", "she", "her"):
                 if name := (antecedents.he if token.lower in ("he", "him", "his") else antecedents.she):
@@ -205,6 +205,11 @@ class Referents:
                 return antecedents
             return antecedents.after_subject(mention.text, role) if is_topic else Antecedents()
         return antecedents.after_stranger(noun.lower) if noun.lower in ROLE_PREDICATES else antecedents
+
+
+def _is_hyphenated(sentence: Sentence, token: Token) -> bool:
+    following = sentence.tokens[token.index + 1 : token.index + 3]
+    return len(following) == 2 and following[0].text == "-" and following[1].start == token.end + 1
 
 
 def _find_compounds(sentence: Sentence, head: Token) -> Sequence[Token]:

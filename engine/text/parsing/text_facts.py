@@ -14,6 +14,7 @@ from engine.text.facts.vocabulary import ROLE_PREDICATES, is_possession
 from engine.text.own_words import keep_own_words
 from engine.text.parsing.clause_facts import ClauseReader, describe_subject
 from engine.text.parsing.clauses import Clause, find_clauses
+from engine.text.parsing.implied_facts import find_consequences, find_household, read_benefit
 from engine.text.parsing.instructions import read_instruction
 from engine.text.parsing.phrases import PhraseSelector
 from engine.text.parsing.referents import Referents, Relation
@@ -69,6 +70,9 @@ class TextReader:
             for clause in find_clauses(sentence):
                 if self._is_own(clause.verb):
                     facts += self._read_clause(clause, referents, wording)
+                    facts += (
+                        each for each in find_household(clause, speech.author, referents, wording) if each not in facts
+                    )
         facts = [add_validity(fact, [fact.time] if fact.time else []) for fact in facts]
         return [replace(fact, start=start, end=end) for fact in adjust_changes(speech.text, start, end, facts)]
 
@@ -93,8 +97,12 @@ class TextReader:
         if values is not None:
             yield from values
             return
+        if benefit := read_benefit(clause, complements, self._speech.author, selector, wording):
+            yield benefit
+            return
         for subject in self._find_subjects(clause, referents):
             facts = ClauseReader(clause, subject, complements, referents, wording).read()
+            facts = find_consequences(clause, facts, referents)
             yield from (fact for fact in facts if not _repeats_relation(fact, referents.relations))
 
     def _find_subjects(self, clause: Clause, referents: Referents) -> Iterator[Mention]:

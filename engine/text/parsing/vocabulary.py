@@ -15,7 +15,10 @@ VAGUE_NOUNS = frozenset(
     "success result results perspective insight insights tip tips suggestion suggestions detail details amount week "
     "weekend morning night evening afternoon month year today tonight process output user users everything place "
     "back home bed sleep nap shower bathroom ups downs positivity determination wrong right lol haha view "
-    "atmosphere scenery freedom calm faith eye eyes smile face head hand hands breath reminder sign".split()
+    "atmosphere scenery freedom calm faith eye eyes smile face head hand hands breath reminder sign "
+    "event events project projects food spot spots tour series copy lead leads setback ambition ambitions skill skills "
+    "talent talents response color colors colour colours texture finger fingers activity activities routine piece pieces "
+    "item items area aspect task tasks feature features method function case cases level term mood pressure stress".split()
 )
 """Nouns that say nothing alone. With another noun or a name in its phrase, some of them do: "a gym plan"."""
 ALWAYS_VAGUE_NOUNS = frozenset(
@@ -28,7 +31,7 @@ QUANTITIES = frozenset("lot lots bit bunch ton tons couple kind sort type pair n
 
 TALK_VERBS = frozenset(
     "admire admit agree aim allow amaze apologize appear appreciate ask assume attach believe bet bother care cherish "
-    "come_across consider continue count deserve doubt expect explain feel figure figure_out forget get_it guess "
+    "come_across continue count deserve doubt expect explain feel figure figure_out forget get_it guess "
     "happen hear help hope imagine inspire keep_up know let look look_forward mean mention mind motivate need notice "
     "owe promise realise realize recall reckon reflect relate remain remember remind respect root say see seem sound "
     "suggest suppose swear talk tell tend thank think treasure trust try understand value wait wish wonder worry "
@@ -36,6 +39,8 @@ TALK_VERBS = frozenset(
     "laugh cry smile rest forgive recommend show give bring put keep stay come end end_up turn turn_out catch".split()
 )
 """Verbs of saying, thinking and feeling, and those that mostly make idioms. They tell of the moment."""
+PURSUITS = frozenset([("look", "into"), ("think", "of"), ("think", "about"), ("try", "out")])
+"""Those of them that tell of an interest in the progressive: "I'm looking into nursing"."""
 TASTE_VERBS = frozenset("like love enjoy adore hate dislike prefer despise detest".split())
 LIGHT_VERBS = frozenset("be have get do make take go find use work run want start".split())
 """Verbs whose object says what happened."""
@@ -69,7 +74,7 @@ LASTING_ADJECTIVES = frozenset(
 WORK_NOUNS = frozenset(
     "account api app application backend backup board branch budget build bucket cache client cluster contract "
     "dashboard database deadline demo deposit endpoint environment fee flight frontend gateway index interview "
-    "invoice launch lease library limit loan meeting migration milestone module mortgage pipeline platform policy "
+    "report essay thesis proposal draft application trip invoice launch lease library limit loan meeting migration milestone module mortgage pipeline platform policy "
     "port price project queue release rent repo repository retro review roadmap rollout salary schema server service "
     "site sprint standup system team timeout token version website wedding worker workshop exam appointment".split()
 )

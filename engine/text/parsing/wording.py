@@ -49,8 +49,10 @@ class Wording:
             if time := self.find_time(token):
                 if time not in written_times:
                     written_times.append(time)
-                    is_value = previous is None or previous.pos == "ADP" or previous.lemma == "be"
-                    yield None, token, describe_time(time, self.moment, has_preposition=not is_value)
+                    is_value = previous is None or previous.dep == "prep" or previous.lemma == "be"
+                    is_target = token.lower in ("to", "for") and time.relation == "during"
+                    words = describe_time(time, self.moment, has_preposition=not (is_value or is_target))
+                    yield None, token, f"{token.lower} {words}" if is_target else words
             else:
                 following = tokens[number + 1] if number + 1 < len(tokens) else None
                 if word := self._write_word(token, following, token in singular_verbs):
@@ -63,7 +65,7 @@ class Wording:
             return f"{referent}'s" if is_possessive or token.lower in ("mine", "ours") else referent
         if token.lower in ("myself", "ourselves"):
             return "themselves"
-        if token.dep == "det" and token.lower in ("this", "these") and token.index and following:
+        if token.dep == "det" and token.lower in ("this", "that", "these") and token.index and following:
             return "" if token.lower == "these" else "an" if following.lower[0] in "aeiou" else "a"
         if token.lower in ("n't", "nt"):
             return "n't"
@@ -89,7 +91,9 @@ class Wording:
 
 def third_person(verb: str) -> str:
     """Return the form of a verb after "she"."""
-    return "does" if verb == "do" else inflect(verb)[1][0]
+    # The lemmatizer leaves the doubled letter of "prepping".
+    stem = verb[:-1] if len(verb) > 3 and verb[-1] == verb[-2] and verb[-1] in "bgmnpt" else verb
+    return "does" if verb == "do" else inflect(stem)[1][0]
 
 
 def describe_time(time: TimeExpression, moment: datetime, *, has_preposition: bool = True) -> str:

@@ -150,5 +150,5 @@ def _means_another(view: DecisionView, ending: str, event: ItemState, time: int,
 def _is_meant(ending: str, claim: Claim) -> bool:
     predicate, _, words = ending.partition(" ")
     is_affirmed = claim.get("predicate") == predicate and not claim.get("negated")
-    has_qualifier = claim.get("qualifier") in (None, *_QUALIFIERS.get(predicate, ()))
-    return is_affirmed and has_qualifier and (not words or f" {object_key(claim)}".endswith(f" {words}"))
+    has_usual_qualifier = claim.get("qualifier") in (None, *_QUALIFIERS.get(predicate, ()))
+    return is_affirmed and (f" {object_key(claim)}".endswith(f" {words}") if words else has_usual_qualifier)

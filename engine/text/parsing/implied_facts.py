@@ -1,0 +1,111 @@
+"""Find the facts that a sentence implies: who has taken over a service owns it, and "my wife" says that there is one."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from engine.text.facts.fact import Fact, Mention
+from engine.text.parsing.clause_facts import describe_subject
+from engine.text.parsing.clauses import Clause
+from engine.text.parsing.phrases import PhraseSelector, is_specific
+from engine.text.parsing.referents import Referents
+from engine.text.parsing.tree import Token
+from engine.text.parsing.vocabulary import singular_role
+from engine.text.parsing.wording import Wording
+from memql.catalog.predicates import PREDICATES, Predicate
+
+_OWNS, _USES, _VALUES = (
+    Predicate("owns", "attribute"),
+    Predicate("uses", "attribute"),
+    Predicate("values", "preference"),
+)
+_SWITCH_VERBS = frozenset(["switch", "migrate", "move", "change", "upgrade"])
+_BENEFIT_VERBS = frozenset("help give bring keep make inspire motivate calm let allow mean teach relax".split())
+_PASSIONS = frozenset("passion hobby therapy escape favorite favourite outlet refuge sanctuary priority".split())
+_HOUSEHOLD = frozenset("wife husband girlfriend boyfriend fiancé fiancée son daughter kid child dog cat".split())
+_IMPLIED_CONFIDENCE = 0.7
+_MAX_WORDS = 16
+
+
+def find_consequences(clause: Clause, facts: Sequence[Fact], referents: Referents) -> list[Fact]:
+    """Return the facts of a clause with what is true since it happened: a new owner, or a new tool."""
+    if len(facts) != 1 or facts[0].tense != "past" or facts[0].is_negated:
+        return [*facts]
+    event = facts[0]
+    state = replace(event, tense="present", is_start=True, ends=(), qualifier=None)
+    if event.predicate.name in ("took_over", "taken_over") and (thing := event.object_entity):
+        text = f"{describe_subject(event.subject)} owns {describe_subject(thing, is_first=False)}"
+        return [event, replace(state, predicate=_OWNS, object=thing, text=text)]
+    if clause.verb.lemma not in _SWITCH_VERBS:
+        return [event]
+    old, new = (_find_tool(clause.verb, word, referents) for word in ("from", "to"))
+    if new is None or event.predicate.name == "moves_to":
+        return [event]
+    purposes = (token.child("pobj") for token in referents.tokens_after(clause.verb) if token.lower == "for")
+    purpose = next((token.lower for token in purposes if token and token.pos == "NOUN" and not token.children), None)
+    text = f"{describe_subject(event.subject)} uses {new.text}{f' for {purpose}' if purpose else ''}"
+    return [
+        replace(event, ends=(f"uses {old.text}",) if old else ()),
+        replace(state, predicate=_USES, object=new, object_entity=new, qualifier=purpose, text=text),
+    ]
+
+
+def _find_tool(verb: Token, preposition: str, referents: Referents) -> Mention | None:
+    """Return the product that is named after "from" or "to"."""
+    for token in referents.tokens_after(verb):
+        if token.lower == preposition and (noun := token.child("pobj")) and referents.find_name(noun):
+            tool = referents.resolve(noun)
+            return tool if tool and (tool.category == "product" or verb.lemma in ("switch", "migrate")) else None
+    return None
+
+
+def read_benefit(
+    clause: Clause, complements: Sequence[Token], speaker: str, selector: PhraseSelector, wording: Wording
+) -> Fact | None:
+    """Return what the speaker values, from "Painting helps me relax" and "Chess is my passion"."""
+    subject, verb = clause.subject, clause.verb
+    if subject is None or clause.is_negated or clause.aspect not in ("present", "perfect", "perfect progressive"):
+        return None
+    is_passion = verb.lemma == "be" and any(token.lower in _PASSIONS and token.dep == "attr" for token in complements)
+    is_for_speaker = any(token.lower in ("me", "my") for token in complements) and len(complements) <= _MAX_WORDS
+    phrase = selector.select(subject) if is_for_speaker and (is_passion or verb.lemma in _BENEFIT_VERBS) else None
+    if not phrase or len(phrase) > _MAX_WORDS / 2 or any(token.dep == "det" for token in phrase[:1]):
+        return None
+    is_activity = subject.tag == "VBG" and not subject.children
+    if not (is_activity or is_specific(subject, phrase)) or subject.lemma in (
+        "see",
+        "have",
+        "know",
+        "hear",
+        "be",
+        "get",
+    ):
+        return None
+    thing = wording.write(phrase)
+    thing = thing[0].lower() + thing[1:] if subject.pos != "PROPN" and phrase[0].lower not in ("my", "our") else thing
+    verbs = sorted((*clause.auxiliaries, verb), key=lambda token: token.index)
+    return Fact(
+        Mention(speaker, subject.start, subject.end, "person"), _VALUES, Mention(thing, subject.start, subject.end),
+        confidence=_IMPLIED_CONFIDENCE, text=f"{thing[0].upper()}{thing[1:]} {wording.write([*verbs, *complements])}",
+    )  # fmt: skip
+
+
+def find_household(clause: Clause, speaker: str, referents: Referents, wording: Wording) -> Iterator[Fact]:
+    """Yield whom the speaker lives with, from "my wife" and "my dogs" in a clause about the present."""
+    if clause.aspect not in ("present", "progressive", "perfect progressive") or clause.is_negated:
+        return
+    for noun in wording.sentence.phrase(clause.verb):
+        role, before = singular_role(noun.lower), wording.sentence.word_at(noun.index - 1)
+        is_named = any(relation.role_token is noun for relation in referents.relations)
+        if (
+            role in _HOUSEHOLD
+            and before == "my"
+            and noun.dep != "compound"
+            and not is_named
+            and clause.verb.lemma != "miss"
+        ):
+            author = Mention(speaker, noun.start, noun.end, "person")
+            words = f"a {role}" if role == noun.lower else noun.lower
+            yield Fact(
+                author, PREDICATES["has"], Mention(noun.lower, noun.start, noun.end), confidence=_IMPLIED_CONFIDENCE,
+                text=f"{describe_subject(author)} has {words}",
+            )  # fmt: skip
