@@ -115,6 +115,22 @@ class Limits(BaseModel):
     """Memories of one owner and domain, the newest ones, in which themes are found: each is compared with all others,
     which takes about 20 s and 400 MB."""
 
+    # Profiles
+    profile_essential_lines: int = Field(30, ge=1)
+    """Essential facts in each section of a profile, such as allergies, instructions or relatives: more than people
+    usually have."""
+    profile_section_lines: int = Field(6, ge=0)
+    """Other lasting facts in each section of a profile: it goes into every prompt, and a search finds the rest."""
+    profile_dated_lines: int = Field(4, ge=0)
+    """The latest events in a profile, and the latest plans and decisions."""
+    profile_line_characters: int = Field(300, ge=20)
+    """Longest line of a profile: a long sentence."""
+    profile_facts: int = Field(10_000, ge=1)
+    """Facts of an entity, the newest ones, among which its profile chooses: each is read."""
+    profile_authors: int = Field(20, ge=1)
+    """Authors of a principal's events, assistants and tools included, among which its own entity is searched. With more
+    of them, none is clearly the principal."""
+
     # Forgetting
     usage_gather_ms: int = Field(60_000, ge=0)
     """Time between two records of how often searches found each item: a record for each search would cost more than the

@@ -73,9 +73,12 @@ def _resolve_relation_ids(view: ReadView, ids: Iterable[str]) -> Mapping[str, tu
     return {id_: (root, current) for id_, root, current in rows}
 
 
-def find_entities(view: ReadView, name: str) -> list[ItemState]:
-    """Return the visible entities with that name or alias, whatever its case, oldest first."""
-    query = NameQuery(name, ("Entity",), limit=None)
+def find_entities(
+    view: ReadView, name: str, *, owners: frozenset[str] | None = None, includes_organization: bool = False
+) -> list[ItemState]:
+    """Return the visible entities with that name or alias, whatever its case, oldest first. With `owners`, return only
+    theirs and, if `includes_organization`, the shared ones."""
+    query = NameQuery(name, ("Entity",), owners, includes_organization, limit=None)
     roots = np.array(sorted(find_roots(view.index.db, query, _code_lookup(view))), np.int64)
     versions = view.scope.visible_versions(roots)
     normalized_name = normalize_name(name)

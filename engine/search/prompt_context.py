@@ -1,6 +1,10 @@
-"""Write search hits as text for the prompt of a language model, within a number of tokens.
+"""Write a profile and search hits as text for the prompt of a language model, within a number of tokens.
 
-The best hits that fit are included, in the order in which things happened:
+The profile comes first. The best hits that fit follow, in the order in which things happened:
+
+    Profile of Ada
+    Constraints:
+    [P1] Ada is vegetarian
 
     2026-05-04 Monday, roof
     [1] Ben: Slate or tin for the shed?
@@ -12,13 +16,17 @@ can pass for another hit, a heading or a note.
 
 import re
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from itertools import count
 
 from engine.model.local_time import to_local
+from engine.profiles.profile import Profile, ProfileLine
 from engine.text.control_characters import remove_control_characters
 
 BYTES_PER_TOKEN = 3
 """UTF-8 bytes of a token, for estimates. In English there are about four, so that a text rarely has more tokens."""
+OPTIONAL_PROFILE_SHARE = 0.5
+"""Share of the tokens up to which a profile has more than its essential lines, if the hits need the rest."""
 _INDENT = "    "
 NO_LONGER_TRUE, CORRECTED = "no longer true", "corrected"
 """The words with which notes begin."""
@@ -44,6 +52,49 @@ class PromptEntry:
 
 def estimate_prompt_tokens(text: str) -> int:
     return -(-len(text.encode()) // BYTES_PER_TOKEN)
+
+
+def select_context(profile: Profile, entries: Sequence[PromptEntry], max_tokens: int) -> tuple[Profile, list[int]]:
+    """Return the profile with the lines that fit, and the entries as `select_entries` does. The essential lines come
+    before any hit, since no question asks for them: "Recommend a restaurant" needs the allergy."""
+    essential_tokens = _count_tokens(replace(profile, lines=[line for line in profile.lines if line.is_essential]))
+    reserved_tokens = min(max_tokens, max(essential_tokens, int(max_tokens * OPTIONAL_PROFILE_SHARE)))
+    included = select_entries(entries, max_tokens - _count_tokens(_shorten_profile(profile, reserved_tokens)))
+    entry_tokens = estimate_prompt_tokens(format_entries([entries[index] for index in included]))
+    return _shorten_profile(profile, max_tokens - entry_tokens), included
+
+
+def _shorten_profile(profile: Profile, max_tokens: int) -> Profile:
+    """Return the profile with its most important lines that fit. If an essential one doesn't, no optional one does."""
+    if _count_tokens(profile) <= max_tokens:
+        return profile
+    lines: list[ProfileLine] = []
+    lacks_essential_line = False
+    for line in profile.lines:
+        if lacks_essential_line and not line.is_essential:
+            break
+        if _count_tokens(replace(profile, lines=[*lines, line])) <= max_tokens:
+            lines.append(line)
+        else:
+            lacks_essential_line |= line.is_essential
+    return replace(profile, lines=lines)
+
+
+def _count_tokens(profile: Profile) -> int:
+    """Return the tokens of a profile with the empty line after it."""
+    return estimate_prompt_tokens(f"{format_profile(profile)}\n\n") if profile.lines else 0
+
+
+def format_profile(profile: Profile) -> str:
+    """Return the text of a profile, with its lines numbered from P1; empty if it has none."""
+    rows = [f"Profile of {_join_lines(str(profile.entity.properties.get('name', '')))}"] if profile.lines else []
+    numbers = count(1)
+    for section, lines in profile.sections().items():
+        rows.append(f"{section.value}:")
+        for line in lines:
+            when = f" ({line.when})" if line.when else ""
+            rows.append(f"[P{next(numbers)}] {_join_lines(line.text)}{when}")
+    return "\n".join(rows)
 
 
 def select_entries(entries: Sequence[PromptEntry], max_tokens: int) -> list[int]:

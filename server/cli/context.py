@@ -9,9 +9,10 @@ from server.cli.output import print_json, print_note, replace_control_characters
 from server.cli.search import MinRelevance, search_memory
 
 CONTEXT_QUERY = """
-    query ($input: SearchInput!, $maxTokens: Int!) {
-        promptContext(input: $input, maxTokens: $maxTokens) {
+    query ($input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $profileOf: ItemReference) {
+        promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf) {
             text tokens omittedCount position embedder notices
+            profile { entity { id } omittedCount sections { kind lines { text when fact { id } source { id } } } }
             hits { score relevance node { id kind validFrom properties } sources { id externalKey } }
         }
     }
@@ -22,6 +23,10 @@ def print_context(
     connection: ConnectionOptions,
     text: Annotated[str, typer.Argument(metavar="TEXT", help="The question or task that the prompt is about.")],
     max_tokens: Annotated[int, typer.Option(min=1, metavar="N", help="Maximum number of tokens, as estimated.")] = 2000,
+    profile: Annotated[bool, typer.Option("--profile", help="Begin with your own profile.")] = False,
+    profile_of: Annotated[
+        str | None, typer.Option(metavar="ID|NAME", help="Begin with the profile of this entity instead.")
+    ] = None,
     where: Annotated[
         str | None,
         typer.Option(metavar="JSON", help='Filter, as in GraphQL, such as \'{"author": {"eq": "Ada"}}\'.'),
@@ -41,7 +46,13 @@ def print_context(
     Exit codes: 0 done, also without a hit · 1 refused, or no server can be reached · 2 wrong usage.
 
     [bold]memql context "what should I cook for Ada?" --max-tokens 500[/bold]
+
+    [bold]memql context "recommend a restaurant" --profile[/bold]
     """
+    from engine.model.references import parse_reference
+
+    entity = None if profile_of is None else parse_reference(profile_of).model_dump(exclude_none=True)
+    variables = {"maxTokens": max_tokens, "profile": profile, "profileOf": entity}
     search_input: dict[str, Any] = {"text": text}
     if where is not None:
         search_input["where"] = parse_json_object(where, "--where")
@@ -53,7 +64,7 @@ def print_context(
         search_input["validAt"] = valid_at
     result = connection.run(
         "context",
-        lambda client: search_memory(client, CONTEXT_QUERY, search_input, {"maxTokens": max_tokens}, wait),
+        lambda client: search_memory(client, CONTEXT_QUERY, search_input, variables, wait),
     )
     if output_format == "json":
         print_json(result)

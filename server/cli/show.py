@@ -30,7 +30,7 @@ MAX_LEVELS = 4
 DEFAULT_RELATIONS = 50
 """Relations to show by default."""
 SHORT_TEXT_CHARACTERS = 100
-"""Characters of the item at the other end of a relation."""
+"""Characters of the item at the other end of a relation, and of a quotation in a profile."""
 MAX_LINE_CHARACTERS = 1_000_000
 """Maximum characters of a line that is not wrapped."""
 
@@ -55,7 +55,10 @@ NODE_QUERY = f"""
                 history {{ version properties validFrom validTo recordedAt retiredAt provenance {{ actor reason }} }}
                 {_provenance_selection(MAX_LEVELS)}
                 sources {{ ...Line }}
-                ... on Entity {{ facts(first: $relations) {{ totalCount nodes {{ ...Line }} }} }}
+                ... on Entity {{
+                    profile {{ sections {{ title lines {{ text when fact {{ id }} passage {{ text }} }} }} }}
+                    facts(first: $relations) {{ totalCount nodes {{ ...Line }} }}
+                }}
                 relations(first: $relations, where: {{ not: {FACT_RELATION} }}) {{
                     totalCount edges {{ node {{ id kind weight source {{ id }} }} other {{ ...Line }} }}
                 }}
@@ -94,7 +97,7 @@ def show(
     valid_at: ValidAt = None,
     output_format: FormatOption = "table",
 ) -> None:
-    """Show an item with its sources and relations, and an entity with the current facts about it.
+    """Show an item with its sources and relations, and an entity with its profile and the current facts about it.
 
     This includes its content, who recorded it, and the events that it was derived from. [bold]memql search[/bold]
     prints the keys of events.
@@ -202,6 +205,7 @@ def _format_node(node: Mapping[str, Any]) -> Iterator[str]:
     )
     if item["text"]:
         yield replace_control_characters(f"  {item['text']}")
+    yield from _format_profile(node)
     yield from _format_properties(
         {name: value for name, value in node["properties"].items() if value != item["text"]}
         | ({"labels": node["labels"]} if node["labels"] else {})
@@ -223,6 +227,21 @@ def _format_node(node: Mapping[str, Any]) -> Iterator[str]:
     if node["relations"]["edges"]:
         yield ""
         yield from _format_relations(node)
+
+
+def _format_profile(node: Mapping[str, Any]) -> Iterator[str]:
+    """Yield the profile of an entity, each line with the sentence that told it; nothing for other items."""
+    sections = (node.get("profile") or {}).get("sections") or []
+    if not sections:
+        return
+    yield ""
+    for section in sections:
+        yield typer.style(section["title"], bold=True)
+        for line in section["lines"]:
+            when = f" ({line['when']})" if line["when"] else ""
+            quotation = f" ← “{_shorten(line['passage']['text'], SHORT_TEXT_CHARACTERS)}”" if line["passage"] else ""
+            yield replace_control_characters(f"  {line['text']}{when}{quotation}")
+    yield ""
 
 
 def _format_history(node: Mapping[str, Any]) -> Iterator[str]:
@@ -255,9 +274,14 @@ def _format_item(item: Mapping[str, Any], max_characters: int = MAX_LINE_CHARACT
     time = f"{author}{summary['when']}: " if summary["kind"] not in ("Entity", "Stream") else ""
     stream = f" in `{summary['stream']}`" if summary["stream"] else ""
     key = f" [{summary['key']}]" if summary["key"] else ""
-    text = " ".join(str(summary["text"] or "").split())
-    text = text if len(text) <= max_characters else f"{text[:max_characters].rstrip()}…"
+    text = _shorten(str(summary["text"] or ""), max_characters)
     return replace_control_characters(f"{summary['kind']} {summary['id']}{stream}{key}: {time}“{text}”")
+
+
+def _shorten(text: str, max_characters: int) -> str:
+    """Return the beginning of a text in one line."""
+    line = " ".join(text.split())
+    return line if len(line) <= max_characters else f"{line[:max_characters].rstrip()}…"
 
 
 def _format_origins(node: Mapping[str, Any]) -> Iterator[str]:

@@ -10,6 +10,7 @@ from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError
 from mcp.types import ToolAnnotations
 from pydantic import Field
 
+from engine.model.references import parse_reference
 from memql.errors import Reason, Refusal
 from server import __version__
 from server.auth.identity import Scope
@@ -28,11 +29,14 @@ change."""
 
 _ITEM = "id kind validFrom validTo properties"
 _SEARCH = """
-    query ($input: SearchInput!, $maxTokens: Int!) {
-        promptContext(input: $input, maxTokens: $maxTokens) { text omittedCount notices hits { node { id } } }
+    query ($input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $profileOf: ItemReference) {
+        promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf) {
+            text omittedCount notices hits { node { id } } profile { sections { lines { fact { id } } } }
+        }
     }
 """
 _ITEM_DETAILS = f"""
+    ... on Entity {{ profile {{ sections {{ title lines {{ text when fact {{ id }} passage {{ text }} }} }} }} }}
     ... on Item {{
         {_ITEM} version owner labels retiredAt
         history {{ version validFrom validTo recordedAt properties provenance {{ actor reason }} }}
@@ -124,7 +128,7 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
     @server.tool(annotations=reads)
     async def search(
         text: Annotated[str, Field(description="A question, keywords or a passage.")],
-        max_tokens: Annotated[int, Field(description="Maximum number of tokens of the hits.", ge=1)] = 1_000,
+        max_tokens: Annotated[int, Field(description="Maximum number of tokens of the text.", ge=1)] = 1_000,
         kinds: Annotated[
             list[str] | None,
             Field(description="Kinds to search, such as Event or Task. Default: Memory, Insight, Goal and Task."),
@@ -132,22 +136,27 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
         min_relevance: Annotated[
             float | None, Field(description="Minimum relevance of a hit; 0 returns the best of any.", ge=0, le=1)
         ] = None,
+        profile: Annotated[
+            bool, Field(description="Whether to begin with the user's profile. Pass false once you have it.")
+        ] = True,
+        profile_of: Annotated[
+            str | None, Field(description="ID or name of an entity whose profile to begin with instead.")
+        ] = None,
     ) -> str:
         """Find what is known about something, by words, meaning, speaker and time. The hits are in the order in which
-        things happened, with a note if what they tell is no longer true. Their IDs follow: `show` returns the sources
-        of a hit."""
+        things happened, with a note if what they tell is no longer true. The user's profile precedes them: who they
+        are, their constraints and instructions. The IDs follow: `show` returns the sources of a hit or a line."""
         input_ = {"text": text, "kinds": kinds, "minRelevance": min_relevance}
-        context = (await request(_SEARCH, input=input_, maxTokens=max_tokens))["promptContext"]
-        ids = "\n".join(f"[{number}] {hit['node']['id']}" for number, hit in enumerate(context["hits"], 1))
-        omitted = f"{context['omittedCount']} less relevant hits are omitted." if context["omittedCount"] else ""
-        return "\n\n".join(filter(None, [context["text"] or "Nothing was found.", ids, omitted, *context["notices"]]))
+        entity = parse_reference(profile_of).model_dump(exclude_none=True) if profile_of else None
+        data = await request(_SEARCH, input=input_, maxTokens=max_tokens, profile=profile, profileOf=entity)
+        return _format_context(data["promptContext"])
 
     @server.tool(annotations=reads)
     async def show(
         item: Annotated[str, Field(description="ID of an item or relation, or the name of an entity.")],
     ) -> str:
-        """Show an item with its earlier versions, its relations, and the events that it came from. Relations lead from
-        an entity to the facts about it."""
+        """Show an item with its earlier versions, its relations, and the events that it came from. An entity begins
+        with its profile, and its relations lead to all facts about it."""
         node = (await request(_SHOW, id=item))["node"] or (await request(_SHOW_ENTITY, name=item))["entity"]
         if node is None:
             raise _MissingItemError(f"there is no item {item}, or you may not see it; `search` finds the IDs of items")
@@ -250,6 +259,18 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
     return server
 
 
+def _format_context(context: Mapping[str, Any]) -> str:
+    """Return the text of a context, and the ID for each number in it."""
+    lines = [line for section in (context["profile"] or {}).get("sections", ()) for line in section["lines"]]
+    ids = [
+        *(f"[P{number}] {line['fact']['id']}" for number, line in enumerate(lines, 1)),
+        *(f"[{number}] {hit['node']['id']}" for number, hit in enumerate(context["hits"], 1)),
+    ]
+    nothing = "" if context["hits"] or context["omittedCount"] else "Nothing was found."
+    omitted = f"{context['omittedCount']} less relevant hits are omitted." if context["omittedCount"] else ""
+    return "\n\n".join(filter(None, [context["text"], nothing, "\n".join(ids), omitted, *context["notices"]]))
+
+
 def _to_proposal(mutation: str, input_: Mapping[str, Any]) -> dict[str, Any]:
     """Return the input of `propose` for a mutation, with a text for those who decide."""
     contents = [event["content"] for event in input_.get("events", ())]
@@ -264,7 +285,7 @@ def _shorten(value: Any) -> Any:
         return [_shorten(each) for each in value]
     if not isinstance(value, dict):
         return value
-    identity = {name: value[name] for name in ("id", "kind") if name in value}
+    identity = {name: value[name] for name in ("id", "kind", "profile") if name in value}
     fields = {**identity, **(value.get("properties") or {}), **value, "properties": None}
     return {
         name: _shorten(each) for name, each in fields.items() if each not in (None, [], {}, "") and name != "__typename"

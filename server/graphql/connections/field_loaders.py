@@ -17,6 +17,7 @@ from engine.read.work_progress import compute_progress
 from memql.catalog.catalog import RUN_KIND
 from server.graphql.connections import related
 from server.graphql.connections.lineage import load_lineage
+from server.graphql.connections.profiles import load_profiles
 from server.graphql.connections.related import NO_STEPS
 from server.graphql.connections.response_builder import FieldLoader, ResponseBuilder, ValueLookup, change_fields
 from server.graphql.execution.selection import RequestedField
@@ -203,6 +204,7 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "milestones": related.related_items("PART_OF", "in", "Goal"),
     "objectEntity": related.fact_entity("OBJECT"),
     "produced": related.related_items("DERIVED_FROM", "in"),
+    "profile": load_profiles,
     "progress": _progress,
     "provenance": _provenance,
     "relationCounts": related.relation_counts,

@@ -45,6 +45,7 @@ from server.graphql.queries.operations import (
 from server.graphql.queries.previews.erasure import DEFAULT_EFFECTS, ErasurePreview, read_preview
 from server.graphql.queries.previews.undo import UndoPreview, read_undo_preview
 from server.graphql.queries.previews.writes import WritePreview, read_write_preview
+from server.graphql.queries.profile import resolve_own_profile
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import PromptContext, read_prompt_context
@@ -55,6 +56,7 @@ from server.graphql.types.items import Entity, Fact, Goal, Insight, Memory, Prop
 from server.graphql.types.nodes import Event, Item, Node, Stream
 from server.graphql.types.order_inputs import ItemOrder
 from server.graphql.types.paging import After, Before, First, Last
+from server.graphql.types.profiles import PROFILE_COST, Profile
 from server.graphql.types.references import (
     DomainArgument,
     IdArgument,
@@ -293,8 +295,15 @@ class Query:
     )
     prompt_context: PromptContext = strawberry.field(
         resolver=read_prompt_context,
-        description="What `search` finds, as text for the prompt of a language model, within a number of tokens.",
+        description="What `search` finds, as text for the prompt of a language model, within a number of tokens. A "
+        "profile can precede it.",
         directives=[Cost(weight=100)],
+    )
+    profile: Profile | None = strawberry.field(
+        resolver=resolve_own_profile,
+        description="Your own profile, from your own facts. Null if no entity is known to stand for you: your entity "
+        "`the user`, the only person who wrote your events, or one with the name of your principal.",
+        directives=[PROFILE_COST],
     )
     memql: Any = strawberry.field(
         resolver=run_query,

@@ -15,6 +15,7 @@ from server.graphql.types.fields import ResolverInfo, field, read_loaded_field, 
 from server.graphql.types.filter_inputs import Where
 from server.graphql.types.nodes import ConsolidationRun, Event, Item, Stream
 from server.graphql.types.paging import After, Before, First, Last
+from server.graphql.types.profiles import PROFILE_COST, Profile
 from server.graphql.types.scalars import Decision, Status, Timestamp
 from server.graphql.types.version_fields import property_field, to_response
 
@@ -238,6 +239,11 @@ class Entity(Item):
     )
     facts: Connection[Fact] = strawberry.field(
         resolver=resolve_page, description="A page of the facts about the entity, oldest first."
+    )
+    profile: Profile = strawberry.field(
+        resolver=resolve_loaded,
+        description="The few current facts that say most about the entity, in sections.",
+        directives=[PROFILE_COST],
     )
 
 

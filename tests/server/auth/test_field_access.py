@@ -52,13 +52,17 @@ ITEM = f"""
         }}
     }}
 """
+PROFILE = """
+    entity { id } text omittedCount sections { kind lines { text when fact { id } source { id } passage { text } } }
+"""
 KIND_FIELDS = {
     "Event": "eventStream: stream { id name owner } replyTo { id } context { id content }",
     "Memory": "stream { id name } similar(first: 9) { score node { id } } entities { id }",
     "Insight": "similar(first: 9) { score node { id } } supportedBy { id } contradictedBy { id }",
     "Goal": "tasks { id blockedBy { id } } blockedBy { id }",
     "Task": "goal { id tasks { id } } blockedBy { id }",
-    "Entity": "mentions(last: 5) { totalCount nodes { id } } facts { totalCount nodes { id ... on Fact { text } } }",
+    "Entity": "mentions(last: 5) { totalCount nodes { id } } facts { totalCount nodes { id ... on Fact { text } } } "
+    f"profile {{ {PROFILE} }}",
     "Fact": "predicate object subject { id name } objectEntity { id name }",
     "Proposal": "command input decision results",
     "Stream": "name externalKey metadata eventCount firstEventAt lastEventAt",
@@ -261,7 +265,12 @@ QUERIES: Mapping[str, Sequence[str]] = {
         f'{{ promptContext(input: {{text: "{text}"}}, maxTokens: {max_tokens}) {{ '
         f"text omittedCount notices hits {{ node {{ {ANY_ITEM} }} sources {{ id }} }} omitted {{ node {{ id }} }} }} }}"
         for text, max_tokens in (("secret tea recipe", 2_000), ("tea in the cellar", 40), ("Zanzibar", 2_000))
+    ]
+    + [
+        f'{{ promptContext(input: {{text: "tea"}}, {argument}) {{ text notices profile {{ {PROFILE} }} }} }}'
+        for argument in ("profile: true", 'profileOf: {id: "%ada"}', 'profileOf: {id: "%private-ada"}')
     ],
+    "profile": [f"{{ profile {{ {PROFILE} }} }}"],
     "expectedHits": [
         f'{{ expectedHits(input: {{text: "{text}"{rest}}}, items: [{{id: "%{name}"}}]) {{ '
         f"rank reason failedFilters candidateRank item {{ {ANY_ITEM} }} }} }}"

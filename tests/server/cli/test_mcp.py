@@ -64,6 +64,9 @@ async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None
         event_id = (await first.call("record_events", stream="tea", events=[message]))["events"][0]["id"]
         hits = await second.call_for_text("search", text="what does Ada drink?")
         assert f"[1] Ada: {message['content']}" in hits
+        assert hits.startswith("Profile of Ada\n")
+        (line_id,) = re.findall(r"^\[P1\] (fact_\w+)$", hits, re.MULTILINE)
+        assert (await second.call_for_text("search", text="zeppelins", profile=False)).startswith("Nothing was found.")
         (hit_id,) = re.findall(r"^\[1\] (mem_\w+)$", hits, re.MULTILINE)
         assert [source["id"] for source in (await second.call("show", item=hit_id))["sources"]] == [event_id]
 
@@ -79,6 +82,8 @@ async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None
         assert orjson.loads(resource.text) == item
 
         entity = await first.call("show", item="Ada")
+        assert list(entity)[:3] == ["id", "kind", "profile"]
+        assert entity["profile"]["sections"][0]["lines"][0]["fact"]["id"] == line_id
         assert "Fact" in {edge["other"]["kind"] for edge in entity["relations"]["edges"]}
 
         await first.call("remember_task", title="buy tea", due="2031-05-02T09:00:00Z")

@@ -301,6 +301,16 @@ def test_show_prints_facts_about_an_entity(workspace: Workspace) -> None:
     assert not [line for line in lines if "<-- SUBJECT" in line]
 
 
+def test_show_and_context_begin_with_the_profile(workspace: Workspace) -> None:
+    (row,) = workspace.run_json("query", "MATCH (:Fact)-[:SUBJECT]->(e) RETURN e.id AS id")["rows"]
+    _, _, _, title, line, *_ = workspace.run("show", row["id"]).stdout.splitlines()
+    assert title == "Preferences"
+    assert "drinks sencha ← “" in line
+    lines = workspace.run("context", "zeppelins", "--profile-of", row["id"]).stdout.splitlines()
+    assert lines[-1].startswith("[P1] Ada")
+    assert "there is no profile" in workspace.run("context", "zeppelins", "--profile").stderr, "Ada and Ben both write"
+
+
 def test_consolidate_finds_no_fact_twice(workspace: Workspace) -> None:
     for option in ([], ["--dry-run"]):
         result = workspace.run("consolidate", *option)

@@ -42,7 +42,7 @@ from tests.harness.servers.free_ports import find_free_ports
 
 READERS = {
     "README": ("README.md",),
-    "lifecycle": ("docs/LIFECYCLE.md",),
+    "lifecycle": ("docs/LIFECYCLE.md", "docs/PROFILES.md"),
     "manuals": (
         "docs/GRAPHQL.md",
         "docs/SEARCH.md",

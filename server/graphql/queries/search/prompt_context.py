@@ -1,4 +1,4 @@
-"""The field `promptContext`: what a search finds, as text for the prompt of a language model."""
+"""The field `promptContext`: a profile and what a search finds, as text for the prompt of a language model."""
 
 from collections.abc import Mapping, Sequence, Set
 from typing import Annotated, Any, NamedTuple
@@ -7,9 +7,14 @@ import numpy as np
 import strawberry
 
 from engine.model.local_time import to_local, utc_offset
+from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
+from engine.profiles import profile as profiles
+from engine.profiles.own_profile import read_own_profile
 from engine.query.read_times import early_read_notice, future_events_notice
+from engine.read.lookup import find_visible_item
 from engine.read.read_view import ReadView
+from engine.refusals import RefusedError
 from engine.search.passages import find_passages
 from engine.search.prompt_context import (
     CORRECTED,
@@ -17,11 +22,13 @@ from engine.search.prompt_context import (
     PromptEntry,
     estimate_prompt_tokens,
     format_entries,
+    select_context,
     select_entries,
 )
-from memql.errors import invalid
+from memql.errors import invalid, not_found
 from server.graphql.connections.field_loaders import find_told_facts
 from server.graphql.connections.pages import query_checksum
+from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
@@ -36,6 +43,8 @@ from server.graphql.queries.search.hits import (
 )
 from server.graphql.queries.search.inputs import Search
 from server.graphql.types.fields import field
+from server.graphql.types.profiles import Profile
+from server.graphql.types.references import ItemReferenceInput, read_reference
 from server.graphql.types.scalars import Position
 
 DEFAULT_TOKENS = 2_000
@@ -43,6 +52,7 @@ SHORT_HIT_TOKENS, SPARE_HITS = 20, 10
 """A context of n tokens has at most n / 20 + 10 hits: usual ones are longer, and only some of these fit."""
 MAX_OMITTED = 10
 """Omitted hits that are returned."""
+NO_PROFILE_NOTICE = "there is no profile, since no entity is known to stand for you; name the entity that does"
 
 
 @strawberry.type(description="The best hits of a search as text for the prompt of a language model.")
@@ -50,7 +60,11 @@ class PromptContext:
     text: str = field(
         "The hits in the order in which things happened, under headings with day and stream, each with its number, "
         "such as `[1]`, and its author or else its role. Below a hit are the facts in it that are no longer true, or "
-        "that somebody has corrected. Empty if nothing was found."
+        "that somebody has corrected. The `text` of `profile` comes before them. Empty if nothing was found."
+    )
+    profile: Profile | None = field(
+        "The profile in the text, with the lines for which there was space; null if none was requested, or if no "
+        "entity is known to stand for you."
     )
     tokens: int = field(
         "Estimated tokens of `text`: a third of its bytes in UTF-8. Language models usually count fewer."
@@ -72,9 +86,24 @@ class PromptContext:
 
 MaxTokens = Annotated[int, strawberry.argument(description="Maximum number of tokens of the text, as estimated.")]
 
+HasProfile = Annotated[
+    bool,
+    strawberry.argument(
+        description="Whether the text begins with your own profile, whatever the question and the filter. It counts "
+        "towards `maxTokens`."
+    ),
+]
+ProfileOf = Annotated[
+    ItemReferenceInput | None,
+    strawberry.argument(description="The entity with whose profile the text begins, instead of your own."),
+]
 
-async def read_prompt_context(info: ResolverInfo, input_: Search, max_tokens: MaxTokens = DEFAULT_TOKENS) -> Any:
-    """Search the tenant, and write the hits that fit into a text."""
+
+async def read_prompt_context(
+    info: ResolverInfo, input_: Search, max_tokens: MaxTokens = DEFAULT_TOKENS,
+    profile: HasProfile = False, profile_of: ProfileOf = None,
+) -> Any:  # fmt: skip
+    """Search the tenant, and write the profile and the hits that fit into a text."""
     fields = requested_fields(info._raw_info)
 
     def read(builder: ResponseBuilder) -> PromptContext:
@@ -87,8 +116,14 @@ async def read_prompt_context(info: ResolverInfo, input_: Search, max_tokens: Ma
         states = builder.view.items(ranking.dense_ids[considered].tolist())
         passages = find_passages(builder.view, ranking.passage_query, states)
         entries = _create_entries(builder, states, [passage.text if passage else "" for passage in passages])
-        included = select_entries(entries, max_tokens)
-        text = format_entries([entries[index] for index in included])
+        whole_profile = _find_profile(builder.view, profile_of) if profile or profile_of else None
+        if whole_profile:
+            shortened_profile, included = select_context(whole_profile, entries, max_tokens)
+            shown_profile = build_profile(builder, shortened_profile, nested_fields(fields, "profile"))
+        else:
+            shown_profile, included = None, select_entries(entries, max_tokens)
+        parts = shown_profile.text if shown_profile else "", format_entries([entries[index] for index in included])
+        text = "\n\n".join(filter(None, parts))
         included_indexes = considered[included].tolist()
         omitted_indexes = sorted(set(indexes) - set(included_indexes))
         hits, omitted = (
@@ -99,6 +134,7 @@ async def read_prompt_context(info: ResolverInfo, input_: Search, max_tokens: Ma
         )
         return PromptContext(
             text=text,
+            profile=shown_profile,
             tokens=estimate_prompt_tokens(text),
             hits=hits,
             omitted=omitted,
@@ -108,6 +144,7 @@ async def read_prompt_context(info: ResolverInfo, input_: Search, max_tokens: Ma
             notices=[
                 *ranking.notices,
                 *filter(None, [early_read_notice(builder.view), future_events_notice(builder.view)]),
+                *([NO_PROFILE_NOTICE] if profile and not shown_profile else []),
             ],
         )
 
@@ -117,6 +154,18 @@ async def read_prompt_context(info: ResolverInfo, input_: Search, max_tokens: Ma
     if input_.as_of is None:
         await info.context.count_use(edge.node.state for edge in result.hits)
     return result
+
+
+def _find_profile(view: ReadView, reference: ItemReferenceInput | None) -> profiles.Profile | None:
+    """Return the profile of that entity, or else the caller's. Raise `RefusedError` if there is no such entity."""
+    if reference is None:
+        return read_own_profile(view)
+    context = ReferenceContext("profileOf", ("Entity",))
+    entity_reference = read_reference(reference, context.place)
+    entity = find_visible_item(view, entity_reference, context)
+    if entity is None:
+        raise RefusedError(not_found("entity", entity_reference.text, context.place))
+    return profiles.read_profile(view, [entity])
 
 
 def _create_entries(builder: ResponseBuilder, states: Sequence[ItemState], texts: Sequence[str]) -> list[PromptEntry]:

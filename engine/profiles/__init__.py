@@ -1,0 +1,1 @@
+"""Profiles: the few current facts that say most about an entity, in sections."""

@@ -1,0 +1,68 @@
+"""Find the entity that stands for the principal of a read view, and read its profile.
+
+This profile goes into every prompt, whatever the question. So it has only the principal's own facts, and no alias that
+somebody else chose makes an entity the principal's: others could otherwise write into these prompts.
+"""
+
+import numpy as np
+
+from engine.model.item_names import normalize_name
+from engine.model.state import ItemState
+from engine.profiles.profile import Profile, read_profile
+from engine.read.lookup import find_entities
+from engine.read.read_view import ReadView
+from engine.text.roles import read_role
+
+UNNAMED_USER = "the user"
+"""The name or alias of the entity to which a user's messages without an author belong."""
+
+
+def read_own_profile(view: ReadView) -> Profile | None:
+    """Return the profile of the principal; None if no entity is known to stand for it."""
+    principal = view.scope.principal.id
+    entities = (
+        _find_own_entities(view, UNNAMED_USER) or _find_only_author(view) or _find_named_entities(view, principal)
+    )
+    return read_profile(view, entities, owner=principal) if entities else None
+
+
+def _find_own_entities(view: ReadView, name: str) -> list[ItemState]:
+    """Return the principal's entities with that name or alias. It may have one in each domain."""
+    return find_entities(view, name, owners=frozenset({view.scope.principal.id}))
+
+
+def _find_named_entities(view: ReadView, name: str) -> list[ItemState]:
+    """Return the principal's entities with that name or alias, and then the organization's with that name."""
+    shared_entities = [
+        entity
+        for entity in find_entities(view, name, owners=frozenset(), includes_organization=True)
+        if entity.owner != view.scope.principal.id
+        and normalize_name(str(entity.properties.get("name"))) == normalize_name(name)
+    ]
+    return [*_find_own_entities(view, name), *shared_entities]
+
+
+def _find_only_author(view: ReadView) -> list[ItemState]:
+    """Return the entities of the person who wrote the principal's events; none if several people did."""
+    people: list[ItemState] = []
+    for author in _find_human_authors(view):
+        entities = _find_named_entities(view, author)
+        if not entities or (people and entities[0].root != people[0].root):
+            return []
+        people = entities
+    return people
+
+
+def _find_human_authors(view: ReadView) -> list[str]:
+    """Return the authors of the principal's events whose last event has a person's role; none if there are more than
+    `limits.profile_authors`. One column is compared for the whole tenant, and one event is read for each author."""
+    scope, columns = view.scope, view.scope.columns
+    own = np.flatnonzero(columns.column("owner")[: scope.count] == columns.codes.get(scope.principal.id, -1))
+    own = own[(columns.column("kind")[own] == columns.codes.get("Event", -1)) & (columns.column("author")[own] > 0)]
+    newest_first = own[scope.visible_versions(columns.column("root")[own]) == own][::-1]
+    _, indexes = np.unique(columns.column("author")[newest_first], return_index=True)
+    if len(indexes) > view.limits.profile_authors:
+        return []
+    events = [event.properties for event in view.items(newest_first[indexes].tolist())]
+    # Without a role, an author such as "assistant" says it.
+    return [str(event["author"]) for event in events if read_role(event.get("role") or event["author"]) == "user"]

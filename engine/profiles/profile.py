@@ -1,0 +1,129 @@
+"""Read the profile of an entity through a read view. It reads the relations and facts of this entity, and no others."""
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+import numpy as np
+
+from engine.model.local_time import to_local, utc_offset
+from engine.model.state import ItemState, RelationState
+from engine.profiles.sections import Candidate, Choice, Section, choose_facts
+from engine.projections.columns.visibility import Numbers
+from engine.read.read_view import ReadView
+from engine.refusals import unwrap
+from memql.types.values import micros
+
+
+@dataclass(frozen=True, slots=True)
+class ProfileLine:
+    """A fact in a profile. `text` is one line. `when` dates an event or a plan, and is empty for other facts. `source`
+    is the DERIVED_FROM relation to where the fact was last told; None if the principal sees none."""
+
+    section: Section
+    is_essential: bool
+    text: str
+    when: str
+    fact: ItemState
+    source: RelationState | None
+
+
+@dataclass(frozen=True, slots=True)
+class Profile:
+    """The profile of an entity. `lines` are sorted by importance. `fact_count` includes the facts without a line."""
+
+    entity: ItemState
+    lines: Sequence[ProfileLine]
+    fact_count: int
+
+    def sections(self) -> dict[Section, list[ProfileLine]]:
+        """Return the sections that have lines, in the order in which they are shown."""
+        sections = {section: [line for line in self.lines if line.section is section] for section in Section}
+        return {section: lines for section, lines in sections.items() if lines}
+
+
+def read_profile(view: ReadView, entities: Sequence[ItemState], *, owner: str | None = None) -> Profile:
+    """Return the profile of the first entity, with the facts of all: they stand for one person in several domains.
+    With `owner`, only the facts of this owner count. Raise `RefusedError` if it reads too many relations."""
+    as_subject, as_object = (_find_facts(view, entities, kind, owner) for kind in ("SUBJECT", "OBJECT"))
+    as_object = np.setdiff1d(as_object, as_subject)
+    # What others say about a place or a team must not use up the limit before the entity's own facts.
+    roots = np.concatenate([as_object, as_subject])[-view.limits.profile_facts :]
+    sources, subject_roots = _find_sources(view, roots), set(as_subject.tolist())
+    candidates = [
+        _create_candidate(view, fact, fact.root in subject_roots, sources[fact.root])
+        for fact in view.items(view.scope.visible_versions(roots).tolist())
+        if not fact.erased and not _is_past_plan(view, fact)
+    ]
+    lines = [
+        _create_line(view, choice, sources[choice.candidate.fact.root])
+        for choice in choose_facts(candidates, view.limits)
+    ]
+    return Profile(entities[0], lines, len(as_subject) + len(as_object))
+
+
+def _find_facts(view: ReadView, entities: Sequence[ItemState], relation_kind: str, owner: str | None) -> Numbers:
+    """Return the roots of the visible facts with such a relation to the entities, oldest first."""
+    columns = view.scope.columns
+    roots = np.unique(unwrap(view.expand([entity.root for entity in entities], "in", [relation_kind])).ends)
+    versions = view.scope.visible_versions(roots)
+    is_included = columns.column("kind")[versions] == columns.codes.get("Fact", -1)
+    if owner is not None:
+        is_included &= columns.column("owner")[versions] == columns.codes.get(owner, -1)
+    facts: Numbers = roots[is_included]
+    return facts
+
+
+def _find_sources(view: ReadView, facts: Numbers) -> Mapping[int, Sequence[tuple[int, int]]]:
+    """Return for each fact when it was told, each time with the row of the relation to the source. Provenance also
+    leads to forgotten sources, which a profile doesn't quote."""
+    steps = unwrap(view.expand(facts, "out", ["DERIVED_FROM"]))
+    versions = view.scope.visible_versions(steps.ends)
+    times = view.scope.columns.column("valid_from")[versions]
+    sources: defaultdict[int, list[tuple[int, int]]] = defaultdict(list)
+    for fact, time, row in np.stack([steps.origins, times, steps.rows], axis=1)[versions > 0].tolist():
+        sources[fact].append((time, row))
+    return sources
+
+
+def _create_candidate(
+    view: ReadView, fact: ItemState, is_subject: bool, sources: Sequence[tuple[int, int]]
+) -> Candidate:
+    told_at = max((time for time, _ in sources), default=fact.valid_from)
+    happened_at = _read_time(fact, "happened_from") if fact.properties.get("category") == "event" else None
+    has_catalog_predicate = fact.properties.get("predicate") in view.catalog.predicates
+    time = told_at if happened_at is None else happened_at
+    return Candidate(fact, is_subject, len(sources), has_catalog_predicate, time)
+
+
+def _is_past_plan(view: ReadView, fact: ItemState) -> bool:
+    end, now = _read_time(fact, "happened_to"), view.scope.valid_at
+    return fact.properties.get("category") == "plan" and end is not None and now is not None and end <= now
+
+
+def _create_line(view: ReadView, choice: Choice, sources: Sequence[tuple[int, int]]) -> ProfileLine:
+    candidate, max_characters = choice.candidate, view.limits.profile_line_characters
+    source = view.relations([max(sources)[1]])[0] if sources else None
+    text = " ".join(candidate.text_of("text").split())
+    if len(text) > max_characters:
+        text = f"{text[: max_characters - 1].rstrip()}…"
+    when = ""
+    if choice.section in (Section.RECENT, Section.PLANS):
+        offset = utc_offset(view.last_known_items([source.target])[0]) if source else 0
+        when = _describe_time(candidate, offset)
+    return ProfileLine(choice.section, choice.is_essential, text, when, candidate.fact, source)
+
+
+def _describe_time(candidate: Candidate, offset: int) -> str:
+    """Return the speaker's days on which something happens, or else the day on which it was said."""
+    start, end = (_read_time(candidate.fact, name) for name in ("happened_from", "happened_to"))
+    if start is None:
+        return f"said {to_local(candidate.time, offset).date()}"
+    first, last = (to_local(time, offset).date() for time in (start, start if end is None else end - 1))
+    return f"{first} to {last}" if first < last else str(first)
+
+
+def _read_time(fact: ItemState, name: str) -> int | None:
+    value = fact.properties.get(name)
+    return micros(value) if isinstance(value, datetime) else None

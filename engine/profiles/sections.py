@@ -1,0 +1,148 @@
+"""Choose the facts of a profile, and the section of each. The functions are pure.
+
+Essential facts are those whose absence makes an answer harmful or plainly wrong: constraints such as allergies and
+diet, standing instructions, home, work and family. They have their own, larger limit, so that other facts never
+displace them.
+"""
+
+import re
+from collections import Counter
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import Enum, IntEnum
+from typing import NamedTuple
+
+from engine.limits import Limits
+from engine.model.item_names import normalize_name
+from engine.model.state import ItemState
+from engine.text.facts.vocabulary import is_trait
+
+
+class Section(Enum):
+    """A part of a profile, with its title. They are shown in this order."""
+
+    ABOUT = "About"
+    CONSTRAINTS = "Constraints"
+    INSTRUCTIONS = "Instructions"
+    PREFERENCES = "Preferences"
+    PEOPLE = "People"
+    CONNECTIONS = "Connections"
+    PLANS = "Plans and decisions"
+    RECENT = "Lately"
+
+
+class _Priority(IntEnum):
+    BY_PREDICATE = 0
+    """Essential by its predicate, which is more certain than its words."""
+    BY_WORDS = 1
+    OPTIONAL = 2
+
+
+_ESSENTIAL_PREDICATES = {
+    **dict.fromkeys(("named", "lives_in", "works_at", "works_as"), Section.ABOUT),
+    "allergic_to": Section.CONSTRAINTS,
+    "diagnosed_with": Section.CONSTRAINTS,
+    "rule": Section.INSTRUCTIONS,
+    "family": Section.PEOPLE,
+    "partner": Section.PEOPLE,
+}
+_SECTIONS_OF_CATEGORIES = {
+    "preference": Section.PREFERENCES,
+    "relationship": Section.PEOPLE,
+    "procedure": Section.INSTRUCTIONS,
+    "plan": Section.PLANS,
+    "decision": Section.PLANS,
+    "event": Section.RECENT,
+}
+_ORIGIN_PREDICATES = ("born_in", "grows_up_in")
+"""Events that say who somebody is, however long ago they were."""
+_DIET_PREDICATES = ("eats", "drinks")
+_CONSTRAINT_WORDS = re.compile(
+    r"\b(?:allerg|intoleran|anaphyla|vegan|vegetarian|pesc[ae]tarian|kosher|halal|gluten|lactose|dairy|co?eliac"
+    r"|diets?\b|dietary|keto\b|teetotal|sober\b|diabet|asthma|epilep|wheelchair|pregnan|deaf\b|(?:colou?r)?blind\b"
+    r"|dyslex|medication|insulin|avoids?\b)"
+)
+"""Beginnings of words for diets and medical conditions. They come with any predicate: "is", "has", "follows"."""
+_PRECEDENCE = (Section.CONSTRAINTS, Section.INSTRUCTIONS, *Section)
+"""The order in which sections get a line if there is little space."""
+
+
+@dataclass(frozen=True, slots=True)
+class Candidate:
+    """A current fact of an entity. `is_subject` is false if the entity is its object. `time` is when it happened or
+    was last told, in microseconds."""
+
+    fact: ItemState
+    is_subject: bool
+    source_count: int
+    has_catalog_predicate: bool
+    time: int
+
+    def text_of(self, name: str) -> str:
+        """Return a property of the fact; empty if it has none."""
+        return str(self.fact.properties.get(name) or "")
+
+
+class Choice(NamedTuple):
+    """A fact of a profile."""
+
+    candidate: Candidate
+    section: Section
+    is_essential: bool
+
+
+def choose_facts(candidates: Iterable[Candidate], limits: Limits) -> list[Choice]:
+    """Return the facts of a profile, most important first: the essential ones, and then the others, each in turns
+    between the sections. Any beginning of the list is therefore a shorter profile."""
+    classified = [(candidate, *_classify(candidate)) for candidate in candidates]
+    counts: Counter[tuple[Section, bool]] = Counter()
+    texts: set[str] = set()
+    ranked: list[tuple[tuple[bool, int, int], Choice]] = []
+    for candidate, section, priority in sorted(classified, key=lambda each: _rank(*each)):
+        is_essential, text = priority < _Priority.OPTIONAL, normalize_name(candidate.text_of("text"))
+        turn = counts[section, is_essential]
+        if turn < _max_lines(section, is_essential, limits) and text not in texts:
+            texts.add(text)
+            counts[section, is_essential] += 1
+            order = not is_essential, turn, _PRECEDENCE.index(section)
+            ranked.append((order, Choice(candidate, section, is_essential)))
+    return [choice for _, choice in sorted(ranked, key=lambda each: each[0])]
+
+
+def _classify(candidate: Candidate) -> tuple[Section, _Priority]:
+    predicate, category = candidate.text_of("predicate"), candidate.text_of("category")
+    section = _SECTIONS_OF_CATEGORIES.get(category, Section.ABOUT)
+    essential_section = _ESSENTIAL_PREDICATES.get(predicate)
+    if not candidate.is_subject and section is not Section.PEOPLE:
+        return Section.RECENT if section is Section.RECENT else Section.CONNECTIONS, _Priority.OPTIONAL
+    if essential_section:
+        return essential_section, _Priority.BY_PREDICATE
+    if predicate in _ORIGIN_PREDICATES:
+        return Section.ABOUT, _Priority.OPTIONAL
+    if (section is Section.ABOUT or predicate in _DIET_PREDICATES) and _is_constraint(candidate):
+        return Section.CONSTRAINTS, _Priority.BY_WORDS
+    if predicate == "is" and any(is_trait(word, word) for word in candidate.text_of("object").casefold().split()):
+        return Section.ABOUT, _Priority.BY_WORDS
+    return section, _Priority.OPTIONAL
+
+
+def _is_constraint(candidate: Candidate) -> bool:
+    predicate = candidate.text_of("predicate")
+    if predicate in _DIET_PREDICATES and candidate.fact.properties.get("negated"):
+        return True
+    words = f"{predicate.replace('_', ' ')} {candidate.text_of('qualifier')} {candidate.text_of('object')}"
+    return _CONSTRAINT_WORDS.search(words.casefold()) is not None
+
+
+def _rank(candidate: Candidate, section: Section, priority: _Priority) -> tuple[int, ...]:
+    """Return the key by which the best facts of a section come first. Events and plans count by their time alone."""
+    newest_first = -candidate.time, -candidate.fact.root
+    if section in (Section.RECENT, Section.PLANS):
+        return priority, 0, 0, *newest_first
+    return priority, -max(candidate.source_count, 1), not candidate.has_catalog_predicate, *newest_first
+
+
+def _max_lines(section: Section, is_essential: bool, limits: Limits) -> int:
+    if is_essential:
+        return limits.profile_essential_lines
+    return limits.profile_dated_lines if section in (Section.RECENT, Section.PLANS) else limits.profile_section_lines

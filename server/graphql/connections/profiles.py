@@ -1,0 +1,65 @@
+"""Build the objects of profiles, and load the field `profile` of entities."""
+
+from collections.abc import Mapping, Sequence
+
+from engine.model.state import ItemState
+from engine.profiles import profile as profiles
+from engine.read.lineage import find_source_spans
+from engine.search.prompt_context import format_profile
+from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
+from server.graphql.execution.selection import RequestedField, nested_fields
+from server.graphql.types.nodes import Passage
+from server.graphql.types.profiles import Profile, ProfileLine, ProfileSection, ProfileSectionKind
+
+
+def load_profiles(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
+    """Load the profile of each entity of a level."""
+    profile_of: dict[int, Profile] = {}
+    for entity in parents:
+        if not builder.refusal and entity.dense not in profile_of:
+            profile = profiles.read_profile(builder.view, [entity])
+            profile_of[entity.dense] = build_profile(builder, profile, field.inner)
+    return lambda state: profile_of.get(state.dense)
+
+
+def build_profile(builder: ResponseBuilder, profile: profiles.Profile, fields: Sequence[RequestedField]) -> Profile:
+    """Return the object of a profile, with the requested fields."""
+    lines = _build_lines(builder, profile.lines, nested_fields(fields, "sections", "lines"))
+    return Profile(
+        entity=builder.items([profile.entity], nested_fields(fields, "entity"))[0],
+        sections=[
+            ProfileSection(
+                kind=ProfileSectionKind[section.name],
+                title=section.value,
+                lines=[lines[line.fact.root] for line in section_lines],
+            )
+            for section, section_lines in profile.sections().items()
+        ],
+        text=format_profile(profile),
+        omitted_count=profile.fact_count - len(profile.lines),
+    )
+
+
+def _build_lines(
+    builder: ResponseBuilder, lines: Sequence[profiles.ProfileLine], fields: Sequence[RequestedField]
+) -> Mapping[int, ProfileLine]:
+    """Return the objects of these lines by the roots of their facts. Sources are read only if they are requested."""
+    has_sources = any(field.name in ("source", "passage") for field in fields)
+    relations = [line.source for line in lines if line.source and has_sources]
+    sources = builder.items_by_root((relation.target for relation in relations), nested_fields(fields, "source"))
+    passages = {
+        relation.source: Passage(text=span[0][span[1] : span[2]], start=span[1], end=span[2])
+        for relation, span in zip(relations, find_source_spans(builder.view, relations), strict=True)
+        if span
+    }
+    facts = builder.items([line.fact for line in lines], nested_fields(fields, "fact"))
+    return {
+        line.fact.root: ProfileLine(
+            text=line.text,
+            when=line.when or None,
+            fact=fact,
+            source=sources.get(line.source.target) if line.source else None,
+            passage=passages.get(line.fact.root),
+        )
+        for line, fact in zip(lines, facts, strict=True)
+    }

@@ -1,0 +1,27 @@
+"""The field `profile`: the profile of the caller."""
+
+from typing import Any
+
+from engine.profiles.own_profile import read_own_profile
+from server.graphql.connections.listing import vector_stores
+from server.graphql.connections.profiles import build_profile
+from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.context import ResolverInfo
+from server.graphql.execution.selection import requested_fields
+from server.graphql.queries.arguments import AsOfArgument, AtLeast, ValidAt, WaitForMemories, read_options
+from server.graphql.types.profiles import Profile
+
+
+async def resolve_own_profile(
+    info: ResolverInfo, as_of: AsOfArgument = None, valid_at: ValidAt = None,
+    at_least: AtLeast = None, wait_for_memories: WaitForMemories = False,
+) -> Any:  # fmt: skip
+    """Return the profile of the caller, or None."""
+    fields = requested_fields(info._raw_info)
+
+    def read(builder: ResponseBuilder) -> Profile | None:
+        profile = read_own_profile(builder.view)
+        return build_profile(builder, profile, fields) if profile else None
+
+    options = read_options(info.context, as_of, valid_at, at_least, wait_for_memories)
+    return await info.context.read(read, options, needs=vector_stores(fields))
