@@ -88,7 +88,7 @@ def count_retained_themes(
     tenant.close()
     if show:
         for theme, members in after.values():
-            print_line(f"\n{len(members)} memories, {theme.properties['trend']}: {theme.properties['tags']}")
+            print_line(f"\n{len(members)} memories, {theme.properties['trend']}: {theme.properties['title']}")
             print_line(str(theme.properties["text"]))
     retained_ids = [
         id_ for id_, (_, members) in before.items() if id_ in after and 2 * len(members & after[id_][1]) >= len(members)

@@ -57,8 +57,9 @@ class Kind:
 
     def graph_properties(self) -> list[Property]:
         """Return the declared scalar properties that the graph store holds. The long text is only in the text index,
-        and graphs of earlier releases have no column for `utc_offset`."""
-        return [p for p in self.properties.values() if p.type in SCALARS and p.name not in (self.text, "utc_offset")]
+        and graphs of earlier releases have no column for `utc_offset`, nor the titles of insights."""
+        omitted = (self.text, "utc_offset", "title" if self.name == "Insight" else "")
+        return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
 
 @dataclass(frozen=True, slots=True)
@@ -171,6 +172,7 @@ KINDS = (
         "text",
         _create_properties(
             text="string",
+            title="string",
             category="string",
             tags="string[]",
             confidence="float",

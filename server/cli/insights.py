@@ -11,10 +11,12 @@ if TYPE_CHECKING:
     from memql.errors import Refusal
     from server.cli.connection import Client
 
-SELECTION = (
-    "... on UpdateInsightsPayload { updatedGroups totalGroups changes { action category id text tags memoryCount } }"
-)
-COLUMNS = ("action", "category", "memories", "tags", "text", "id")
+SELECTION = """
+    ... on UpdateInsightsPayload {
+        updatedGroups totalGroups changes { action category id title text tags memoryCount }
+    }
+"""
+COLUMNS = ("action", "category", "memories", "title", "tags", "text", "id")
 
 
 def update_insights(
@@ -50,7 +52,7 @@ def update_insights(
     rows = [
         {
             "action": change["action"].lower(), "category": change["category"], "memories": change["memoryCount"],
-            "tags": ", ".join(change["tags"]), "text": change["text"], "id": change["id"],
+            "title": change["title"], "tags": ", ".join(change["tags"]), "text": change["text"], "id": change["id"],
         }
         for change in changes
     ]  # fmt: skip

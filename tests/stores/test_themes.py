@@ -19,7 +19,9 @@ from engine.model.commands import (
     Command,
     Embedding,
     EraseItem,
+    EventInput,
     Principal,
+    RecordEvents,
     Remember,
     RetireItem,
     ReviseItem,
@@ -28,6 +30,7 @@ from engine.model.commands import (
 from engine.model.record_format import Receipt
 from engine.model.references import Domain
 from engine.model.state import ItemState
+from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
@@ -163,6 +166,40 @@ def test_themes_are_the_subjects_of_a_conversation(open_world: Callable[..., Wor
         assert (properties["category"], properties["method"]) == ("theme", "extractive")
         assert sum(properties["monthly_counts"].values()) == properties["memory_count"] >= 5
         assert all(any(tag in quote.casefold() for quote in quotes(theme)) for tag in properties["tags"])
+
+
+def test_title_has_a_few_words_of_the_quotations(world: World) -> None:
+    """So it is erased with their sources."""
+    world.remember(tell_stories())
+    world.update()
+    for theme in world.themes():
+        title = str(theme.properties["title"])
+        assert subjects([theme])[0] in title.casefold()
+        assert len(title.split()) <= 5
+        assert all(phrase in " ".join(quotes(theme)).casefold() for phrase in title.casefold().split(" & "))
+
+
+def test_theme_of_a_chat_quotes_the_user_and_no_code(open_world: Callable[..., World]) -> None:
+    world = open_world(None, consolidate=True)
+    world.remember(tell_stories())
+    messages = [
+        ("user", "The payment queue stalled again after the deploy."),
+        ("ai", "A payment queue stalls when a queue worker holds the payment lock."),
+        (
+            "user",
+            "I restarted the worker of the payment queue.\n```\nrestart payment queue worker lock now\n```",
+        ),
+        ("ai", "Each queue worker should release the payment lock."),
+        ("user", "payment_queue.lock(worker, payment, queue, stalled, deploy)"),
+        ("ai", "The payment queue needs one lock for each worker."),
+        ("user", "Our payment queue lost its lock during the night, and nobody was awake to see it."),
+    ]
+    events = tuple(EventInput(role=role, content=text) for role, text in messages)
+    world.write(RecordEvents(stream="chat", events=events), INES)
+    world.tenant.read_sync(lambda view: None, ADMIN, ReadOptions(wait_for_memories=True))
+    world.update()
+    (theme,) = (each for each in world.themes() if "ayment queue" in str(each.properties.get("title")))
+    assert sorted(quotes(theme)) == sorted(messages[index][1].splitlines()[0] for index in (0, 2, 6))
 
 
 def test_unchanged_memories_change_nothing(world: World) -> None:

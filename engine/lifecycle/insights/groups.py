@@ -16,6 +16,7 @@ from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Scope
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
 from memql.types.values import micros
 
@@ -89,12 +90,12 @@ def read_group(view: ReadView, key: GroupKey) -> MemoryGroup:
     """Return the newest memories of a group, up to `limits.theme_group_memories`."""
     versions = group_versions(view, key, "Memory")[-view.limits.theme_group_memories :]
     items = view.items(versions.tolist())
-    entities = _read_mentions(view, items)
+    entities, by_programs = _read_mentions(view, items), _find_memories_by_programs(view, items)
     communities = dict(view.scope.columns.state.get("community", {}))  # An erasure may change the original.
     memories = [
         GroupMemory(
             item.root, item.id, _text(item, "text"), _text(item, "author"), item.valid_from, _find_day(item),
-            entities[item.root], int(communities.get(item.root, 0)),
+            entities[item.root], int(communities.get(item.root, 0)), item.root not in by_programs,
         )
         for item in items
     ]  # fmt: skip
@@ -125,6 +126,14 @@ def _read_mentions(view: ReadView, items: Sequence[ItemState]) -> defaultdict[in
     for origin, end in zip(steps.origins.tolist(), steps.ends.tolist(), strict=True):
         entities[origin].append(end)
     return entities
+
+
+def _find_memories_by_programs(view: ReadView, items: Sequence[ItemState]) -> set[int]:
+    """Return the memories that quote an assistant, a tool or a system prompt. Only their events have the role."""
+    steps = unwrap(view.expand([item.root for item in items if item.stream], "out", ["DERIVED_FROM"]))
+    sources = view.last_known_items(np.unique(steps.ends).tolist())
+    by_programs = [source.root for source in sources if read_role(source.properties.get("role")) != "user"]
+    return set(steps.origins[np.isin(steps.ends, by_programs)].tolist())
 
 
 def _read_vectors(view: ReadView, versions: Numbers) -> Vectors:

@@ -48,6 +48,7 @@ class InsightChange:
     tags: Sequence[str]
     memory_count: int
     command: Command
+    title: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,7 +86,7 @@ class Reconciler:
             command = RetireItem(id=item.id, if_version=item.version, reason=end_reason)
             yield InsightChange(
                 "retired", category, item.id, text, [str(tag) for tag in tags] if isinstance(tags, list) else [], 0,
-                command,
+                command, title if isinstance(title := item.properties.get("title"), str) else None,
             )  # fmt: skip
 
     def _find_free_key(self, external_key: str) -> str | None:
@@ -110,7 +111,8 @@ class Reconciler:
             statement=STATEMENT, read_at=self.view.position, read=tuple(insight.sources), steps=tuple(steps)
         )
         memory_count = insight.properties.get("memory_count", len(insight.evidence))
-        return InsightChange(action, category, id_, insight.text, insight.tags, memory_count, command)
+        title = insight.properties.get("title")
+        return InsightChange(action, category, id_, insight.text, insight.tags, memory_count, command, title)
 
     def _plan_creation(self, category: Category, insight: DerivedInsight, external_key: str) -> Iterator[Command]:
         yield DeriveInsight(

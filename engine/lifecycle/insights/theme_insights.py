@@ -16,10 +16,14 @@ from engine.read.read_view import ReadView
 def describe_theme(view: ReadView, theme: Theme) -> DerivedInsight:
     """Return the insight of a theme."""
     (founder,) = view.last_known_items([theme.community])
+    months = dict(theme.monthly_counts)
+    properties = {"memory_count": theme.memory_count, "monthly_counts": months, "trend": theme.trend}
+    # Before insights had titles, a tenant could declare a property of that name with another type.
+    if view.catalog.kinds["Insight"].properties["title"].type in ("string", "any"):
+        properties["title"] = theme.title
     return DerivedInsight(
-        founder.id, theme.text, theme.confidence, theme.sources, theme.evidence, theme.tags,
-        {"memory_count": theme.memory_count, "monthly_counts": dict(theme.monthly_counts), "trend": theme.trend},
-    )  # fmt: skip
+        founder.id, theme.text, theme.confidence, theme.sources, theme.evidence, theme.tags, properties
+    )
 
 
 def find_ended_communities(view: ReadView, key: GroupKey) -> set[int]:

@@ -14,7 +14,16 @@ import numpy as np
 
 from engine.lifecycle.themes.communities import find_communities, rank_nodes
 from engine.lifecycle.themes.memory_graph import MemoryGraph, Numbers, Vectors, Weights, build_graph
-from engine.lifecycle.themes.theme_text import Quote, Vocabulary, informative_words, select_quotes, select_tags
+from engine.lifecycle.themes.theme_text import (
+    Quote,
+    Vocabulary,
+    find_quotes,
+    informative_words,
+    remove_code,
+    select_quotes,
+    select_tags,
+)
+from engine.lifecycle.themes.theme_title import format_title, select_title_phrases
 from engine.text.analyzer import separate_words
 from memql.types.values import instant
 
@@ -35,7 +44,7 @@ Trend = Literal["rising", "steady", "falling"]
 @dataclass(frozen=True, slots=True)
 class GroupMemory:
     """A memory of a group. `time` is when it was said, in microseconds; `day` the day of which it tells, counted from
-    1970; `community` its former one (0: none)."""
+    1970; `community` its former one (0: none). `is_by_person` is false for what an assistant or a tool wrote."""
 
     root: int
     id: str
@@ -45,6 +54,7 @@ class GroupMemory:
     day: int
     entities: Sequence[int]
     community: int
+    is_by_person: bool = True
 
 
 @dataclass(frozen=True)
@@ -63,22 +73,29 @@ class MemoryGroup:
     known_themes: Collection[int] = ()
 
     @cached_property
+    def prose(self) -> list[str]:
+        """The text of each memory without code, whose words say little about its subject."""
+        return [remove_code(memory.text) for memory in self.memories]
+
+    @cached_property
     def words(self) -> list[list[str]]:
         """The informative words of each memory, without the names of authors and participants."""
         names = {word for name in self.participants for word in separate_words(name).split()}
         names.update(word for memory in self.memories for word in separate_words(memory.author).split())
-        return [[word for word in informative_words(memory.text) if word not in names] for memory in self.memories]
+        return [[word for word in informative_words(text) if word not in names] for text in self.prose]
 
 
 @dataclass(frozen=True, slots=True)
 class Theme:
     """What several memories have in common. `community` is its number, which stays the same as memories are added.
 
-    `text` quotes the memories `sources`, and `tags` are words of these quotes. `evidence` has the most central memories
-    with their weights, from 0 to 1. `confidence` is the share of its memories' connections that stay within the theme.
+    `text` quotes the memories `sources`; `title` and `tags` are words of these quotes. `evidence` has the most central
+    memories with their weights, from 0 to 1. `confidence` is the share of its memories' connections that stay within
+    the theme.
     """
 
     community: int
+    title: str
     text: str
     tags: Sequence[str]
     sources: Sequence[str]
@@ -144,11 +161,11 @@ class _ThemeDescriber:
         centrality = self._inner_weights[members] / self._inner_weights[members].max()
         memories = {member: self._group.memories[member] for member in members.tolist()}
         keywords = self._vocabulary.weigh_keywords(list(memories))
-        quotes = select_quotes(
-            {member: memory.text for member, memory in memories.items()},
-            dict(zip(memories, centrality.tolist(), strict=True)),
-            keywords,
-        )
+        texts = {member: self._group.prose[member] for member in memories}
+        by_people = {member for member, memory in memories.items() if memory.is_by_person}
+        candidates = [quote for member in texts for quote in find_quotes(member, texts[member], member in by_people)]
+        phrases = select_title_phrases(texts, by_people, candidates, keywords)
+        quotes = select_quotes(candidates, dict(zip(memories, centrality.tolist(), strict=True)), keywords, phrases)
         tags = select_tags(keywords, quotes)
         min_weight = _TAGS_WEIGHT * (_KNOWN_THEME_SHARE if community in self._group.known_themes else 1)
         if len(tags) < _MIN_TAGS or sum(sorted(keywords.values())[-3:]) < min_weight:
@@ -157,9 +174,10 @@ class _ThemeDescriber:
         months = count_months(memory.time for memory in memories.values())
         return Theme(
             community,
+            format_title(phrases or tags),
             "\n".join(self._format_quote(quote) for quote in quotes),
             tags,
-            [memories[quote.memory].id for quote in quotes],
+            list(dict.fromkeys(memories[quote.memory].id for quote in quotes)),
             {self._group.memories[members[index]].id: round(float(centrality[index]), 2) for index in order.tolist()},
             len(memories),
             months,

@@ -42,6 +42,20 @@ _SENTENCE_END = re.compile(r"(?<=[.!?…])\s+|(?<=[。！？])|\n+|(?=\[)|(?<=\]
 _MIN_SENTENCE_WORDS, _MAX_SENTENCE_LENGTH = 5, 240
 _REPEATED_SHARE = 0.3
 """What a keyword still counts for a further sentence when an earlier one has it."""
+_CODE_BLOCK = re.compile(r"(```|~~~).*?(?:\1|\Z)", re.DOTALL)
+_CODE_LINE = re.compile(
+    r"^(?:[ \t]*(?:def |class \w+[:(]|import \w|from [\w.]+ import |[\w.]+\(|[\w.]+ = |[$@#] ?[a-z]|</?\w).*"
+    r"|.*(?:[{}]|\);)[ \t,]*)$",
+    re.MULTILINE,
+)
+"""A line of a program outside of a fence."""
+_MARKUP = re.compile(r"[`{}|]|\*\*|\w\(|\w_\w|[=-]>|\A#|\A[-*] ")
+"""What shows code within a sentence, a heading or an entry of a list."""
+
+
+def remove_code(text: str) -> str:
+    """Return a text without its blocks and lines of code."""
+    return _CODE_LINE.sub("", _CODE_BLOCK.sub("\n", text))
 
 
 def informative_words(text: str) -> list[str]:
@@ -84,41 +98,59 @@ class Quote:
     sentence: str
     words: frozenset[str]
     weight: float
+    is_by_person: bool
+
+    def has_phrase(self, phrase: str) -> bool:
+        """Return whether the sentence has a phrase, and not only as a part of other words."""
+        return phrase in self.sentence and self.words.issuperset(informative_words(phrase))
 
 
-def select_quotes(
-    texts: Mapping[int, str], centrality: Mapping[int, float], keywords: Mapping[str, float]
-) -> list[Quote]:
-    """Return the sentences that say most about a theme, each of another memory: statements of central memories with
-    keywords that the sentences before them don't have."""
-    candidates = [quote for memory, text in texts.items() for quote in _split_quotes(memory, text)]
-    weights = dict(keywords)
-    quotes: list[Quote] = []
-    while candidates and len(quotes) < _MAX_QUOTES:
-        scores = [
-            quote.weight * (1 + centrality[quote.memory]) * sum(weights.get(word, 0) for word in quote.words)
-            for quote in candidates
-        ]
-        best = max(range(len(candidates)), key=lambda index: (scores[index], -candidates[index].memory))
-        if not scores[best]:
-            break
-        quote = candidates[best]
-        quotes.append(quote)
-        candidates = [each for each in candidates if each.memory != quote.memory and each.words != quote.words]
-        for word in quote.words & weights.keys():
-            weights[word] *= _REPEATED_SHARE
-    return quotes
-
-
-def _split_quotes(memory: int, text: str) -> Iterator[Quote]:
-    """Yield the statements of a memory, without questions, descriptions in brackets, and data such as JSON."""
-    for part in _SENTENCE_END.split(text):
-        sentence = part.strip()
-        is_statement = not sentence.endswith(("?", "？")) and not sentence.startswith(("[", "{"))
+def find_quotes(memory: int, text: str, is_by_person: bool) -> Iterator[Quote]:
+    """Yield the statements of a memory, without questions and without sentences that have code or markup."""
+    for sentence in split_sentences(text):
+        is_statement = not sentence.endswith(("?", "？")) and not _MARKUP.search(sentence)
         has_words = len(sentence.split()) >= _MIN_SENTENCE_WORDS or not sentence.isascii()
         if is_statement and has_words and len(sentence) <= _MAX_SENTENCE_LENGTH:
             words = frozenset(informative_words(sentence))
-            yield Quote(memory, sentence, words, _sentence_weight(sentence) / (5 + len(words)))
+            yield Quote(memory, sentence, words, _sentence_weight(sentence) / (5 + len(words)), is_by_person)
+
+
+def split_sentences(text: str) -> Iterator[str]:
+    """Yield the sentences of a text, without descriptions in brackets and data such as JSON."""
+    for part in _SENTENCE_END.split(text):
+        if (sentence := part.strip()) and not sentence.startswith(("[", "{")):
+            yield sentence
+
+
+def select_quotes(
+    candidates: Sequence[Quote], centrality: Mapping[int, float], keywords: Mapping[str, float], phrases: Sequence[str]
+) -> list[Quote]:
+    """Return the sentences that say most about a theme: statements of central memories with keywords that the sentences
+    before them don't have. People come before assistants, and each memory is quoted once if possible.
+
+    Each of `phrases` is in one of them, so that a title has no words but those of the theme's sources.
+    """
+    weights = dict(keywords)
+    quotes: list[Quote] = []
+
+    def score(quote: Quote) -> float:
+        return quote.weight * (1 + centrality[quote.memory]) * sum(weights.get(word, 0) for word in sorted(quote.words))
+
+    while len(quotes) < _MAX_QUOTES:
+        missing = next((each for each in phrases if not any(quote.has_phrase(each) for quote in quotes)), None)
+        matching = [each for each in candidates if not missing or each.has_phrase(missing)]
+        new = [
+            each
+            for each in matching
+            if score(each) and not any(each.memory == quote.memory or each.words == quote.words for quote in quotes)
+        ]
+        if not new and not missing:
+            break
+        quote = max(new or matching, key=lambda each: (each.is_by_person, score(each), -each.memory))
+        quotes.append(quote)
+        for word in quote.words & weights.keys():
+            weights[word] *= _REPEATED_SHARE
+    return quotes
 
 
 def _sentence_weight(sentence: str) -> float:
@@ -131,5 +163,10 @@ def select_tags(keywords: Mapping[str, float], quotes: Sequence[Quote]) -> list[
     tags: dict[str, str] = {}
     for word in sorted(keywords, key=lambda word: (-keywords[word], word)):
         if any(word in quote.words for quote in quotes):
-            tags.setdefault(word.removesuffix("s")[:_STEM_LENGTH], word)
+            tags.setdefault(word_stem(word), word)
     return list(tags.values())[:_MAX_KEYWORDS]
+
+
+def word_stem(word: str) -> str:
+    """Return what the forms of a word have in common."""
+    return word.removesuffix("s")[:_STEM_LENGTH]

@@ -37,6 +37,7 @@ class InsightUpdate:
     action: InsightAction = field("What was done, or would be done in a dry run.")
     category: str = field("Its category: `theme`, `pattern`, `change`, `contradiction` or `question`.")
     id: strawberry.ID | None = field("ID of the insight; null if it is new.")
+    title: str | None = field("For a theme, its title; else null.")
     text: str = field("The insight after the change.")
     tags: list[str] = field("Its tags.")
     memory_count: int = field("Number of memories that belong to it.")
@@ -63,7 +64,7 @@ async def _update_insights(info: ResolverInfo, input_: UpdateInsightsInput) -> U
             InsightUpdate(
                 action=InsightAction(change.action), category=change.category,
                 id=strawberry.ID(change.id) if change.id else None, text=change.text, tags=list(change.tags),
-                memory_count=change.memory_count,
+                memory_count=change.memory_count, title=change.title,
             )
             for change in changes
         ]  # fmt: skip

@@ -120,7 +120,7 @@ class GraphRelation:
 @strawberry.type(description="A theme of memories in a graph.")
 class GraphTheme:
     id: strawberry.ID = field("ID of the insight that describes it.")
-    label: str = field("Its keywords.")
+    label: str = field("Its title, or its keywords if it has none.")
 
 
 @strawberry.type(description="A part of the tenant's graph for a picture.")
@@ -278,8 +278,9 @@ def _build_graph(view: ReadView, graph: Subgraph, positions: Positions, fields: 
 
 
 def _label(view: ReadView, item: ItemState) -> str:
-    """Return the beginning of the text of an item, or its name, in one line."""
-    text = view.catalog.text_of(item.kind, item.properties) or str(item.properties.get("name") or "")
+    """Return the beginning of the text of an item, or its name or the title of an insight, in one line."""
+    title = item.properties.get("title") if item.kind == "Insight" else None
+    text = str(title or view.catalog.text_of(item.kind, item.properties) or item.properties.get("name") or "")
     line = " ".join(text[: 4 * _MAX_LABEL_LENGTH].split())
     return line if len(line) <= _MAX_LABEL_LENGTH else f"{line[: _MAX_LABEL_LENGTH - 1].rstrip()}…"
 
@@ -297,8 +298,8 @@ def _read_themes(view: ReadView, roots: Sequence[int]) -> tuple[list[GraphTheme]
     indexes = {community: index for index, community in enumerate(present)}
     themes = []
     for insight in view.items(insight_by_community[community] for community in present):
-        tags = insight.properties.get("tags")
-        label = ", ".join(map(str, tags)) if isinstance(tags, list) and tags else _label(view, insight)
+        title, tags = insight.properties.get("title"), insight.properties.get("tags")
+        label = ", ".join(map(str, tags)) if isinstance(tags, list) and tags and not title else _label(view, insight)
         themes.append(GraphTheme(id=strawberry.ID(insight.id), label=label))
     return themes, [None if community is None else indexes.get(community) for community in node_communities]
 

@@ -26,6 +26,10 @@ def _to_list(value: Any) -> Any:
     return value or []
 
 
+def _to_text(value: Any) -> str | None:
+    return value if isinstance(value, str) else None
+
+
 def _to_status(value: Any) -> Status | None:
     return None if value is None else Status(value)
 
@@ -139,6 +143,9 @@ class MonthlyCount:
 @strawberry.type(description="A theme or conclusion that was drawn from memories and facts.")
 class Insight(Item):
     text: str | None = property_field("The theme or conclusion; null if erased.")
+    title: str | None = property_field(
+        "For a theme, a few words that its memories share, such as `Brass key`; null if it has no title.", _to_text
+    )
     category: str | None = property_field(
         "`theme`, `pattern`, `change`, `contradiction` or `question` if the server derived it; else free text, or null."
     )

@@ -25,4 +25,5 @@ def test_themes_are_shown_then_written(memql: CommandLine) -> None:
     assert [(row["action"], row["text"]) for row in preview] == [(row["action"], row["text"]) for row in written]
     assert {row["action"] for row in written} == {"created"}
     assert len(written) == len(SUBJECTS)
+    assert any("Greenhouse" in row["title"] for row in written)
     assert unchanged == []
