@@ -1,4 +1,4 @@
-import { useMatch, useNavigate } from "@tanstack/react-router";
+import { Link, useMatch, useNavigate } from "@tanstack/react-router";
 import { CircleUser, Search } from "lucide-react";
 import { useEffect, useRef, useState, type FormEvent, type KeyboardEvent } from "react";
 import { Button } from "../ui/Button";
@@ -17,8 +17,14 @@ export function Header({ tenant, tenants }: { tenant: string | undefined; tenant
   const navigate = useNavigate();
   return (
     <header className={styles.header}>
-      <SearchField />
-      <TimeControl />
+      <Link to="/" className={styles.product}>
+        {text.product}
+      </Link>
+      {tenant && tenants.length <= 1 && (
+        <span className={styles.tenant} title={text.tenant}>
+          {tenant}
+        </span>
+      )}
       {tenant && tenants.length > 1 && (
         <Select
           label={text.tenant}
@@ -28,6 +34,8 @@ export function Header({ tenant, tenants }: { tenant: string | undefined; tenant
           onChange={(name) => void navigate({ to: "/", search: { tenant: name } })}
         />
       )}
+      <SearchField />
+      <TimeControl />
       <Account />
     </header>
   );

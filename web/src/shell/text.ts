@@ -1,5 +1,6 @@
 /** Texts of the frame around all pages. */
 export const text = {
+  product: "MemQL",
   skip: "Skip to content",
   pages: "Pages",
   search: "Search memories",
