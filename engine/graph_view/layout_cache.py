@@ -7,6 +7,7 @@ from dataclasses import dataclass
 import numpy as np
 from cachetools import LRUCache
 
+from engine.graph_view.even_layout import compute_even_layout
 from engine.graph_view.layout import Positions, compute_layout
 from engine.graph_view.subgraph import GraphRequest, Subgraph
 
@@ -33,8 +34,10 @@ class LayoutCache:
         """Return the positions of the nodes of a graph. Those that the same request returned before stay where they
         were, else those of the last graph. Nobody gets positions that depend on what others see: `owners` are those
         whose items the caller sees."""
+        # A part of another graph is not spread evenly, as the names in a graph of facts need it.
+        last_key = (owners, request) if request.facts_as_relations else owners
         with self._lock:
-            layout = self._layouts.get((owners, request)) or self._layouts.get(owners)
+            layout = self._layouts.get((owners, request)) or self._layouts.get(last_key)
         if layout and np.array_equal(layout.graph.roots, graph.roots) and np.array_equal(layout.graph.rows, graph.rows):
             positions = layout.positions
         else:
@@ -46,7 +49,8 @@ class LayoutCache:
                 min_count = _MIN_COMMON_SHARE * min(len(graph.roots), len(layout.graph.roots))
                 if len(common) >= max(min_count, _MIN_KNOWN_SHARE * len(graph.roots)):
                     known_positions[indexes] = layout.positions[old_indexes]
-            positions = compute_layout(graph.links, known_positions)
+            place_nodes = compute_even_layout if request.facts_as_relations else compute_layout
+            positions = place_nodes(graph.links, known_positions)
         with self._lock:
-            self._layouts[owners, request] = self._layouts[owners] = _Layout(graph, positions)
+            self._layouts[owners, request] = self._layouts[last_key] = _Layout(graph, positions)
         return positions

@@ -14,6 +14,9 @@ from engine.refusals import RefusedError, unwrap
 
 HIDDEN_KINDS = ("Event", "Stream", "SavedQuery", "RetentionRule", "ConsolidationRun")
 """Kinds that a graph leaves out unless they are requested: the memories of events have the same texts."""
+MIN_ENTITIES = 30
+"""Nodes up to which a graph of facts is filled with entities that no fact connects, so that a new tenant has a
+picture. More of them would hide the facts."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -21,7 +24,8 @@ class GraphRequest:
     """What a graph contains. Without `seeds`, identities by root, it has the strongest part of the tenant.
 
     `hops` is how many relations away from a seed a node may be. Empty `kinds` stand for all but `HIDDEN_KINDS`, and
-    `relation_kinds` of None for all.
+    `relation_kinds` of None for all. With `facts_as_relations`, the nodes are entities whatever these kinds are, and a
+    relation is a fact, from its subject to its object.
     """
 
     seeds: tuple[int, ...] | None
@@ -31,12 +35,13 @@ class GraphRequest:
     min_weight: float
     max_nodes: int
     max_relations: int
+    facts_as_relations: bool = False
 
 
 @dataclass(frozen=True, slots=True)
 class Subgraph:
     """Nodes by root, in ascending order, with the number of all of their relations; the row numbers of the relations
-    between them, and the nodes that these connect.
+    between them, and the nodes that these connect. The row of a fact is that of its OBJECT relation.
 
     `node_total` and `relation_total` also count what was left out because of a limit.
     """
@@ -51,8 +56,10 @@ class Subgraph:
 
 def select_subgraph(view: ReadView, request: GraphRequest) -> Subgraph:
     """Return the requested part of the graph. Raise `RefusedError` if it reads too many relations."""
-    candidates = _find_candidates(view, request.kinds)
-    if request.seeds is None:
+    candidates = _find_candidates(view, ["Entity"] if request.facts_as_relations else request.kinds)
+    if request.seeds is None and request.facts_as_relations:
+        roots, node_total = _select_entities(view, candidates, request), int(candidates.sum())
+    elif request.seeds is None:
         roots, node_total = _select_strongest(view, candidates, request)
     else:
         roots, node_total = _select_neighbourhood(view, candidates, request)
@@ -90,11 +97,30 @@ def _select_strongest(view: ReadView, candidates: Mask, request: GraphRequest) -
     return _take_strongest(np.flatnonzero(selected), strengths, request.max_nodes)
 
 
+def _select_entities(view: ReadView, entities: Mask, request: GraphRequest) -> Numbers:
+    """Return both ends of the facts between the most connected entities, and up to `MIN_ENTITIES` those with most
+    relations of any kind. Choosing entities one by one would show many without any of their neighbours."""
+    steps = _expand(view, np.flatnonzero(entities), "out", request)
+    pairs = np.stack([steps.origins, steps.ends], axis=1)[entities[steps.ends] & (steps.ends != steps.origins)]
+    fact_counts = _count_by_node(view, pairs.ravel())
+    # The less connected end counts first, or one entity with many facts would fill the picture with its neighbours.
+    weaker, stronger = np.sort(fact_counts[pairs], axis=1).T
+    ends = pairs[np.lexsort((-pairs.max(axis=1), -stronger, -weaker))].ravel()
+    connected: Numbers = np.sort(ends[np.sort(np.unique(ends, return_index=True)[1])[: request.max_nodes]])
+    if (missing := min(MIN_ENTITIES, request.max_nodes) - len(connected)) <= 0:
+        return connected
+    others = np.flatnonzero(entities & (fact_counts == 0))
+    degrees = _count_by_node(view, unwrap(view.expand(others, "in")).origins)
+    return np.union1d(connected, _take_strongest(others, degrees.astype(np.float64), missing)[0])
+
+
 def _select_neighbourhood(view: ReadView, candidates: Mask, request: GraphRequest) -> tuple[Numbers, int]:
     """Return the seeds and the candidates near them, those with the strongest relations if there are too many, and
     their number without the limit."""
     assert request.seeds is not None
     selected = np.unique(np.array(request.seeds, np.int64))
+    if request.facts_as_relations:
+        selected = selected[candidates[selected]]
     frontier, total = selected, len(selected)
     selected = frontier = selected[-request.max_nodes :]
     for _ in range(request.hops):
@@ -120,10 +146,25 @@ def _take_strongest(roots: Numbers, strengths: NDArray[np.float64], limit: int) 
 
 def _expand(view: ReadView, roots: Numbers, direction: Direction, request: GraphRequest) -> RelationSteps:
     """Return the relations from these identities that are strong enough, with weights from 0.05 to 1."""
-    steps = unwrap(view.expand(roots, direction, request.relation_kinds))
+    if request.facts_as_relations:
+        steps = _follow_facts(view, roots, direction)
+    else:
+        steps = unwrap(view.expand(roots, direction, request.relation_kinds))
     selection = np.flatnonzero(steps.weights >= request.min_weight)
     weights = np.clip(steps.weights[selection], 0.05, 1)
     return RelationSteps(steps.rows[selection], steps.origins[selection], steps.ends[selection], weights)
+
+
+def _follow_facts(view: ReadView, entities: Numbers, direction: Direction) -> RelationSteps:
+    """Return a step for each visible fact of these entities: "out" from its subject to its object, "in" the reverse."""
+    near_kind, far_kind = ("SUBJECT", "OBJECT") if direction == "out" else ("OBJECT", "SUBJECT")
+    near = unwrap(view.expand(entities, "in", [near_kind]))
+    facts, indexes = np.unique(near.ends, return_index=True)
+    columns = view.scope.columns
+    far = unwrap(view.expand(facts[columns.column("kind")[facts] == columns.codes.get("Fact", -1)], "out", [far_kind]))
+    pairs = indexes[np.searchsorted(facts, far.origins)]
+    rows = far.rows if direction == "out" else near.rows[pairs]
+    return RelationSteps(rows, near.origins[pairs], far.ends, far.weights)
 
 
 def _count_by_node(view: ReadView, roots: Numbers) -> Numbers:

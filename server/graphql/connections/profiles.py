@@ -1,6 +1,7 @@
 """Build the objects of profiles, and load the field `profile` of entities."""
 
 from collections.abc import Mapping, Sequence
+from typing import cast
 
 from engine.model.state import ItemState
 from engine.profiles import profile as profiles
@@ -8,6 +9,7 @@ from engine.read.lineage import find_source_spans
 from engine.search.prompt_context import format_profile
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
+from server.graphql.types.items import Entity, Fact
 from server.graphql.types.nodes import Passage
 from server.graphql.types.profiles import Profile, ProfileLine, ProfileSection, ProfileSectionKind
 
@@ -25,8 +27,9 @@ def load_profiles(builder: ResponseBuilder, parents: Sequence[ItemState], field:
 def build_profile(builder: ResponseBuilder, profile: profiles.Profile, fields: Sequence[RequestedField]) -> Profile:
     """Return the object of a profile, with the requested fields."""
     lines = _build_lines(builder, profile.lines, nested_fields(fields, "sections", "lines"))
+    (entity,) = builder.items([profile.entity], nested_fields(fields, "entity"))
     return Profile(
-        entity=builder.items([profile.entity], nested_fields(fields, "entity"))[0],
+        entity=cast(Entity, entity),
         sections=[
             ProfileSection(
                 kind=ProfileSectionKind[section.name],
@@ -57,7 +60,7 @@ def _build_lines(
         line.fact.root: ProfileLine(
             text=line.text,
             when=line.when or None,
-            fact=fact,
+            fact=cast(Fact, fact),
             source=sources.get(line.source.target) if line.source else None,
             passage=passages.get(line.fact.root),
         )

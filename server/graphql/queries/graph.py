@@ -1,6 +1,6 @@
 """The fields `graph` and `shortestPaths`: a part of the tenant's graph for a picture, and what connects two items."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from typing import Annotated, Any
 
@@ -9,7 +9,7 @@ import strawberry
 from strawberry.scalars import JSON
 
 from engine.graph_view.layout import Positions
-from engine.graph_view.subgraph import HIDDEN_KINDS, GraphRequest, Subgraph, select_subgraph
+from engine.graph_view.subgraph import HIDDEN_KINDS, MIN_ENTITIES, GraphRequest, Subgraph, select_subgraph
 from engine.lifecycle.insights.groups import find_themes
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import visible_owners
@@ -102,6 +102,7 @@ class GraphNode:
     id: strawberry.ID = field("ID of the item.")
     kind: str = field("Kind of the item.")
     label: str = field(f"Its text in one line of at most {_MAX_LABEL_LENGTH} characters; empty if it has none.")
+    category: str | None = field("Category of the item, such as `person` for an entity; null if it has none.")
     degree: int = field("Number of its relations, also of those that the graph does not contain.")
     theme: int | None = field("Index in `themes` of the theme to which the memory belongs now; null if to none.")
     x: float = field("Horizontal position. Connected nodes are near each other, in a unit that fits their number.")
@@ -112,6 +113,10 @@ class GraphNode:
 class GraphRelation:
     relation_id: strawberry.ID = field("ID of the relation.")
     kind: str = field("Kind of the relation.")
+    fact_id: strawberry.ID | None = field(
+        "With `factsAsRelations`, ID of the fact; `relationId` and `kind` are those of its OBJECT relation. Else null."
+    )
+    label: str | None = field("With `factsAsRelations`, what the fact says, such as `works at` or `sister`; else null.")
     source: int = field("Index in `nodes` of the item at which it starts.")
     target: int = field("Index in `nodes` of the item to which it leads.")
     weight: float = field("Weight, from 0.05 to 1.")
@@ -163,6 +168,13 @@ ItemKinds = Annotated[
         f"{', '.join(HIDDEN_KINDS[:-1])} and {HIDDEN_KINDS[-1]}."
     ),
 ]
+FactsAsRelations = Annotated[
+    bool,
+    strawberry.argument(
+        description="Whether the nodes are entities and the relations are the current facts between them, from subject "
+        f"to object. Other entities fill the graph up to {MIN_ENTITIES} nodes. `kinds` and `relationKinds` don't apply."
+    ),
+]
 MinWeight = Annotated[float, strawberry.argument(description="Minimum weight of the relations.")]
 MaxNodes = Annotated[int, strawberry.argument(description="Maximum number of nodes; at most `requests.graph_nodes`.")]
 MaxRelations = Annotated[
@@ -174,6 +186,7 @@ async def read_graph(
     info: ResolverInfo, around: Around = None, query: Query = None, params: QueryParams = None, hops: Hops = 1,
     kinds: ItemKinds = None, relation_kinds: RelationKinds = None, min_weight: MinWeight = 0.0,
     max_nodes: MaxNodes = DEFAULT_NODES, max_relations: MaxRelations = DEFAULT_RELATIONS,
+    facts_as_relations: FactsAsRelations = False,
     as_of: AsOfArgument = None, valid_at: ValidAt = None, at_least: AtLeast = None,
 ) -> Any:  # fmt: skip
     """Return the strongest part of the tenant's graph, or what is around some items."""
@@ -198,14 +211,14 @@ async def read_graph(
                 seeds = tuple(sorted(_include_theme_memories(view, items)))
             request = GraphRequest(
                 seeds, hops, tuple(kinds or ()), None if relation_kinds is None else tuple(relation_kinds), min_weight,
-                max_nodes, max_relations,
+                max_nodes, max_relations, facts_as_relations,
             )  # fmt: skip
             graph = select_subgraph(view, request)
             positions = np.zeros(len(graph.roots), np.complex128)
             if any(each.name in ("x", "y") for each in nested_fields(fields, "nodes")):
                 owners = visible_owners(context.principal)
                 positions = tenant.graph_layouts.find_positions(owners, request, graph).round(2)
-            return _build_graph(view, graph, positions, fields)
+            return _build_graph(view, graph, positions, fields, _read_facts(view, graph) if facts_as_relations else {})
 
     result = await context.run_on_tenant(work)
     if isinstance(result, Refusal):
@@ -232,7 +245,19 @@ def _include_theme_memories(view: ReadView, items: Sequence[ItemState]) -> set[i
     return {item.root for item in items} | set(members[view.scope.visible_versions(members) > 0].tolist())
 
 
-def _build_graph(view: ReadView, graph: Subgraph, positions: Positions, fields: Sequence[RequestedField]) -> Graph:
+def _read_facts(view: ReadView, graph: Subgraph) -> dict[int, ItemState]:
+    """Return the facts that are the relations of a graph, by row."""
+    facts = view.last_known_items(view.adjacency.column("source")[graph.rows].tolist())
+    return dict(zip(graph.rows.tolist(), facts, strict=True))
+
+
+def _build_graph(
+    view: ReadView,
+    graph: Subgraph,
+    positions: Positions,
+    fields: Sequence[RequestedField],
+    facts: Mapping[int, ItemState],
+) -> Graph:
     names = view.scope.columns.names
     themes, theme_indexes = _read_themes(view, graph.roots.tolist())
     has_relation_ids = any(each.name == "relationId" for each in nested_fields(fields, "relations"))
@@ -242,6 +267,7 @@ def _build_graph(view: ReadView, graph: Subgraph, positions: Positions, fields: 
             id=strawberry.ID(item.id),
             kind=item.kind,
             label=_label(view, item),
+            category=category if isinstance(category := item.properties.get("category"), str) else None,
             degree=degree,
             theme=theme,
             x=place.real,
@@ -257,6 +283,8 @@ def _build_graph(view: ReadView, graph: Subgraph, positions: Positions, fields: 
             GraphRelation(
                 relation_id=strawberry.ID(relations[row].id if relations else ""),
                 kind=names[kind],
+                fact_id=strawberry.ID(facts[row].id) if facts else None,
+                label=_fact_label(facts[row]) if facts else None,
                 source=source,
                 target=target,
                 weight=weight,
@@ -283,6 +311,14 @@ def _label(view: ReadView, item: ItemState) -> str:
     text = str(title or view.catalog.text_of(item.kind, item.properties) or item.properties.get("name") or "")
     line = " ".join(text[: 4 * _MAX_LABEL_LENGTH].split())
     return line if len(line) <= _MAX_LABEL_LENGTH else f"{line[: _MAX_LABEL_LENGTH - 1].rstrip()}…"
+
+
+def _fact_label(fact: ItemState) -> str:
+    """Return the predicate of a fact in words. The qualifier of a relationship says more than its predicate."""
+    predicate, qualifier = (str(fact.properties.get(name) or "") for name in ("predicate", "qualifier"))
+    is_role = qualifier and (fact.properties.get("category") == "relationship" or predicate == "attribute")
+    words = "not" if fact.properties.get("negated") else "", "" if is_role else predicate.replace("_", " "), qualifier
+    return " ".join(" ".join(words).split())[:_MAX_LABEL_LENGTH]
 
 
 def _read_themes(view: ReadView, roots: Sequence[int]) -> tuple[list[GraphTheme], list[int | None]]:

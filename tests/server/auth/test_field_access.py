@@ -173,8 +173,8 @@ ERROR = """__typename ... on MemqlError { problems { code message hint rendered 
 
 DIFF = "addedCount changedCount removedCount rows { difference before after }"
 ITEM_DIFF = "totalCount counts { difference kind count } nodes { difference before { id } after { id } }"
-GRAPH = """nodeTotal relationTotal themes { id label } nodes { id kind label degree theme x y }
-    relations { relationId kind source target weight }"""
+GRAPH = """nodeTotal relationTotal themes { id label } nodes { id kind label category degree theme x y }
+    relations { relationId factId label kind source target weight }"""
 MISTAKES = ("MATCH (m:Memory) FORGET m", "MATCH (n:Nothing) RETURN n")
 
 QUERIES: Mapping[str, Sequence[str]] = {
@@ -351,6 +351,8 @@ QUERIES: Mapping[str, Sequence[str]] = {
         for arguments in (
             "maxNodes: 99",
             "maxNodes: 5, maxRelations: 3",
+            "factsAsRelations: true",
+            'factsAsRelations: true, around: ["%ada", "%oslo", "%private-ada"]',
             'around: ["%tea", "%private-recipe"]',
             'around: ["%office"], hops: 2, kinds: ["Memory", "Event", "Entity"], minWeight: 0.5',
             'query: "MATCH (m:Memory) RETURN m", hops: 0, relationKinds: ["ABOUT", "SUPPORTS"]',
@@ -650,6 +652,7 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
         "catalog",
         "position",
         "me",
+        "profile",
         "tenants",
         "consolidation",
         "operations",

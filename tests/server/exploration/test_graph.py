@@ -122,3 +122,45 @@ async def test_paths_equal_those_of_memql(caller: Any, seed: int) -> None:
         memql = "query ($q: String!, $p: JSON) { memql(query: $q, params: $p) { ... on MemqlResult { rows } } }"
         rows = (await caller.ask(memql, None, q=query, p={"a": start, "b": end}))["memql"]["rows"]
         assert sorted([item["id"] for item in path["items"]] for path in paths) == sorted(row[0] for row in rows)
+
+
+FACT_GRAPH = """
+    query ($around: [ID!], $maxNodes: Int! = 99) {
+        graph(factsAsRelations: true, around: $around, maxNodes: $maxNodes) {
+            nodes { label category x y } relations { label factId source target }
+        }
+    }
+"""
+
+
+async def test_graph_of_facts_has_entities_and_their_current_facts(caller: Any) -> None:
+    """Its nodes keep a distance, and it has no fact that the caller may not see."""
+    ids = {
+        name: (await caller.do("rememberEntity", name=name, category="person", domain="ORGANIZATION"))["ids"][0]
+        for name in ("Ada", "Mina", "Porto", "Lisbon", "Tom")
+    }
+    bob = caller.acting_as(Principal("bob"))
+    for writer, subject, predicate, object_, fields in (
+        (bob, "Ada", "lives_in", "Porto", {"validFrom": "2020-01-01T00:00:00Z"}),
+        (bob, "Ada", "lives_in", "Lisbon", {}),
+        (bob, "Ada", "family", "Mina", {"qualifier": "sister"}),
+        (bob, "Mina", "likes", "Tom", {"negated": True}),
+        (caller, "Tom", "visits", "Porto", {}),
+    ):
+        ends = {"subject": {"id": ids[subject]}, "objectEntity": {"id": ids[object_]}}
+        await writer.do("rememberFact", predicate=predicate, **ends, **fields)
+
+    async def read_facts(**variables: Any) -> list[str]:
+        graph = (await bob.ask(FACT_GRAPH, None, **variables))["graph"]
+        names = [node["label"] for node in graph["nodes"]]
+        return [f"{names[each['source']]} {each['label']} {names[each['target']]}" for each in graph["relations"]]
+
+    assert await read_facts() == ["Ada lives in Lisbon", "Ada sister Mina", "Mina not likes Tom"]
+    assert await read_facts(around=[ids["Tom"]]) == ["Mina not likes Tom"]
+    assert await read_facts(maxNodes=2) == ["Ada sister Mina"]
+    graph = (await bob.ask(FACT_GRAPH))["graph"]
+    assert [node["category"] for node in graph["nodes"]] == ["person"] * len(ids)
+    assert all(relation["factId"].startswith("fact_") for relation in graph["relations"])
+    places = [complex(node["x"], node["y"]) for node in graph["nodes"]]
+    distances = [abs(one - other) for one, other in itertools.combinations(places, 2)]
+    assert max(distances) < 4 * min(distances)
