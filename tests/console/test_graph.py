@@ -1,10 +1,33 @@
-"""The page Graph: expand and collapse items, and find a path between two."""
+"""The page Graph: entities and facts, expand and collapse items, and find a path between two."""
 
 import re
+import time
 
 from playwright.sync_api import Page, expect
 
+from tests.console.api import write
 from tests.harness.accessibility import find_violations
+from tests.harness.servers.server_process import ServerProcess
+
+RECORD_LABELS = """
+    window.labels = [];
+    const { clearRect, fillText } = CanvasRenderingContext2D.prototype;
+    CanvasRenderingContext2D.prototype.clearRect = function (...values) {
+        if (this.canvas.className === "sigma-labels") window.labels = [];
+        clearRect.apply(this, values);
+    };
+    CanvasRenderingContext2D.prototype.fillText = function (text, ...values) {
+        const { a, b, e, f } = this.getTransform(), half = this.measureText(text).width / 2;
+        const points = Array.from({ length: half }, (_, n) => [e + a * (2 * n - half), f + b * (2 * n - half)]);
+        if (this.canvas.className === "sigma-labels") window.labels.push({ text, points });
+        fillText.call(this, text, ...values);
+    };
+"""
+"""Keeps the texts in the picture, each with points along its middle line."""
+MIN_LABEL_DISTANCE = """
+    Math.min(...labels.flatMap((one, index) => labels.slice(0, index).map((other) =>
+        Math.min(...one.points.flatMap(([x, y]) => other.points.map(([u, v]) => Math.hypot(x - u, y - v)))))))
+"""
 
 
 def select_item(page: Page, name: str) -> None:
@@ -13,12 +36,40 @@ def select_item(page: Page, name: str) -> None:
     page.get_by_role("button", name=name, exact=True).click()
 
 
+def test_graph_opens_on_entities_and_named_facts(page: Page, example_server: ServerProcess) -> None:
+    """No label covers another. An entity shows its profile, here and on its page, and its memories on request."""
+    names = [f"Member of the harbour choir {number}" for number in range(20)]
+    conductor = write(example_server, "rememberEntity", name="Odile Varga", category="person")["ids"][0]
+    for name in names:
+        member = write(example_server, "rememberEntity", name=name)["ids"][0]
+        write(example_server, "rememberFact", subject={"id": conductor}, predicate="meets", objectEntity={"id": member})
+    page.add_init_script(RECORD_LABELS)
+    page.goto("/graph?tenant=demo")
+    expect(page.locator("footer")).to_contain_text("facts between them")
+    assert find_violations(page) == []
+
+    page.goto(f"/graph?tenant=demo&show=facts&around={conductor}")
+    expect(page.locator("footer")).to_contain_text("21 entities, 20 facts between them")
+    deadline = time.monotonic() + 30
+    while not (texts := page.evaluate("labels.map(({ text }) => text)")) and time.monotonic() < deadline:
+        page.wait_for_timeout(50)
+    assert {"Odile Varga", "meets"} < set(texts)
+    assert page.evaluate(MIN_LABEL_DISTANCE) >= 9, "more than half of the height of a label"
+
+    page.goto(f"{page.url}&view=table")
+    select_item(page, "Odile Varga")
+    expect(page.get_by_role("complementary")).to_contain_text(f"Odile Varga meets {names[-1]}")
+    page.get_by_role("button", name="Show its memories").click()
+    expect(page.locator("footer")).to_contain_text("21 items, 20 relations")
+    page.get_by_role("complementary").get_by_role("link", name="Odile Varga").click()
+    expect(page.get_by_role("main").get_by_role("heading", level=2).first).to_have_text("Profile")
+    expect(page.get_by_role("banner").first).to_contain_text(re.compile(r"MemQL.*demo"))
+    assert find_violations(page) == []
+
+
 def test_graph_shows_neighbours_and_hides_them(page: Page) -> None:
     """Their number is shown first, each step is in the address, and Undo returns to the step before."""
-    page.goto("/graph?tenant=demo")
-    expect(page.get_by_role("application", name="connected items")).to_be_visible()
-    assert find_violations(page) == []
-    page.goto("/graph?tenant=demo&view=table")
+    page.goto("/graph?tenant=demo&show=items&view=table")
     select_item(page, "Pump Two")
     expect(page.get_by_role("table", name="Relations")).to_contain_text("← mentions Memories")
     page.get_by_role("button", name=re.compile(r"Show its \d+ relations")).click()
@@ -31,7 +82,7 @@ def test_graph_shows_neighbours_and_hides_them(page: Page) -> None:
 
 def test_picture_is_walked_by_keyboard(page: Page) -> None:
     """Each item is announced, and Undo isn't filled with them."""
-    page.goto("/graph?tenant=demo")
+    page.goto("/graph?tenant=demo&show=items")
     picture = page.get_by_role("application", name="connected items")
     picture.focus()
     expect(page.get_by_text("Arrows: next item")).to_be_visible()
@@ -52,7 +103,7 @@ def test_picture_is_walked_by_keyboard(page: Page) -> None:
 
 
 def test_path_connects_two_items(page: Page) -> None:
-    page.goto("/graph?tenant=demo&view=table")
+    page.goto("/graph?tenant=demo&show=items&view=table")
     select_item(page, "Pump Two")
     page.get_by_role("button", name="Find a path from here").click()
     select_item(page, "Jem Talwar")

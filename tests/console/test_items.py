@@ -88,7 +88,7 @@ def test_an_entity_shows_its_facts_over_time(page: Page, example_server: ServerP
             validFrom=f"{year}-01-01",
         )  # fmt: skip
     page.goto(f"/item/{iris}?tenant=demo")
-    facts = page.get_by_role("definition")
+    facts = page.locator("section", has=page.get_by_role("heading", name="What is known")).get_by_role("definition")
     expect(facts.filter(has_text="Hull")).to_contain_text("Jan 1, 2024")
     expect(facts.filter(has_text="Leith")).to_contain_text("now")
     assert find_violations(page) == []

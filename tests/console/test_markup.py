@@ -28,6 +28,7 @@ def items(example_server: ServerProcess) -> dict[str, str]:
         example_server, "remember", text=MARKUP, author=LINK, category=MARKUP, tags=[MARKUP], links=links,
         externalKey=LINK, reason=MARKUP, **marked,
     )["ids"]  # fmt: skip
+    write(example_server, "rememberFact", subject={"id": entity}, predicate="likes", object=MARKUP, links=links[1:])
     (task,) = write(example_server, "rememberTask", title=MARKUP, description=LINK, assignee=MARKUP, **marked)["ids"]
     return {"event": event, "entity": entity, "memory": memory, "task": task}
 

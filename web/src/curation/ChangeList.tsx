@@ -1,6 +1,6 @@
 import type { ReactNode } from "react";
 import type { ChangedNodeFragment } from "../api/operations";
-import { itemText } from "../domain/kinds";
+import { itemTitle } from "../domain/kinds";
 import { ItemLink } from "../ui/Item";
 import styles from "./curation.module.css";
 
@@ -35,7 +35,7 @@ export function ChangedNode({ node }: { node: ChangedNodeFragment }) {
   if (!("relationKind" in node)) return <ItemLink item={node} />;
   return (
     <span className={styles.relation}>
-      {itemText(node.source)} <code>{node.relationKind}</code> {itemText(node.target)}
+      {itemTitle(node.source)} <code>{node.relationKind}</code> {itemTitle(node.target)}
     </span>
   );
 }

@@ -1,5 +1,5 @@
 import type { ItemSummaryFragment } from "../api/operations";
-import { itemText } from "../domain/kinds";
+import { itemTitle } from "../domain/kinds";
 import { Checkbox } from "../ui/Field";
 import styles from "./curation.module.css";
 
@@ -25,7 +25,7 @@ export function ItemChoices({ legend, items, chosen, onChange }: ItemChoicesProp
       <legend>{legend}</legend>
       {items.map(({ key, item }) => (
         <Checkbox key={key} isSelected={chosen.has(key)} onChange={(isChosen) => toggle(key, isChosen)}>
-          {itemText(item)}
+          {itemTitle(item)}
         </Checkbox>
       ))}
     </fieldset>

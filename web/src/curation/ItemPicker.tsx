@@ -2,7 +2,7 @@ import { useEffect, useState } from "react";
 import { ComboBox, Input, Label, ListBox, ListBoxItem, Popover } from "react-aria-components";
 import { useRead } from "../api/hooks";
 import { FindItems, type FindItemsQuery, type ItemSummaryFragment } from "../api/operations";
-import { itemText, KINDS } from "../domain/kinds";
+import { itemTitle, KINDS } from "../domain/kinds";
 import { Button } from "../ui/Button";
 import controls from "../ui/controls.module.css";
 import { ItemLink, KindMark } from "../ui/Item";
@@ -78,11 +78,11 @@ export function ItemPicker({
           {(item) => (
             <ListBoxItem
               id={item.id}
-              textValue={itemText(item)}
+              textValue={itemTitle(item)}
               className={`${controls.option} ${styles.option}`}
             >
               <KindMark kind={item.kind} />
-              <span>{itemText(item)}</span>
+              <span>{itemTitle(item)}</span>
             </ListBoxItem>
           )}
         </ListBox>

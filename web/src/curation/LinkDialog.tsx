@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { useRead } from "../api/hooks";
 import { RelationKinds, type ItemSummaryFragment } from "../api/operations";
-import { itemText } from "../domain/kinds";
+import { itemTitle } from "../domain/kinds";
 import { Checkbox, Select } from "../ui/Field";
 import { ItemPicker } from "./ItemPicker";
 import type { ItemDialogProps } from "./ItemActions";
@@ -44,7 +44,7 @@ export function LinkDialog({ item, onClose }: ItemDialogProps) {
       </Checkbox>
       {source && target && (
         <p className={styles.preview}>
-          “{itemText(source)}” <strong>{descriptions[kind]}</strong> “{itemText(target)}”
+          “{itemTitle(source)}” <strong>{descriptions[kind]}</strong> “{itemTitle(target)}”
         </p>
       )}
     </WriteDialog>

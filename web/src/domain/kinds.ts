@@ -29,7 +29,12 @@ export function kindStyle(kind: string): KindStyle {
   return KINDS[kind] ?? { plural: kind, letter: kind.charAt(0).toUpperCase(), color: "--kind-other" };
 }
 
-/** Return the text that stands for an item in lists; its id if it has none. */
+/** Return what stands for an item in lists: the title of a theme, else its text. */
+export function itemTitle(item: ItemSummaryFragment): string {
+  return (item.__typename === "Insight" && item.title) || itemText(item);
+}
+
+/** Return the text of an item; its id if it has none. */
 export function itemText(item: ItemSummaryFragment): string {
   if (item.erased) return "Erased";
   switch (item.__typename) {

@@ -1,7 +1,7 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
 import type { ItemSummaryFragment } from "../api/operations";
-import { itemText, kindStyle } from "../domain/kinds";
+import { itemTitle, kindStyle } from "../domain/kinds";
 import { Time } from "./Time";
 import styles from "./item.module.css";
 
@@ -26,7 +26,7 @@ export function ItemLink({ item, children }: { item: ItemSummaryFragment; childr
   return (
     <Link to="/item/$id" params={{ id: item.id }} className={styles.link}>
       <KindMark kind={item.kind} />
-      <span>{children ?? itemText(item)}</span>
+      <span>{children ?? itemTitle(item)}</span>
     </Link>
   );
 }

@@ -1,6 +1,6 @@
 import type { AuditLineFragment, ChangedNodeFragment } from "../../api/operations";
 import { mainChange } from "../../domain/auditSubject";
-import { itemText } from "../../domain/kinds";
+import { itemTitle } from "../../domain/kinds";
 import { KindMark } from "../../ui/Item";
 import { Time } from "../../ui/Time";
 import { AuditDetails } from "./AuditDetails";
@@ -48,12 +48,12 @@ function Subject({ node }: { node: ChangedNodeFragment }) {
   if ("relationKind" in node)
     return (
       <>
-        {itemText(node.source)} <code>{node.relationKind}</code> {itemText(node.target)}
+        {itemTitle(node.source)} <code>{node.relationKind}</code> {itemTitle(node.target)}
       </>
     );
   return (
     <>
-      <KindMark kind={node.kind} /> {itemText(node)}
+      <KindMark kind={node.kind} /> {itemTitle(node)}
     </>
   );
 }

@@ -3,21 +3,25 @@ import { Maximize, Minus, Plus } from "lucide-react";
 import { useEffect, useEffectEvent, useId, useRef, type KeyboardEvent } from "react";
 import Sigma from "sigma";
 import {
+  createEdgeArrowProgram,
   EdgeLineProgram,
   EdgeRectangleProgram,
   type NodeHoverDrawingFunction,
-  type NodeLabelDrawingFunction,
 } from "sigma/rendering";
 import type { GraphViewQuery } from "../../api/operations";
 import { Button } from "../../ui/Button";
 import { handleCanvasKey } from "./canvasKeys";
 import { fade, resolveColors, useColorScheme } from "./colors";
+import { mergeRelations } from "./edges";
 import styles from "./graph.module.css";
+import { drawLabels } from "./labels";
 import { enablePinning, type Pins } from "./pinning";
 import { text } from "./text";
 
 interface GraphCanvasProps {
   graph: GraphViewQuery["graph"];
+  /** Whether the relations are facts, which have a direction and a name. */
+  hasFacts: boolean;
   /** A CSS colour for each node. */
   colors: readonly string[];
   selected?: string;
@@ -31,15 +35,32 @@ interface GraphCanvasProps {
 }
 
 const MAX_LABEL = 40;
-/** More labels than these would cover each other. */
-const MAX_MARKED_LABELS = 12;
+/** How much wider than high a graph of facts is drawn at least and at most, to fill the window. */
+const [MIN_STRETCH, MAX_STRETCH] = [0.7, 1.7];
 /** More relations than these are thin and translucent, so that one sees where there are many, and they are drawn soon. */
 const MAX_THICK_RELATIONS = 3000;
 const THIN_OPACITY = 0.15;
-const THEME_COLORS = ["var(--text)", "var(--surface)", "var(--line)", "var(--line-strong)"] as const;
+const ARROW_OPACITY = 0.55;
+const ARROW_PROGRAM = createEdgeArrowProgram({ lengthToThicknessRatio: 4, widenessToThicknessRatio: 3.5 });
+const THEME_COLORS = [
+  "var(--text)",
+  "var(--surface)",
+  "var(--line)",
+  "var(--line-strong)",
+  "var(--muted)",
+] as const;
 
 /** The picture of a graph. Its positions are those of the server, so that the same items are always at the same place. */
-export function GraphCanvas({ graph, colors, selected, marked, onSelect, onMove, onOpen }: GraphCanvasProps) {
+export function GraphCanvas({
+  graph,
+  hasFacts,
+  colors,
+  selected,
+  marked,
+  onSelect,
+  onMove,
+  onOpen,
+}: GraphCanvasProps) {
   const keysId = useId();
   const container = useRef<HTMLDivElement>(null);
   const renderer = useRef<Sigma>(null);
@@ -51,16 +72,12 @@ export function GraphCanvas({ graph, colors, selected, marked, onSelect, onMove,
     if (!container.current) return;
     const sigma = new Sigma(new MultiDirectedGraph(), container.current, {
       allowInvalidContainer: true,
-      hideEdgesOnMove: true,
-      hideLabelsOnMove: true,
-      // A label is about this wide: they rarely cover each other.
-      labelGridCellSize: 220,
-      labelDensity: 1,
-      labelRenderedSizeThreshold: 0,
+      renderLabels: false,
+      stagePadding: 40,
       labelSize: 12,
       labelFont: getComputedStyle(document.body).fontFamily,
       zIndex: true,
-      edgeProgramClasses: { thick: EdgeRectangleProgram, thin: EdgeLineProgram },
+      edgeProgramClasses: { thick: EdgeRectangleProgram, thin: EdgeLineProgram, arrow: ARROW_PROGRAM },
     });
     sigma.on("clickNode", ({ node }) => {
       select(node);
@@ -83,17 +100,23 @@ export function GraphCanvas({ graph, colors, selected, marked, onSelect, onMove,
     const theme = resolveColors(THEME_COLORS);
     const color = (name: (typeof THEME_COLORS)[number]) => theme.get(name) ?? "";
     const isMarked = (id: string) => marked.size === 0 || marked.has(id);
-    const hasLabels = marked.size <= MAX_MARKED_LABELS;
     const weakColors = {
       thick: color("var(--line)"),
+      arrow: marked.size ? color("var(--line)") : fade(color("var(--line-strong)"), ARROW_OPACITY),
       thin: fade(color("var(--line-strong)"), marked.size ? THIN_OPACITY / 4 : THIN_OPACITY),
     };
+    const labelColors = {
+      background: color("var(--surface)"),
+      node: color("var(--text)"),
+      relation: color("var(--muted)"),
+    };
+    const draw = () => drawLabels(sigma, labelColors);
+    sigma.on("afterRender", draw);
     sigma.setSettings({
-      defaultDrawNodeLabel: drawLabel(color("var(--surface)"), color("var(--text)")),
       defaultDrawNodeHover: drawHover(color("var(--surface)"), color("var(--text)")),
       nodeReducer: (id, data) =>
         isMarked(id)
-          ? { ...data, highlighted: id === selected, forceLabel: hasLabels && marked.has(id), zIndex: 1 }
+          ? { ...data, highlighted: id === selected, zIndex: 1 }
           : { ...data, color: color("var(--line)"), label: null, zIndex: 0 },
       edgeReducer: (edge, data) => {
         const isStrong = marked.size > 0 && sigma.getGraph().extremities(edge).every(isMarked);
@@ -101,28 +124,31 @@ export function GraphCanvas({ graph, colors, selected, marked, onSelect, onMove,
           ...data,
           color: isStrong ? color("var(--line-strong)") : weakColors[data.type as keyof typeof weakColors],
           zIndex: Number(isStrong),
+          ...(marked.size > 0 && !isStrong && { label: null }),
         };
       },
     });
+    return () => void sigma.off("afterRender", draw);
   }, [selected, marked, scheme]);
 
   useEffect(() => {
     const theme = resolveColors(colors);
     // The more items there are, the smaller each is: 60 % of its size among 500, and 37 % among 5,000.
     const scale = Math.min(1, 2.4 / graph.nodes.length ** 0.22);
+    const stretch = hasFacts ? Math.min(Math.max(innerWidth / innerHeight, MIN_STRETCH), MAX_STRETCH) : 1;
     const drawing = new MultiDirectedGraph();
     graph.nodes.forEach(({ id, x, y, label, degree }, index) => {
-      const size = scale * Math.min(2 + Math.sqrt(degree), 14);
-      const place = pins.current.get(id) ?? { x, y };
+      const size = scale * Math.min((hasFacts ? 4 : 2) + Math.sqrt(degree), 14);
+      const place = pins.current.get(id) ?? { x: x * stretch, y };
       drawing.addNode(id, { ...place, label: shorten(label), size, color: theme.get(colors[index] ?? "") });
     });
-    const type = graph.relations.length > MAX_THICK_RELATIONS ? "thin" : "thick";
-    for (const { source, target, weight } of graph.relations) {
-      const attributes = { type, size: 0.4 + 1.6 * weight };
+    const type = graph.relations.length > MAX_THICK_RELATIONS ? "thin" : hasFacts ? "arrow" : "thick";
+    for (const { source, target, weight, label } of mergeRelations(graph.relations)) {
+      const attributes = { type, size: 0.4 + 1.6 * weight, label: label && shorten(label) };
       drawing.addDirectedEdge(graph.nodes[source]?.id, graph.nodes[target]?.id, attributes);
     }
-    renderer.current?.setCustomBBox(null).setGraph(drawing);
-  }, [graph, colors, scheme]);
+    renderer.current?.setSetting("hideEdgesOnMove", !hasFacts).setCustomBBox(null).setGraph(drawing);
+  }, [graph, hasFacts, colors, scheme]);
 
   function handleKey(event: KeyboardEvent) {
     const sigma = renderer.current;
@@ -163,27 +189,15 @@ export function GraphCanvas({ graph, colors, selected, marked, onSelect, onMove,
   );
 }
 
-/** Return a function that draws a label that can be read on top of relations. */
-function drawLabel(background: string, foreground: string): NodeLabelDrawingFunction {
-  return (context, { x, y, size, label }, { labelSize, labelFont }) => {
-    if (!label) return;
-    context.font = `${String(labelSize)}px ${labelFont}`;
-    context.lineJoin = "round";
-    context.lineWidth = 4;
-    context.strokeStyle = background;
-    context.strokeText(label, x + size + 4, y + labelSize / 3);
-    context.fillStyle = foreground;
-    context.fillText(label, x + size + 4, y + labelSize / 3);
-  };
-}
-
-/** Return a function that draws a node with its label above all others. */
+/** Return a function that draws a node above all others, with its label: there may be no space for that otherwise. The
+ * selected node has its label already. */
 function drawHover(background: string, foreground: string): NodeHoverDrawingFunction {
-  return (context, { x, y, size, color, label }, { labelSize, labelFont }) => {
+  return (context, { x, y, size, color, ...node }, { labelSize, labelFont }) => {
+    const label = node.highlighted ? "" : node.label;
     context.font = `${String(labelSize)}px ${labelFont}`;
     const width = label ? context.measureText(label).width + 8 : 0;
     context.fillStyle = background;
-    context.fillRect(x, y - labelSize / 2 - 4, size + width + 4, labelSize + 8);
+    if (label) context.fillRect(x, y - labelSize / 2 - 4, size + width + 4, labelSize + 8);
     context.beginPath();
     context.arc(x, y, size + 3, 0, 2 * Math.PI);
     context.fillStyle = foreground;

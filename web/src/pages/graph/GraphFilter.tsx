@@ -6,7 +6,7 @@ import { Button } from "../../ui/Button";
 import { Checkbox, Select } from "../../ui/Field";
 import { Popover } from "../../ui/Overlay";
 import styles from "./graph.module.css";
-import { DEFAULT_SIZE, fromList, toList, type GraphSearch } from "./search";
+import { fromList, graphSize, toList, type GraphSearch } from "./search";
 import { text } from "./text";
 
 const HIDDEN_KINDS = ["Event", "Stream", "SavedQuery", "RetentionRule", "ConsolidationRun"];
@@ -67,13 +67,25 @@ export function GraphFilter({ search, onChange }: GraphFilterProps) {
         value={String(search.minWeight ?? 0) as keyof typeof text.weights}
         onChange={(value) => onChange({ minWeight: Number(value) || undefined })}
       />
-      <Select
-        label={text.maxNodes}
-        options={text.sizes}
-        value={String(search.size ?? DEFAULT_SIZE) as keyof typeof text.sizes}
-        onChange={(value) => onChange({ size: Number(value) })}
-      />
+      <SizeSelect search={search} onChange={onChange} />
     </Popover>
+  );
+}
+
+/** How many items the graph has at most. */
+export function SizeSelect({
+  search,
+  onChange,
+  isLabelHidden,
+}: GraphFilterProps & { isLabelHidden?: boolean }) {
+  return (
+    <Select
+      label={text.maxNodes}
+      isLabelHidden={isLabelHidden}
+      options={text.sizes}
+      value={String(graphSize(search)) as keyof typeof text.sizes}
+      onChange={(value) => onChange({ size: Number(value) })}
+    />
   );
 }
 

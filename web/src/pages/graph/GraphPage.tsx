@@ -9,24 +9,40 @@ import { Select } from "../../ui/Field";
 import { Page } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
 import { colorNodes } from "./colors";
+import { EntityPanel } from "./EntityPanel";
 import { GraphCanvas } from "./GraphCanvas";
-import { GraphFilter } from "./GraphFilter";
+import { GraphFilter, SizeSelect } from "./GraphFilter";
 import { GraphTable } from "./GraphTable";
 import { NodePanel } from "./NodePanel";
 import { PathPanel } from "./PathPanel";
-import { graphVariables, isFiltered, toggleExpanded, toList, type GraphSearch } from "./search";
+import {
+  graphVariables,
+  isFiltered,
+  parseGraphSearch,
+  pathVariables,
+  showsFacts,
+  toggleExpanded,
+  toList,
+  type GraphSearch,
+} from "./search";
 import styles from "./graph.module.css";
 import { text } from "./text";
 
-/** How items are connected: the strongest part of the tenant, or what is around some of them. */
+/** Entities and the facts between them or, on request, all items: the strongest part of the tenant, or what is around
+ * some of them. */
 export function GraphPage() {
   const search = useSearch({ from: "/graph" });
   const navigate = useNavigate({ from: "/graph" });
   const router = useRouter();
   const readTime = useReadTime();
   const read = useRead(GraphView, { ...graphVariables(search), ...readTime });
+  const hasFacts = showsFacts(search);
+  const content = hasFacts ? "facts" : "items";
   const show = (change: Partial<GraphSearch>, replace = false) =>
-    void navigate({ search: { ...search, ...change }, replace });
+    void navigate({ search: { ...search, show: content, ...change }, replace });
+  // Filters and selections of one content mean nothing in the other.
+  const showContent = (selected: GraphSearch["show"]) =>
+    show({ ...parseGraphSearch({}), show: selected, view: search.view });
   return (
     <Page
       title={text.title}
@@ -42,12 +58,23 @@ export function GraphPage() {
             </>
           )}
           <Select
-            label={text.color}
+            label={text.content}
             isLabelHidden
-            options={text.colors}
-            value={search.color ?? "kind"}
-            onChange={(color) => show({ color: color === "theme" ? color : undefined })}
+            options={text.contents}
+            value={content}
+            onChange={showContent}
           />
+          {hasFacts ? (
+            <SizeSelect search={search} onChange={show} isLabelHidden />
+          ) : (
+            <Select
+              label={text.color}
+              isLabelHidden
+              options={text.colors}
+              value={search.color ?? "kind"}
+              onChange={(color) => show({ color: color === "theme" ? color : undefined })}
+            />
+          )}
           <Select
             label={text.title}
             isLabelHidden
@@ -55,13 +82,18 @@ export function GraphPage() {
             value={search.view ?? "picture"}
             onChange={(view) => show({ view: view === "table" ? view : undefined })}
           />
-          <GraphFilter search={search} onChange={show} />
+          {!hasFacts && <GraphFilter search={search} onChange={show} />}
         </>
       }
     >
       <Loaded read={read} lines={12}>
         {({ graph }) =>
-          graph.nodes.length === 0 ? (
+          graph.nodes.length === 0 && hasFacts && !search.around ? (
+            <Empty title={text.noEntities}>
+              <p>{text.noEntitiesHint}</p>
+              <Button onPress={() => showContent("items")}>{text.showItems}</Button>
+            </Empty>
+          ) : graph.nodes.length === 0 ? (
             <Empty title={text.empty}>
               <p>{isFiltered(search) ? text.emptyHint : text.emptyTenantHint}</p>
               {isFiltered(search) && (
@@ -86,8 +118,10 @@ interface GraphContentProps {
 
 function GraphContent({ graph, search, show }: GraphContentProps) {
   const { node, from, to } = search;
-  const { legend, colors } = useMemo(() => colorNodes(graph, search.color ?? "kind"), [graph, search.color]);
-  const ends = { from: from ?? "", to: to ?? "" };
+  const hasFacts = showsFacts(search);
+  const colorBy = hasFacts ? "category" : (search.color ?? "kind");
+  const { legend, colors } = useMemo(() => colorNodes(graph, colorBy), [graph, colorBy]);
+  const ends = { from: from ?? "", to: to ?? "", ...pathVariables(search) };
   const path = useRead(GraphPath, { ...ends, ...useReadTime() }, { isEnabled: Boolean(from && to) });
   const pathItems = from && to ? path.data?.shortestPaths[0]?.items : undefined;
   const marked = useMemo(
@@ -100,14 +134,24 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
   const select = (id: string | undefined) => (isChoosingEnd && id ? show({ to: id }) : move(id));
   const open = (id: string) =>
     isChoosingEnd ? select(id) : void navigate({ to: "/item/$id", params: { id } });
+  const panel = node && {
+    id: node,
+    isExpanded: search.hops !== 0 && toList(search.around).includes(node),
+    onToggle: () => show(toggleExpanded(search, node)),
+    onStartPath: () => show({ from: node }),
+    onClose: () => move(undefined),
+  };
+  const showMemories = () => show({ show: "items", around: node, hops: undefined, size: undefined });
+  const describeSize = hasFacts ? text.factsSize : text.size;
   return (
     <>
       <div className={styles.content}>
         {search.view === "table" ? (
-          <GraphTable graph={graph} selected={node} onSelect={select} />
+          <GraphTable graph={graph} hasFacts={hasFacts} selected={node} onSelect={select} />
         ) : (
           <GraphCanvas
             graph={graph}
+            hasFacts={hasFacts}
             colors={colors}
             selected={node}
             marked={marked}
@@ -126,15 +170,8 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
                 onCancel={() => show({ from: undefined, to: undefined })}
               />
             ) : (
-              node && (
-                <NodePanel
-                  id={node}
-                  isExpanded={!search.hops && search.hops !== 0 && toList(search.around).includes(node)}
-                  onToggle={() => show(toggleExpanded(search, node))}
-                  onStartPath={() => show({ from: node })}
-                  onClose={() => move(undefined)}
-                />
-              )
+              panel &&
+              (hasFacts ? <EntityPanel {...panel} onShowMemories={showMemories} /> : <NodePanel {...panel} />)
             )}
           </aside>
         )}
@@ -146,7 +183,7 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
           </span>
         ))}
         <span className={styles.size}>
-          {text.size(graph.nodes.length, graph.nodeTotal, graph.relations.length, graph.relationTotal)}
+          {describeSize(graph.nodes.length, graph.nodeTotal, graph.relations.length, graph.relationTotal)}
         </span>
       </footer>
     </>

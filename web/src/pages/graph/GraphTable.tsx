@@ -10,12 +10,14 @@ const PAGE = 100;
 
 interface GraphTableProps {
   graph: GraphViewQuery["graph"];
+  /** Whether the relations are facts, which the table then lists. */
+  hasFacts: boolean;
   selected?: string;
   onSelect: (id: string) => void;
 }
 
 /** The items of the graph as a table, the most connected ones first. */
-export function GraphTable({ graph, selected, onSelect }: GraphTableProps) {
+export function GraphTable({ graph, hasFacts, selected, onSelect }: GraphTableProps) {
   const [query, setQuery] = useState("");
   const [length, setLength] = useState(PAGE);
   const words = query.toLowerCase();
@@ -31,7 +33,7 @@ export function GraphTable({ graph, selected, onSelect }: GraphTableProps) {
             <th>{text.columns.kind}</th>
             <th>{text.columns.label}</th>
             <th>{text.columns.degree}</th>
-            <th>{text.columns.theme}</th>
+            <th>{hasFacts ? text.columns.facts : text.columns.theme}</th>
           </tr>
         </thead>
         <tbody>
@@ -46,7 +48,7 @@ export function GraphTable({ graph, selected, onSelect }: GraphTableProps) {
                 </button>
               </td>
               <td>{node.degree.toLocaleString()}</td>
-              <td>{node.theme === null ? "" : graph.themes[node.theme]?.label}</td>
+              <td>{hasFacts ? describeFacts(graph, node.id) : graph.themes[node.theme ?? -1]?.label}</td>
             </tr>
           ))}
         </tbody>
@@ -54,4 +56,12 @@ export function GraphTable({ graph, selected, onSelect }: GraphTableProps) {
       {nodes.length > length && <Button onPress={() => setLength(length + PAGE)}>{text.more}</Button>}
     </div>
   );
+}
+
+/** Return the relations that start at an entity in words: "works at Norvik; sister Mina". */
+function describeFacts({ nodes, relations }: GraphViewQuery["graph"], id: string): string {
+  return relations
+    .filter(({ source }) => nodes[source]?.id === id)
+    .map(({ label, target }) => [label, nodes[target]?.label].join(" "))
+    .join("; ");
 }

@@ -10,7 +10,7 @@ import { relationName } from "./GraphFilter";
 import styles from "./graph.module.css";
 import { text } from "./text";
 
-interface NodePanelProps {
+export interface NodePanelProps {
   id: string;
   isExpanded: boolean;
   onToggle: () => void;

@@ -14,23 +14,47 @@ export interface LegendEntry {
 
 const MAX_THEMES = 10;
 const OTHER = "--kind-other";
+const CATEGORY_COLORS = new Map([
+  ["person", "--kind-entity"],
+  ["agent", "--kind-proposal"],
+  ["place", "--kind-goal"],
+  ["organization", "--kind-memory"],
+  ["product", "--kind-insight"],
+  ["work", "--kind-fact"],
+  ["event", "--kind-task"],
+]);
 
 /** Return the colours of a graph's nodes, and what they mean, the most frequent first. */
-export function colorNodes(graph: Graph, by: "kind" | "theme"): { legend: LegendEntry[]; colors: string[] } {
-  const keys = graph.nodes.map((node) => (by === "kind" ? node.kind : String(node.theme ?? "")));
+export function colorNodes(
+  graph: Graph,
+  by: "kind" | "theme" | "category",
+): { legend: LegendEntry[]; colors: string[] } {
+  const keys = graph.nodes.map((node) => String(node[by] ?? ""));
   const counts = new Map<string, number>();
   for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1);
   const frequent = [...counts.keys()].sort((a, b) => (counts.get(b) ?? 0) - (counts.get(a) ?? 0));
   const legend =
     by === "kind"
       ? frequent.map((kind) => ({ key: kind, label: kind, color: `var(${kindStyle(kind).color})` }))
-      : themeLegend(
-          graph,
-          frequent.filter((key) => key !== ""),
-          counts.has(""),
-        );
+      : by === "category"
+        ? categoryLegend(frequent)
+        : themeLegend(
+            graph,
+            frequent.filter((key) => key !== ""),
+            counts.has(""),
+          );
   const byKey = new Map(legend.map(({ key, color }) => [key, color]));
   return { legend, colors: keys.map((key) => byKey.get(key) ?? `var(${OTHER})`) };
+}
+
+/** Categories are free text: those without a colour of their own share one entry. */
+function categoryLegend(keys: string[]): LegendEntry[] {
+  const known = keys.flatMap((key) => {
+    const color = CATEGORY_COLORS.get(key);
+    return color ? [{ key, label: key, color: `var(${color})` }] : [];
+  });
+  const others = { key: "", label: text.otherCategories, color: `var(${OTHER})` };
+  return known.length < keys.length ? [...known, others] : known;
 }
 
 function themeLegend(graph: Graph, keys: string[], hasOthers: boolean): LegendEntry[] {

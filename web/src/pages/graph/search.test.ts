@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { graphVariables, parseGraphSearch, toggleExpanded } from "./search";
 
-test("an address without parameters shows the strongest part of the tenant", () => {
+test("an address without parameters shows entities and the facts between them", () => {
   const search = parseGraphSearch({ size: 7, minWeight: "much", color: "red", hops: 3 });
   expect(graphVariables(search)).toEqual({
     around: undefined,
@@ -9,9 +9,15 @@ test("an address without parameters shows the strongest part of the tenant", () 
     kinds: undefined,
     relationKinds: undefined,
     minWeight: 0,
-    maxNodes: 1500,
-    maxRelations: 6000,
+    maxNodes: 40,
+    maxRelations: 1200,
+    factsAsRelations: true,
   });
+});
+
+test("what is around an item has items of all kinds, unless the address asks for facts", () => {
+  expect(graphVariables({ around: "mem_1" })).toMatchObject({ factsAsRelations: false, maxNodes: 1500 });
+  expect(graphVariables({ around: "ent_1", show: "facts" }).factsAsRelations).toBe(true);
 });
 
 test("neighbours are shown and hidden again", () => {

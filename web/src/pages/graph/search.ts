@@ -1,5 +1,7 @@
 /** What the page shows, as search parameters of its address. Lists are separated by commas. */
 export interface GraphSearch {
+  /** Entities and the facts between them, or items of all kinds. See `showsFacts` for the default. */
+  show?: "facts" | "items";
   /** The items whose neighbours are shown; without it, the strongest part of the tenant is. */
   around?: string;
   /** `0`: only the items of `around`, such as those of a path. */
@@ -17,19 +19,25 @@ export interface GraphSearch {
   to?: string;
 }
 
-export const SIZES = [300, 1500, 5000] as const;
-export const DEFAULT_SIZE = 1500;
+export const SIZES = [40, 300, 1500, 5000] as const;
+/** A graph of facts has only as many entities as a screen can name. */
+const DEFAULT_SIZES = { facts: 40, items: 1500 } as const;
+/** Even a few entities can have many facts between them, which share their edges. */
+const MIN_RELATIONS = 1200;
+/** Steps of a path: relations, or facts, of which each has two relations. */
+const PATH_STEPS = 6;
 
 export function parseGraphSearch(search: Record<string, unknown>): GraphSearch {
   const text = (name: string) => (typeof search[name] === "string" ? search[name] || undefined : undefined);
   const minWeight = Number(search.minWeight);
   return {
+    show: search.show === "facts" || search.show === "items" ? search.show : undefined,
     around: text("around"),
     hops: search.hops === 0 ? 0 : undefined,
     kinds: text("kinds"),
     relations: text("relations"),
     minWeight: minWeight > 0 && minWeight <= 1 ? minWeight : undefined,
-    size: SIZES.find((size) => size === search.size && size !== DEFAULT_SIZE),
+    size: SIZES.find((size) => size === search.size),
     color: search.color === "theme" ? "theme" : undefined,
     view: search.view === "table" ? "table" : undefined,
     node: text("node"),
@@ -46,9 +54,25 @@ export function isFiltered({ around, kinds, relations, minWeight }: GraphSearch)
   return Boolean(around ?? kinds ?? relations ?? minWeight);
 }
 
+/** Return whether the graph has entities and facts. By default it has, unless the address selects among all items. */
+export function showsFacts(search: GraphSearch): boolean {
+  return search.show ? search.show === "facts" : !isFiltered(search) && !search.color;
+}
+
+export const graphSize = (search: GraphSearch) =>
+  search.size ?? DEFAULT_SIZES[showsFacts(search) ? "facts" : "items"];
+
+/** Return the variables with which a path is read, apart from its ends. */
+export function pathVariables(search: GraphSearch) {
+  return showsFacts(search)
+    ? { maxHops: 2 * PATH_STEPS, relationKinds: ["SUBJECT", "OBJECT"] }
+    : { maxHops: PATH_STEPS };
+}
+
 /** Return the variables with which the graph is read. */
-export function graphVariables({ around, hops, kinds, relations, minWeight = 0, size }: GraphSearch) {
-  const maxNodes = size ?? DEFAULT_SIZE;
+export function graphVariables(search: GraphSearch) {
+  const { around, hops, kinds, relations, minWeight = 0 } = search;
+  const maxNodes = graphSize(search);
   return {
     around: around ? toList(around) : undefined,
     hops: hops ?? 1,
@@ -56,7 +80,8 @@ export function graphVariables({ around, hops, kinds, relations, minWeight = 0, 
     relationKinds: relations ? toList(relations) : undefined,
     minWeight,
     maxNodes,
-    maxRelations: 4 * maxNodes,
+    maxRelations: Math.max(4 * maxNodes, MIN_RELATIONS),
+    factsAsRelations: showsFacts(search),
   };
 }
 

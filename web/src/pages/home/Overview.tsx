@@ -132,15 +132,15 @@ function Insights({ insights }: { insights: HomeQuery["insights"]["nodes"] }) {
   );
 }
 
-/** The themes with the most memories, each by its first quote. */
+/** The themes with the most memories, each by its title. Those of earlier releases have none until their next update. */
 function Themes({ themes }: { themes: HomeQuery["themes"]["nodes"] }) {
   return (
     <Section title={text.themes}>
       <ul className={styles.themes}>
-        {themes.map(({ id, text: quotes, memoryCount, trend }) => (
+        {themes.map(({ id, title, text: quotes, memoryCount, trend }) => (
           <li key={id}>
             <Link to="/item/$id" params={{ id }}>
-              {quotes?.split("\n")[0]}
+              {title ?? quotes?.split("\n")[0]}
             </Link>
             <span>
               {text.themeSize(memoryCount ?? 0)}, {trend}

@@ -1,6 +1,6 @@
 import type { ShownItemFragment } from "../../api/operations";
 import { ItemActions } from "../../curation/ItemActions";
-import { itemText } from "../../domain/kinds";
+import { itemTitle } from "../../domain/kinds";
 import { useScope } from "../../shell/session";
 import { ButtonLink } from "../../ui/Button";
 import { Page } from "../../ui/Page";
@@ -9,6 +9,7 @@ import { DerivedItems } from "./DerivedItems";
 import { Details } from "./Details";
 import { EntityFacts } from "./EntityFacts";
 import { EntityMentions } from "./EntityMentions";
+import { EntityProfile } from "./EntityProfile";
 import { EventConversation } from "./EventConversation";
 import { InsightDetails } from "./InsightDetails";
 import { ItemText } from "./ItemText";
@@ -25,11 +26,12 @@ const NAMED_KINDS = new Set(["Entity", "Stream", "Goal", "Task", "CustomItem"]);
 
 /** An item: its text, where it comes from, what belongs to its kind, its versions and its relations. */
 export function ItemView({ item }: { item: ShownItemFragment }) {
-  const title = itemText(item);
+  const title = itemTitle(item);
+  const hasTitle = NAMED_KINDS.has(item.__typename) || (item.__typename === "Insight" && Boolean(item.title));
   const canAudit = useScope("AUDIT");
   return (
     <Page
-      title={NAMED_KINDS.has(item.__typename) ? title : item.kind}
+      title={hasTitle ? title : item.kind}
       tabTitle={title.slice(0, 80)}
       actions={
         <>
@@ -73,6 +75,7 @@ function Body({ item }: { item: ShownItemFragment }) {
     case "Entity":
       return (
         <>
+          <EntityProfile entity={item.id} />
           <EntityFacts entity={item.id} />
           <EntityMentions entity={item.id} />
           <Sources item={item} />

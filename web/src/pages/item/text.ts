@@ -68,6 +68,7 @@ export const text = {
   wholeStream: "Read the whole stream",
   // Entities
   aliases: "Also called",
+  profile: "Profile",
   facts: "What is known",
   noFacts: "No facts are known.",
   mentions: "Latest mentions",

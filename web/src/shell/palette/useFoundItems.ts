@@ -2,7 +2,7 @@ import { useNavigate } from "@tanstack/react-router";
 import { useEffect, useState } from "react";
 import { useRead } from "../../api/hooks";
 import { PaletteItems, type PaletteItemsQuery } from "../../api/operations";
-import { itemText } from "../../domain/kinds";
+import { itemTitle } from "../../domain/kinds";
 import type { Command } from "./useCommands";
 
 /** Milliseconds without a key after which items are searched. */
@@ -29,6 +29,6 @@ function toItems({ names, search }: PaletteItemsQuery): { id: string; kind: stri
   const named = names.__typename === "MemqlResult" ? (names.rows as [string, string, string][]) : [];
   return [
     ...named.map(([id, kind, title]) => ({ id, kind, title })),
-    ...search.nodes.map((item) => ({ id: item.id, kind: item.kind, title: itemText(item) })),
+    ...search.nodes.map((item) => ({ id: item.id, kind: item.kind, title: itemTitle(item) })),
   ];
 }

@@ -1,0 +1,94 @@
+import type Sigma from "sigma";
+import { FreeSpace, placesAlong, placesAround, type Box, type Circle, type Size } from "./labelPlacement";
+
+export interface LabelColors {
+  background: string;
+  node: string;
+  relation: string;
+}
+
+/** Nodes on the screen, the largest ones, that may get a label: each is compared with all others. */
+const MAX_NODES = 400;
+/** The largest nodes, whose labels may cover smaller ones: they are in the crowded middle. */
+const IMPORTANT_NODES = 25;
+const NODE_FONT_SIZE = 12;
+const RELATION_FONT_SIZE = 11;
+/** Pixels around a text that no other one may use. */
+const PADDING = 2;
+
+type ShownNode = Circle & { id: string; label: string };
+
+/** Draw the labels for which there is space, those of large nodes first. Zooming in makes space for more. Sigma's own
+ * labels only keep to a grid, and cover each other. */
+export function drawLabels(sigma: Sigma, colors: LabelColors): void {
+  const context = sigma.getCanvases().labels?.getContext("2d");
+  if (!context) return;
+  const graph = sigma.getGraph();
+  const nodes = findLabelledNodes(sigma);
+  const space = new FreeSpace(sigma.getDimensions(), nodes);
+  const font = sigma.getSetting("labelFont");
+  const named = new Set<string>();
+  for (const [rank, node] of nodes.entries()) {
+    const size = measure(context, node.label, NODE_FONT_SIZE, font);
+    const place = space.take(
+      placesAround(node, size, middleOfNeighbours(sigma, node)),
+      rank < IMPORTANT_NODES,
+    );
+    if (!place) continue;
+    drawText(context, node.label, place, colors.node, colors.background);
+    named.add(node.id);
+  }
+  for (const edge of new Set([...named].flatMap((id) => graph.edges(id)))) {
+    const label = sigma.getEdgeDisplayData(edge)?.label;
+    const [source, target] = graph.extremities(edge).map((id) => toCircle(sigma, id));
+    if (!label || !source || !target) continue;
+    const place = space.take(placesAlong(source, target, measure(context, label, RELATION_FONT_SIZE, font)));
+    if (place) drawText(context, label, place, colors.relation, colors.background);
+  }
+}
+
+/** Return the nodes on the screen that have a label, the selected and the largest ones first. */
+function findLabelledNodes(sigma: Sigma): ShownNode[] {
+  const { width, height } = sigma.getDimensions();
+  const nodes = sigma.getGraph().mapNodes((id) => {
+    const { label, highlighted } = sigma.getNodeDisplayData(id) ?? {};
+    return { id, label: label ?? "", isSelected: Boolean(highlighted), ...toCircle(sigma, id) };
+  });
+  return nodes
+    .filter(({ label, x, y }) => label && x >= 0 && x <= width && y >= 0 && y <= height)
+    .sort((a, b) => Number(b.isSelected) - Number(a.isSelected) || b.size - a.size)
+    .slice(0, MAX_NODES);
+}
+
+function toCircle(sigma: Sigma, id: string): Circle {
+  const { x = 0, y = 0, size = 0 } = sigma.getNodeDisplayData(id) ?? {};
+  return { ...sigma.framedGraphToViewport({ x, y }), size: sigma.scaleSize(size) };
+}
+
+function middleOfNeighbours(sigma: Sigma, node: ShownNode): { x: number; y: number } {
+  const points = [node, ...sigma.getGraph().mapNeighbors(node.id, (id) => toCircle(sigma, id))];
+  const mean = (axis: "x" | "y") => points.reduce((sum, point) => sum + point[axis], 0) / points.length;
+  return { x: mean("x"), y: mean("y") };
+}
+
+/** Select the font, and return the space that a text needs in it. */
+function measure(context: CanvasRenderingContext2D, text: string, fontSize: number, font: string): Size {
+  context.font = `${String(fontSize)}px ${font}`;
+  return { width: context.measureText(text).width + 2 * PADDING, height: fontSize + 2 * PADDING };
+}
+
+/** Draw a text with an outline, so that it can be read on top of relations. */
+function drawText(context: CanvasRenderingContext2D, text: string, box: Box, color: string, outline: string) {
+  context.save();
+  context.translate(box.x, box.y);
+  context.rotate(box.angle);
+  context.textAlign = "center";
+  context.textBaseline = "middle";
+  context.lineJoin = "round";
+  context.lineWidth = 2 * PADDING + 1;
+  context.strokeStyle = outline;
+  context.strokeText(text, 0, 0);
+  context.fillStyle = color;
+  context.fillText(text, 0, 0);
+  context.restore();
+}

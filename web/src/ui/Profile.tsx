@@ -1,0 +1,37 @@
+import { Link } from "@tanstack/react-router";
+import type { ProfileSectionFragment } from "../api/operations";
+import styles from "./profile.module.css";
+
+interface ProfileProps {
+  sections: readonly ProfileSectionFragment[];
+  /** For a narrow place: without the sentences that told the facts. */
+  isBrief?: boolean;
+}
+
+/** The sections of a profile. Each line leads to its fact, and its quotation to the source. */
+export function Profile({ sections, isBrief = false }: ProfileProps) {
+  return (
+    <dl className={isBrief ? styles.brief : styles.profile}>
+      {sections.map(({ kind, title, lines }) => (
+        <div key={kind}>
+          <dt>{title}</dt>
+          {lines.map(({ text, when, fact, source, passage }) => (
+            <dd key={fact.id}>
+              <span>
+                <Link to="/item/$id" params={{ id: fact.id }}>
+                  {text}
+                </Link>{" "}
+                {when && <small>{when}</small>}
+              </span>
+              {!isBrief && source && passage && (
+                <Link to="/item/$id" params={{ id: source.id }} className={styles.source}>
+                  <q>{passage.text}</q>
+                </Link>
+              )}
+            </dd>
+          ))}
+        </div>
+      ))}
+    </dl>
+  );
+}
