@@ -2,7 +2,7 @@
 
 The forces of `layout` show clusters: they pull connected nodes into knots, and push the others far away. Starting from
 there, stress majorization (Gansner, Koren and North, 2004) moves each pair of nodes towards a distance that matches the
-relations between them. It compares all pairs, which takes half a second for `MAX_NODES`.
+relations between them. It compares all pairs, which takes most of a second for `MAX_NODES`.
 """
 
 import numpy as np

@@ -99,9 +99,11 @@ def choose_facts(candidates: Iterable[Candidate], limits: Limits) -> list[Choice
     texts: set[str] = set()
     ranked: list[tuple[tuple[bool, int, int], Choice]] = []
     for candidate, section, priority in sorted(classified, key=lambda each: _rank(*each)):
-        is_essential, text = priority < _Priority.OPTIONAL, normalize_name(candidate.text_of("text"))
+        is_essential = priority < _Priority.OPTIONAL
         turn = counts[section, is_essential]
-        if turn < _max_lines(section, is_essential, limits) and text not in texts:
+        if turn >= _max_lines(section, is_essential, limits):
+            continue
+        if (text := normalize_name(candidate.text_of("text"))) not in texts:
             texts.add(text)
             counts[section, is_essential] += 1
             order = not is_essential, turn, _PRECEDENCE.index(section)
