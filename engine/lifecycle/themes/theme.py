@@ -34,6 +34,9 @@ _MIN_TAGS, _TAGS_WEIGHT = 2, 1.2
 people who agree with each other."""
 _KNOWN_THEME_SHARE = 0.5
 """Share of that weight which a community needs that has a theme already, so that themes don't come and go."""
+_TITLE_MEMORIES = 50
+"""Memories of a theme, the most central ones, in which the phrases of its title are counted: all would double the time
+of an update."""
 _TREND_MONTHS = 3
 """Months that are compared with as many before them."""
 _TREND_RATIO = 1.5
@@ -164,13 +167,15 @@ class _ThemeDescriber:
         texts = {member: self._group.prose[member] for member in memories}
         by_people = {member for member, memory in memories.items() if memory.is_by_person}
         candidates = [quote for member in texts for quote in find_quotes(member, texts[member], member in by_people)]
-        phrases = select_title_phrases(texts, by_people, candidates, keywords)
+        order = np.lexsort((members, -centrality))
+        central_texts = {member: texts[member] for member in members[order[:_TITLE_MEMORIES]].tolist()}
+        phrases = select_title_phrases(central_texts, by_people, candidates, keywords)
         quotes = select_quotes(candidates, dict(zip(memories, centrality.tolist(), strict=True)), keywords, phrases)
         tags = select_tags(keywords, quotes)
         min_weight = _TAGS_WEIGHT * (_KNOWN_THEME_SHARE if community in self._group.known_themes else 1)
         if len(tags) < _MIN_TAGS or sum(sorted(keywords.values())[-3:]) < min_weight:
             return None
-        order = np.lexsort((members, -centrality))[: self._max_evidence]
+        evidence = order[: self._max_evidence].tolist()
         months = count_months(memory.time for memory in memories.values())
         return Theme(
             community,
@@ -178,7 +183,7 @@ class _ThemeDescriber:
             "\n".join(self._format_quote(quote) for quote in quotes),
             tags,
             list(dict.fromkeys(memories[quote.memory].id for quote in quotes)),
-            {self._group.memories[members[index]].id: round(float(centrality[index]), 2) for index in order.tolist()},
+            {self._group.memories[members[index]].id: round(float(centrality[index]), 2) for index in evidence},
             len(memories),
             months,
             self._find_trend(months),
