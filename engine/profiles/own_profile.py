@@ -11,18 +11,15 @@ from engine.model.state import ItemState
 from engine.profiles.profile import Profile, read_profile
 from engine.read.lookup import find_entities
 from engine.read.read_view import ReadView
-from engine.text.roles import read_role
-
-UNNAMED_USER = "the user"
-"""The name or alias of the entity to which a user's messages without an author belong."""
+from engine.text.speakers import THE_USER, find_speaker, is_from_person
 
 
 def read_own_profile(view: ReadView) -> Profile | None:
     """Return the profile of the principal; None if no entity is known to stand for it."""
     principal = view.scope.principal.id
-    entities = (
-        _find_own_entities(view, UNNAMED_USER) or _find_only_author(view) or _find_named_entities(view, principal)
-    )
+    # The second name is that of the same speaker in the organization's streams.
+    unnamed = [*_find_own_entities(view, THE_USER), *_find_own_entities(view, f"{THE_USER} ({principal})")]
+    entities = unnamed or _find_only_author(view) or _find_named_entities(view, principal)
     return read_profile(view, entities, owner=principal) if entities else None
 
 
@@ -63,6 +60,5 @@ def _find_human_authors(view: ReadView) -> list[str]:
     _, indexes = np.unique(columns.column("author")[newest_first], return_index=True)
     if len(indexes) > view.limits.profile_authors:
         return []
-    events = [event.properties for event in view.items(newest_first[indexes].tolist())]
-    # Without a role, an author such as "assistant" says it.
-    return [str(event["author"]) for event in events if read_role(event.get("role") or event["author"]) == "user"]
+    events = view.items(newest_first[indexes].tolist())
+    return [speaker for event in events if is_from_person(event) and (speaker := find_speaker(event))]

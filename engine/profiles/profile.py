@@ -18,8 +18,8 @@ from memql.types.values import micros
 
 @dataclass(frozen=True, slots=True)
 class ProfileLine:
-    """A fact in a profile. `text` is one line. `when` dates an event or a plan, and is empty for other facts. `source`
-    is the DERIVED_FROM relation to where the fact was last told; None if the principal sees none."""
+    """A fact in a profile. `text` is one line. `when` dates an event or a plan whose text doesn't, and is otherwise
+    empty. `source` is the DERIVED_FROM relation to where the fact was last told; None if the principal sees none."""
 
     section: Section
     is_essential: bool
@@ -116,11 +116,14 @@ def _create_line(view: ReadView, choice: Choice, sources: Sequence[tuple[int, in
 
 
 def _describe_time(candidate: Candidate, offset: int) -> str:
-    """Return the speaker's days on which something happens, or else the day on which it was said."""
+    """Return the speaker's days on which something happens, or else the day on which it was said; nothing if the
+    text of the fact has the time already."""
     start, end = (_read_time(candidate.fact, name) for name in ("happened_from", "happened_to"))
     if start is None:
         return f"said {to_local(candidate.time, offset).date()}"
     first, last = (to_local(time, offset).date() for time in (start, start if end is None else end - 1))
+    if str(first.year) in candidate.text_of("text").replace(candidate.text_of("object"), ""):
+        return ""
     return f"{first} to {last}" if first < last else str(first)
 
 

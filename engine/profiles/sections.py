@@ -54,8 +54,10 @@ _SECTIONS_OF_CATEGORIES = {
     "decision": Section.PLANS,
     "event": Section.RECENT,
 }
-_ORIGIN_PREDICATES = ("born_in", "grows_up_in")
-"""Events that say who somebody is, however long ago they were."""
+_BACKGROUND_PREDICATES = ("born_in", "grows_up_in", "used_to_")
+"""Beginnings of the predicates of events that say who somebody is, however long ago they were."""
+_WORK_PREDICATES = ("works_", "teaches", "studies")
+"""Beginnings of further predicates for what somebody does for a living."""
 _DIET_PREDICATES = ("eats", "drinks")
 _CONSTRAINT_WORDS = re.compile(
     r"\b(?:allerg|intoleran|anaphyla|vegan|vegetarian|pesc[ae]tarian|kosher|halal|gluten|lactose|dairy|co?eliac"
@@ -119,10 +121,12 @@ def _classify(candidate: Candidate) -> tuple[Section, _Priority]:
         return Section.RECENT if section is Section.RECENT else Section.CONNECTIONS, _Priority.OPTIONAL
     if essential_section:
         return essential_section, _Priority.BY_PREDICATE
-    if predicate in _ORIGIN_PREDICATES:
+    if predicate.startswith(_BACKGROUND_PREDICATES):
         return Section.ABOUT, _Priority.OPTIONAL
     if (section is Section.ABOUT or predicate in _DIET_PREDICATES) and _is_constraint(candidate):
         return Section.CONSTRAINTS, _Priority.BY_WORDS
+    if section is Section.ABOUT and predicate.startswith(_WORK_PREDICATES):
+        return Section.ABOUT, _Priority.BY_WORDS
     if predicate == "is" and any(is_trait(word, word) for word in candidate.text_of("object").casefold().split()):
         return Section.ABOUT, _Priority.BY_WORDS
     return section, _Priority.OPTIONAL

@@ -33,7 +33,7 @@ class ProfileLine:
     text: str = field("The fact in one line, of at most `limits.profile_line_characters`.")
     when: str | None = field(
         "For an event, plan or decision, the speaker's days: `2026-06-07`, `2026-06-01 to 2026-06-07`, or `said "
-        "2026-06-14` if only that is known. Null for other facts."
+        "2026-06-14` if only that is known. Null for other facts, and if `text` has the time."
     )
     fact: Annotated["Fact", strawberry.lazy("server.graphql.types.items")] = field("The fact.")
     source: Item | None = field(

@@ -95,6 +95,7 @@ async def talkative(server: Caller) -> Caller:
         {"predicate": "is", "object": "a nurse"},
         {"predicate": "family", "qualifier": "sister", "object": "Mina"},
         {"predicate": "likes", "object": "jazz", "links": sources},
+        {"predicate": "used_to_play", "object": "oboe", "properties": {"category": "event"}},
         {"predicate": "speaks", "object": "Dutch"},
         *({"predicate": "likes", "object": f"vegan cake {number}"} for number in range(60)),
         *({"predicate": "collects", "object": f"stamp {number}"} for number in range(60)),
@@ -119,7 +120,7 @@ async def test_essential_facts_stay_among_hundreds(talkative: Caller) -> None:
     assert lines["INSTRUCTIONS"] == ["Bea's rule: answer in British English"]
     assert lines["ABOUT"][:3] == ["Bea works at Norvik", "Bea lives in Ghent", "Bea is a nurse"]
     assert lines["PEOPLE"][0] == "Bea's sister: Mina"
-    assert (sum(map(len, lines.values())), profile["omittedCount"]) == (30, 220)
+    assert (sum(map(len, lines.values())), profile["omittedCount"]) == (30, 221)
 
 
 async def test_other_facts_count_by_sources_predicate_and_time(talkative: Caller) -> None:
@@ -142,7 +143,7 @@ async def test_profile_and_hits_share_the_tokens(talkative: Caller) -> None:
     assert contexts[22]["text"] == "Profile of Bea\nConstraints:\n[P1] Bea is allergic to peanuts"
     assert all(word in contexts[120]["text"] for word in ("peanuts", "kosher", "British", "Ghent", "nurse", "Mina"))
     assert len(contexts[400]["hits"]) >= 10
-    assert 220 == contexts[2000]["profile"]["omittedCount"] < contexts[400]["profile"]["omittedCount"] < 242
+    assert 221 == contexts[2000]["profile"]["omittedCount"] < contexts[400]["profile"]["omittedCount"] < 243
 
 
 async def test_profile_is_current(server: Caller) -> None:
@@ -192,6 +193,16 @@ async def test_one_of_several_authors_has_to_be_named(server: Caller) -> None:
 
     await user.do("rememberEntity", name="Family")
     assert (await read_own(user))["entity"]["name"] == "Family"
+
+
+@pytest.mark.parametrize(("author", "domain"), [(None, "USER"), (None, "ORGANIZATION"), ("u_48213", "USER")])
+async def test_user_without_a_name_has_a_profile(server: Caller, author: str | None, domain: str) -> None:
+    user = server.acting_as(Principal(f"{author}-{domain}"))
+    events = [{"author": author, "role": "user", "content": "I am allergic to peanuts."}]
+    (stream,) = (await user.do("createStream", name="chat", domain=domain))["ids"]
+    await user.do("recordEvents", stream={"id": stream}, events=events)
+    (line,) = lines_of(await read_own(user))["CONSTRAINTS"]
+    assert line.endswith("is allergic to peanuts")
 
 
 async def test_others_neither_read_a_profile_nor_write_into_it(server: Caller) -> None:
