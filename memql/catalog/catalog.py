@@ -59,9 +59,9 @@ class Kind:
         return self.text or "text"
 
     def graph_properties(self) -> list[Property]:
-        """Return the declared scalar properties that the graph store holds. The long text is only in the text
-        index."""
-        omitted = (self.text, *_NO_GRAPH_COLUMNS)
+        """Return the declared scalar properties that the graph store holds. The long text is only in the text index,
+        and graphs of earlier releases lack the titles of insights."""
+        omitted = (self.text, *_NO_GRAPH_COLUMNS, "title" if self.name == "Insight" else "")
         return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
 
@@ -178,6 +178,7 @@ KINDS = (
         "text",
         _create_properties(
             text="string",
+            title="string",
             category="string",
             tags="string[]",
             confidence="float",

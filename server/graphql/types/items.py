@@ -15,6 +15,7 @@ from server.graphql.types.fields import ResolverInfo, field, read_loaded_field, 
 from server.graphql.types.filter_inputs import Where
 from server.graphql.types.nodes import ConsolidationRun, Event, Item, Stream
 from server.graphql.types.paging import After, Before, First, Last
+from server.graphql.types.profiles import PROFILE_COST, Profile
 from server.graphql.types.scalars import Decision, Status, Timestamp
 from server.graphql.types.version_fields import property_field, to_response
 
@@ -23,6 +24,10 @@ from server.graphql.types.version_fields import property_field, to_response
 
 def _to_list(value: Any) -> Any:
     return value or []
+
+
+def _to_text(value: Any) -> str | None:
+    return value if isinstance(value, str) else None
 
 
 def _to_status(value: Any) -> Status | None:
@@ -138,6 +143,9 @@ class MonthlyCount:
 @strawberry.type(description="A theme or conclusion that was drawn from memories and facts.")
 class Insight(Item):
     text: str | None = property_field("The theme or conclusion; null if erased.")
+    title: str | None = property_field(
+        "For a theme, a few words that its memories share, such as `Brass key`; null if it has no title.", _to_text
+    )
     category: str | None = property_field(
         "`theme`, `pattern`, `change`, `contradiction` or `question` if the server derived it; else free text, or null."
     )
@@ -238,6 +246,11 @@ class Entity(Item):
     )
     facts: Connection[Fact] = strawberry.field(
         resolver=resolve_page, description="A page of the facts about the entity, oldest first."
+    )
+    profile: Profile = strawberry.field(
+        resolver=resolve_loaded,
+        description="The few current facts that say most about the entity, in sections.",
+        directives=[PROFILE_COST],
     )
 
 
