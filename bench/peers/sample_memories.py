@@ -12,6 +12,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.embedding.calibration import REFERENCE, Calibration
 from engine.embedding.contract import Embedder
 
 LINKS_PER_MEMORY = 5
@@ -101,6 +102,7 @@ class PrecomputedEmbedder:
 
     model = digest = "precomputed"
     passage_tokens = 128
+    reads_all_scripts = False
 
     def __init__(self, texts: Sequence[str], vectors: NDArray[np.float32], embedder: Embedder | None = None) -> None:
         self._vectors = vectors
@@ -120,3 +122,8 @@ class PrecomputedEmbedder:
             return self._embedder.embed(texts)
         rows: NDArray[np.float32] = self._vectors[[self._rows[text] for text in texts]]
         return rows
+
+    embed_queries = embed
+
+    def calibrate(self) -> Calibration:
+        return REFERENCE

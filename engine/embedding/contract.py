@@ -10,6 +10,7 @@ from typing import Protocol
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.embedding.calibration import Calibration
 from memql.errors import Refusal
 
 
@@ -37,6 +38,11 @@ class Embedder(Protocol):
         """The number of tokens that one vector represents well. A longer text gets a vector for each passage."""
         ...
 
+    @property
+    def reads_all_scripts(self) -> bool:
+        """False if its vectors are known to mean little for texts that aren't in Latin letters."""
+        ...
+
     def count_tokens(self, texts: Sequence[str]) -> Sequence[int]:
         """Return the number of tokens of each text; an estimate if the tokenizer isn't available."""
         ...
@@ -44,4 +50,13 @@ class Embedder(Protocol):
     def embed(self, texts: Sequence[str]) -> NDArray[np.float32] | Refusal:
         """Return unit vectors for the texts, in order, with the shape (texts, width), or why that isn't possible.
         The reason of the refusal is `INVALID` if one of the texts is the cause, so that others may succeed."""
+        ...
+
+    def embed_queries(self, texts: Sequence[str]) -> NDArray[np.float32] | Refusal:
+        """Return vectors like `embed`, for texts that are searched for."""
+        ...
+
+    def calibrate(self) -> Calibration | Refusal:
+        """Return what the cosines of this model mean, or why that can't be measured now. The first call may embed
+        texts."""
         ...

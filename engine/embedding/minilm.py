@@ -1,5 +1,5 @@
-"""MiniLM: a small model for English sentences that runs on this machine, without a network or PyTorch. This is the only
-module that uses ONNX Runtime and tokenizers.
+"""MiniLM: small models for sentences that run on this machine, without a network or PyTorch. This is the only module
+that uses ONNX Runtime and tokenizers.
 
 The first 256 tokens of a text determine its vector of 384 numbers. The same text always has the same vector to the last
 bit, whatever texts it is embedded with and on any number of threads, so that replayed and live data agree; another
@@ -13,16 +13,17 @@ import hashlib
 import os
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
 from importlib import metadata
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Final, Literal
+from typing import TYPE_CHECKING, Any, Literal
 
 import numpy as np
 import orjson
 from numpy.typing import NDArray
 
 from engine.embedding import minilm_onnx
+from engine.embedding.calibration import Calibration
+from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY, WEIGHTS, PublishedModel
 from engine.text.passages import PASSAGE_TOKENS, estimate_tokens
 from memql.errors import Problem, Reason, Refusal, unavailable
 
@@ -31,22 +32,6 @@ if TYPE_CHECKING:
 
 Vectors = NDArray[np.float32]
 Tokenize = Callable[[str], list[int]]
-
-
-@dataclass(frozen=True, slots=True)
-class PublishedFile:
-    """A file of the model as published."""
-
-    size: int
-    sha256: str
-
-
-WEIGHTS, VOCABULARY = "model.safetensors", "tokenizer.json"
-FILES: Final = {
-    WEIGHTS: PublishedFile(90_868_376, "53aa51172d142c89d9012cce15ae4d6cc0ca6895895114379cacb4fab128d9db"),
-    VOCABULARY: PublishedFile(466_247, "be50c3628f2bf5bb5e3a7f17b1f74611b2561a3a27eeab05e5aa30f411572037"),
-}
-MODEL_NAME = "all-minilm-l6-v2"
 
 MAX_TOKENS = 256
 """Tokens of a text that are used."""
@@ -57,51 +42,32 @@ MAX_BATCH_TEXTS, MAX_BATCH_TOKENS = 32, 1_024
 DEFAULT_THREADS = 4
 """Maximum number of threads by default: the model is small, and the processors are shared."""
 
-# Sentences with known vectors, of 13, 13, 14 and 15 tokens: the first numbers of their vectors, and their cosines.
-TEST_SENTENCES = (
-    "Ada moved to Lisbon in the spring of 2023.",
-    "In spring 2023 Ada went to live in Lisbon.",
-    "Crème brûlée für ZOË, 日本語!",
-    "The pump's sensor reads 4.2 bar since Monday.",
-)
-TEST_VECTOR_STARTS = (
-    (-0.00943, -0.09490, -0.00824, 0.04707, -0.02460, 0.02533),
-    (-0.01261, -0.03232, 0.00371, 0.04676, -0.04637, 0.03435),
-    (-0.02042, 0.00447, 0.10531, -0.08450, -0.07498, 0.03253),
-    (0.03871, -0.00124, 0.05545, -0.03393, 0.01284, -0.03603),
-)
-TEST_COSINES = (
-    (1.00000, 0.92741, -0.00551, 0.10108),
-    (0.92741, 1.00000, -0.00664, 0.07111),
-    (-0.00551, -0.00664, 1.00000, 0.01451),
-    (0.10108, 0.07111, 0.01451, 1.00000),
-)
 TOLERANCE = 1e-4
 """A thousand times the difference between processors, and a hundredth of the effect of one wrong token."""
 
-REINSTALL_HINT = "run `memql embedder install`, then start again"
-
 
 class MiniLM:
-    """The model in one directory. Cheap to create: it is loaded once, when first needed. Safe for any thread."""
+    """A model in one directory. Cheap to create: it is loaded once, when first needed. Safe for any thread."""
 
-    model = f"{MODEL_NAME}@{FILES[WEIGHTS].sha256[:12]}"
     width = minilm_onnx.WIDTH
-    digest = FILES[WEIGHTS].sha256
     passage_tokens = PASSAGE_TOKENS
 
-    def __init__(self, directory: Path, threads: int = 0) -> None:
+    def __init__(self, directory: Path, threads: int = 0, published: PublishedModel = ENGLISH) -> None:
         """`threads` is the number of threads for a batch; 0 uses the available processors, up to `DEFAULT_THREADS`."""
         self.directory = directory
+        self.published = published
+        self.digest = published.files[WEIGHTS].sha256
+        self.model = f"{published.name.lower()}@{self.digest[:12]}"
+        self.reads_all_scripts = published.reads_all_scripts
         self._threads = threads or min(DEFAULT_THREADS, _available_processors())
         self._lock = threading.Lock()
         self._loaded: _LoadedModel | None = None
         self._problem: Refusal | None = None
 
     @classmethod
-    def open(cls, directory: Path, threads: int = 0) -> "MiniLM | Refusal":
+    def open(cls, directory: Path, threads: int = 0, published: PublishedModel = ENGLISH) -> "MiniLM | Refusal":
         """Return the model after checking only that the files exist and have the right size."""
-        return check_files(directory) or cls(directory, threads)
+        return check_files(directory, published) or cls(directory, threads, published)
 
     @property
     def has_weights(self) -> bool:
@@ -133,6 +99,12 @@ class MiniLM:
         loaded = self._load()
         return loaded if isinstance(loaded, Refusal) else loaded.embed(texts)
 
+    def embed_queries(self, texts: Sequence[str]) -> Vectors | Refusal:
+        return self.embed(texts)
+
+    def calibrate(self) -> Calibration:
+        return self.published.calibration
+
     def _load(self) -> "_LoadedModel | Refusal":
         if self._loaded:
             return self._loaded
@@ -141,14 +113,14 @@ class MiniLM:
                 return self._loaded
             # A missing model may be installed while this runs; a damaged one stays damaged until the next start.
             if not self._problem or self._problem.problems[0].code == "EMBEDDER_MISSING":
-                result = check_files(self.directory) or _load_model(self.directory, self._threads)
+                result = _load_model(self.directory, self._threads, self.published)
                 self._problem = result if isinstance(result, Refusal) else None
                 self._loaded = None if isinstance(result, Refusal) else result
-            return self._loaded or self._problem or _missing_refusal(self.directory)
+            return self._loaded or self._problem or _missing_refusal(self.directory, self.published)
 
 
 class _LoadedModel:
-    """The model in memory. About 60 MB are private; the word embeddings are mapped from the file."""
+    """The model in memory. Its word embeddings are mapped from the file."""
 
     def __init__(self, session: "InferenceSession", tokenize: Tokenize) -> None:
         self._session = session
@@ -192,21 +164,19 @@ def _truncate(text: str) -> str:
     return text[:MAX_CHARACTERS].encode("utf-8", "replace").decode()
 
 
-def _load_model(directory: Path, threads: int) -> "_LoadedModel | Refusal":
-    for name in FILES:
-        if refusal := check_digest(directory / name, name):
-            return refusal
+def _load_model(directory: Path, threads: int, published: PublishedModel) -> "_LoadedModel | Refusal":
+    if refusal := check_installation(directory, published):
+        return refusal
     try:
         import onnxruntime
 
         tokenize = _load_tokenizer(directory / VOCABULARY)
         # ONNX Runtime doesn't follow links out of the given folder, and model hubs store files as links.
         weights = (directory / WEIGHTS).resolve()
-        session = onnxruntime.InferenceSession(
-            minilm_onnx.build_graph(weights), _options(weights.parent, threads), providers=["CPUExecutionProvider"]
-        )
+        graph, options = minilm_onnx.build_graph(weights, published.layers), _options(weights.parent, threads)
+        session = onnxruntime.InferenceSession(graph, options, providers=["CPUExecutionProvider"])
         loaded = _LoadedModel(session, tokenize)
-        return _self_test(loaded) or loaded
+        return _self_test(loaded, published) or loaded
     except Exception as error:  # neither package has a class for what it raises
         return _unsupported_refusal(f"{type(error).__name__}: {' '.join(str(error).split())}")
 
@@ -236,14 +206,15 @@ def _options(folder: Path, threads: int) -> "SessionOptions":
     return options
 
 
-def _self_test(loaded: _LoadedModel) -> Refusal | None:
+def _self_test(loaded: _LoadedModel, published: PublishedModel) -> Refusal | None:
     """Return a refusal if known sentences don't get their known vectors."""
     vectors = loaded.embed(TEST_SENTENCES)
     if isinstance(vectors, Refusal):
         return vectors
+    starts = np.array(published.test_vector_starts)
     deviation = max(
-        np.abs(vectors[:, : len(TEST_VECTOR_STARTS[0])] - np.array(TEST_VECTOR_STARTS)).max(),
-        np.abs(vectors @ vectors.T - np.array(TEST_COSINES)).max(),
+        np.abs(vectors[:, : starts.shape[1]] - starts).max(),
+        np.abs(vectors @ vectors.T - np.array(published.test_cosines)).max(),
     )
     # Written with `<=`, since the deviation may be NaN.
     if deviation <= TOLERANCE:
@@ -251,30 +222,39 @@ def _self_test(loaded: _LoadedModel) -> Refusal | None:
     return _unsupported_refusal("sentences with known vectors get different ones")
 
 
-def check_files(directory: Path) -> Refusal | None:
+def check_installation(directory: Path, published: PublishedModel = ENGLISH) -> Refusal | None:
+    """Return None if the model is installed with every byte as published, or what is wrong."""
+    digest_refusals = (check_digest(directory / name, name, published) for name in published.files)
+    return check_files(directory, published) or next(filter(None, digest_refusals), None)
+
+
+def check_files(directory: Path, published: PublishedModel = ENGLISH) -> Refusal | None:
     """Return a refusal if a file of the model is missing or has the wrong size."""
-    for name, published in FILES.items():
+    for name, file in published.files.items():
         try:
             size = (directory / name).stat().st_size
         except OSError:
-            return _missing_refusal(directory)
-        if size != published.size:
-            return damaged_refusal(f"{directory / name} has {size:,} bytes instead of {published.size:,}")
+            return _missing_refusal(directory, published)
+        if size != file.size:
+            return _damaged_refusal(f"{directory / name} has {size:,} bytes instead of {file.size:,}", published)
     return None
 
 
-def check_digest(file: Path, name: str) -> Refusal | None:
+def check_digest(file: Path, name: str, published: PublishedModel) -> Refusal | None:
     """Return a refusal if a file differs from the published one of that name. 90 MB take 0.1 s."""
     try:
         with file.open("rb") as opened:
             digest = hashlib.file_digest(opened, "sha256").hexdigest()
     except OSError:
-        return damaged_refusal(f"{file} can't be read")
-    return None if digest == FILES[name].sha256 else damaged_refusal(f"{file} is not the published file")
+        return _damaged_refusal(f"{file} can't be read", published)
+    if digest == published.files[name].sha256:
+        return None
+    return _damaged_refusal(f"{file} is not the published file", published)
 
 
-def damaged_refusal(problem: str) -> Refusal:
-    return unavailable("EMBEDDER_DAMAGED", f"the embedder is not usable: {problem}", REINSTALL_HINT)
+def _damaged_refusal(problem: str, published: PublishedModel) -> Refusal:
+    hint = f"run `memql {published.install_command}`, then start again"
+    return unavailable("EMBEDDER_DAMAGED", f"the embedder is not usable: {problem}", hint)
 
 
 def _unsupported_refusal(cause: str) -> Refusal:
@@ -291,8 +271,8 @@ def _find_version(package: str) -> str:
         return "(not installed)"
 
 
-def _missing_refusal(directory: Path) -> Refusal:
-    hint = "run `memql embedder install`"
+def _missing_refusal(directory: Path, published: PublishedModel) -> Refusal:
+    hint = f"run `memql {published.install_command}`"
     return Refusal(Reason.UNAVAILABLE, (Problem("EMBEDDER_MISSING", "no embedder is installed", str(directory), hint),))
 
 

@@ -1,4 +1,4 @@
-"""Install MiniLM in a directory of this machine: atomically, and only as it was published.
+"""Install a MiniLM model in a directory of this machine: atomically, and only as it was published.
 
 By default the model is copied from the cache of Hugging Face on this machine, or else downloaded from its publisher's
 repository there. Alternatively the user provides a folder with the model as sentence-transformers stores it. In each
@@ -22,12 +22,9 @@ from pathlib import Path
 from typing import IO, Any, TypeAlias
 
 from engine.durable_files import sync_directory, sync_handle
-from engine.embedding.minilm import FILES, VOCABULARY, WEIGHTS, MiniLM, check_digest, check_files
+from engine.embedding.minilm import MiniLM, check_digest, check_files, check_installation
+from engine.embedding.minilm_models import ENGLISH, MODELS, VOCABULARY, WEIGHTS, PublishedModel
 from memql.errors import Refusal, unavailable
-
-REPOSITORY = "sentence-transformers/all-MiniLM-L6-v2"
-REVISION = "1110a243fdf4706b3f48f1d95db1a4f5529b4d41"
-"""The commit that has the published files, whatever its publisher changes later."""
 
 ProgressCallback: TypeAlias = Callable[[str, int, int], None]
 """Called with the current step, and the number of bytes done and in total; both are 0 if unknown."""
@@ -35,39 +32,45 @@ ProgressCallback: TypeAlias = Callable[[str, int, int], None]
 CHUNK = 1 << 20
 
 WORK, LOCK = ".installing", ".install.lock"
-MANUAL_HINT = "or provide the model's folder: `memql embedder install --from PATH`"
 
 
-def check_installation(directory: Path) -> Refusal | None:
-    """Return None if the model is installed with every byte as published, or what is wrong."""
-    return check_files(directory) or next(filter(None, (check_digest(directory / name, name) for name in FILES)), None)
-
-
-def install(directory: Path, on_progress: ProgressCallback, source: Path | None = None) -> Refusal | None:
+def install(
+    directory: Path, on_progress: ProgressCallback, source: Path | None = None, model: PublishedModel = ENGLISH
+) -> Refusal | None:
     """Install the model from Hugging Face or from the folder `source`, unless it is installed. Waits for other
     installations."""
     try:
         with _installation_lock(directory, on_progress):
-            if not check_installation(directory):
+            if not check_installation(directory, model):
                 return None
+            if other := _find_other_model(directory, model):
+                hint = f"each model needs a folder of its own: change `{model.directory_setting}`"
+                return unavailable("EMBEDDER_NOT_WRITTEN", f"{directory} holds {other.name}", hint)
             work = directory / WORK
             shutil.rmtree(work, ignore_errors=True)
             work.mkdir()
             try:
-                return _install_from(source, directory, work, on_progress)
+                return _install_from(model, source, directory, work, on_progress)
             finally:
                 shutil.rmtree(work, ignore_errors=True)
     except OSError as error:
-        return _write_refusal(directory, error)
+        return _write_refusal(model, directory, error)
 
 
-def _install_from(source: Path | None, directory: Path, work: Path, on_progress: ProgressCallback) -> Refusal | None:
-    source = source or _find_cached_model()
-    refusal = _copy_folder(source, work, on_progress) if source else _download(work, on_progress)
+def _find_other_model(directory: Path, model: PublishedModel) -> PublishedModel | None:
+    """Return the model that an installation would overwrite, since the files of all have the same names."""
+    return next((other for other in MODELS if other is not model and not check_files(directory, other)), None)
+
+
+def _install_from(
+    model: PublishedModel, source: Path | None, directory: Path, work: Path, on_progress: ProgressCallback
+) -> Refusal | None:
+    source = source or _find_cached_model(model)
+    refusal = _copy_folder(model, source, work, on_progress) if source else _download(model, work, on_progress)
     if refusal:
         return refusal
     on_progress("testing the model", 0, 0)
-    if refusal := MiniLM(work).warm():
+    if refusal := MiniLM(work, published=model).warm():
         return refusal
     for name in (VOCABULARY, WEIGHTS):
         (work / name).replace(directory / name)
@@ -87,15 +90,15 @@ def _installation_lock(directory: Path, on_progress: ProgressCallback) -> Iterat
         yield
 
 
-def _find_cached_model() -> Path | None:
+def _find_cached_model(model: PublishedModel) -> Path | None:
     """Return a folder with the published files in the cache of the hub, which `HF_HOME` or `HF_HUB_CACHE` names."""
     from huggingface_hub import constants
 
-    cached_repository = Path(constants.HF_HUB_CACHE, f"models--{REPOSITORY.replace('/', '--')}")
-    return next((folder for folder in _model_folders(cached_repository) if not check_installation(folder)), None)
+    cached_repository = Path(constants.HF_HUB_CACHE, f"models--{model.repository.replace('/', '--')}")
+    return next((folder for folder in _model_folders(cached_repository) if not check_installation(folder, model)), None)
 
 
-def _download(work: Path, on_progress: ProgressCallback) -> Refusal | None:
+def _download(model: PublishedModel, work: Path, on_progress: ProgressCallback) -> Refusal | None:
     """Download the files of the model, and verify them. The client of the hub knows its mirrors, the proxy and the
     certificates of this machine."""
     import huggingface_hub
@@ -115,49 +118,50 @@ def _download(work: Path, on_progress: ProgressCallback) -> Refusal | None:
 
     # Without a token: the model is public, and nobody needs to know who downloads it.
     download = partial(
-        huggingface_hub.hf_hub_download, REPOSITORY, local_dir=work, token=False, tqdm_class=ProgressReporter
+        huggingface_hub.hf_hub_download, model.repository, local_dir=work, token=False, tqdm_class=ProgressReporter
     )
-    for name, published in FILES.items():
+    manual_hint = f"or provide the model's folder: `memql {model.install_command} --from PATH`"
+    for name, published in model.files.items():
         on_progress("downloading", 0, published.size)
         try:
-            file = _download_revision(partial(download, name))
+            file = _download_revision(partial(download, name), model.revision)
         except Exception as error:  # the client passes on errors of the packages that it uses
             if isinstance(error, OSError) and error.errno in {errno.ENOSPC, errno.EDQUOT}:
                 raise
-            what = f"{huggingface_hub.constants.ENDPOINT} can't be reached, or lacks {REPOSITORY}"
+            what = f"{huggingface_hub.constants.ENDPOINT} can't be reached, or lacks {model.repository}"
             what += f" ({type(error.__cause__ or error).__name__})"
             if huggingface_hub.constants.HF_HUB_OFFLINE:
-                what = f"HF_HUB_OFFLINE is set, and {huggingface_hub.constants.HF_HUB_CACHE} lacks {REPOSITORY}"
-                return unavailable("EMBEDDER_UNREACHABLE", what, f"unset it, {MANUAL_HINT}")
-            return unavailable("EMBEDDER_UNREACHABLE", what, f"check the network and try again, {MANUAL_HINT}")
-        if check_digest(Path(file), name):
+                what = f"HF_HUB_OFFLINE is set, and {huggingface_hub.constants.HF_HUB_CACHE} lacks {model.repository}"
+                return unavailable("EMBEDDER_UNREACHABLE", what, f"unset it, {manual_hint}")
+            return unavailable("EMBEDDER_UNREACHABLE", what, f"check the network and try again, {manual_hint}")
+        if check_digest(Path(file), name, model):
             what = f"{huggingface_hub.constants.ENDPOINT} has another {name} than the published one; it is not used"
-            return unavailable("EMBEDDER_STRANGE", what, f"use another hub, {MANUAL_HINT}")
+            return unavailable("EMBEDDER_STRANGE", what, f"use another hub, {manual_hint}")
     return None
 
 
-def _download_revision(download: Callable[..., Any]) -> str:
-    """Return the path of a file of `REVISION`, or of the main branch if the hub is a mirror that has only that."""
+def _download_revision(download: Callable[..., Any], revision: str) -> str:
+    """Return the path of a file of that revision, or of the main branch if the hub is a mirror that has only that."""
     from huggingface_hub.errors import HfHubHTTPError
 
     try:
-        return str(download(revision=REVISION))
+        return str(download(revision=revision))
     except OSError as error:
         if not any(isinstance(each, HfHubHTTPError) for each in (error, error.__cause__)):
             raise
     return str(download())
 
 
-def _copy_folder(source: Path, work: Path, on_progress: ProgressCallback) -> Refusal | None:
+def _copy_folder(model: PublishedModel, source: Path, work: Path, on_progress: ProgressCallback) -> Refusal | None:
     """Copy the files of the model from a folder, and verify them."""
     if not source.exists():
-        return _wrong_source(source, "does not exist")
-    folder = next((folder for folder in _model_folders(source) if not check_files(folder)), None)
+        return _wrong_source(model, source, "does not exist")
+    folder = next((folder for folder in _model_folders(source) if not check_files(folder, model)), None)
     if folder is None:
-        return _wrong_source(source, "holds no MiniLM")
-    for name in FILES:
+        return _wrong_source(model, source, f"holds no {model.title}")
+    for name in model.files:
         with (folder / name).open("rb") as file:
-            if refusal := _copy_file(file, name, work, on_progress, source):
+            if refusal := _copy_file(model, file, name, work, on_progress, source):
                 return refusal
     return None
 
@@ -168,8 +172,10 @@ def _model_folders(source: Path) -> Iterator[Path]:
         yield from sorted(source.glob(pattern)) if pattern else [source]
 
 
-def _copy_file(file: IO[bytes], name: str, work: Path, on_progress: ProgressCallback, source: Path) -> Refusal | None:
-    published, digest, size = FILES[name], hashlib.sha256(), 0
+def _copy_file(
+    model: PublishedModel, file: IO[bytes], name: str, work: Path, on_progress: ProgressCallback, source: Path
+) -> Refusal | None:
+    published, digest, size = model.files[name], hashlib.sha256(), 0
     with (work / name).open("wb") as target:
         # Reading one byte more than published is enough to detect a wrong file.
         while size <= published.size and (chunk := file.read(CHUNK)):
@@ -180,22 +186,19 @@ def _copy_file(file: IO[bytes], name: str, work: Path, on_progress: ProgressCall
         target.flush()
         sync_handle(target.fileno())
     is_published = size == published.size and digest.hexdigest() == published.sha256
-    return None if is_published else _wrong_source(source, f"has another {name} than the published one")
+    return None if is_published else _wrong_source(model, source, f"has another {name} than the published one")
 
 
-def _wrong_source(source: Path, problem: str) -> Refusal:
-    hint = "use the folder of sentence-transformers' all-MiniLM-L6-v2"
+def _wrong_source(model: PublishedModel, source: Path, problem: str) -> Refusal:
+    hint = f"use the folder of sentence-transformers' {model.name}"
     return unavailable("EMBEDDER_STRANGE", f"{source} {problem}", hint)
 
 
-def _write_refusal(directory: Path, error: OSError) -> Refusal:
+def _write_refusal(model: PublishedModel, directory: Path, error: OSError) -> Refusal:
     if error.errno in {errno.ENOSPC, errno.EDQUOT}:
-        return _disk_full_refusal(directory)
+        hint = f"the installation needs {model.megabytes} MB"
+        return unavailable("EMBEDDER_DISK_FULL", f"the disk of {directory} is full", hint)
     reason = os.strerror(error.errno).lower() if error.errno else "the disk failed"
     what = f"{error.filename or directory} can't be used: {reason}"
-    hint = "check that you may write there; `embedding.minilm_directory` names the folder"
+    hint = f"check that you may write there; `{model.directory_setting}` names the folder"
     return unavailable("EMBEDDER_NOT_WRITTEN", what, hint)
-
-
-def _disk_full_refusal(directory: Path) -> Refusal:
-    return unavailable("EMBEDDER_DISK_FULL", f"the disk of {directory} is full", "the installation needs 100 MB")

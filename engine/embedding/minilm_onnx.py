@@ -1,7 +1,7 @@
 """The layers of MiniLM as an ONNX graph, built from the header of the safetensors file with the weights.
 
 The graph refers to each weight as a range of that file, which ONNX Runtime maps into memory. So there is no exported,
-transposed or copied version that could differ from the published one. The 28 KB of graph are built at each load, in two
+transposed or copied version that could differ from the published one. The graph is built at each load, in a few
 milliseconds. Only eight protobuf messages of ONNX are needed: writing them takes fewer lines than the ONNX package
 takes megabytes (31).
 
@@ -15,16 +15,16 @@ import struct
 from pathlib import Path
 
 WIDTH = 384
-LAYERS, HEADS = 6, 12
+HEADS = 12
 IR_VERSION, OPERATOR_SET = 9, 20
 """Version of the ONNX file format, and of its operator set: the first one with Gelu."""
 
 FLOAT, INT64 = 1, 7
 
 
-def build_graph(weights: Path) -> bytes:
+def build_graph(weights: Path, layers: int) -> bytes:
     """Return the model as serialized ONNX: `ids` (texts, tokens) to `tokens` (texts · tokens, WIDTH)."""
-    return _GraphBuilder(weights).serialize()
+    return _GraphBuilder(weights).serialize(layers)
 
 
 class _GraphBuilder:
@@ -36,7 +36,7 @@ class _GraphBuilder:
         self._nodes: list[bytes] = []
         self._constants: list[bytes] = []
 
-    def serialize(self) -> bytes:
+    def serialize(self, layers: int) -> bytes:
         """Every operation works on rows of one token each, (texts · tokens, WIDTH), except for the attention between
         tokens."""
         row_shape = self._integers("row shape", -1, WIDTH)
@@ -45,7 +45,7 @@ class _GraphBuilder:
         rows = self._op("Reshape", "rows", self._embed_tokens(), row_shape)
         rows = self._normalize("embedded", rows, "embeddings.LayerNorm")
         scale = self._constant("scale", FLOAT, (), struct.pack("<f", (WIDTH / HEADS) ** -0.5))
-        for number in range(LAYERS):
+        for number in range(layers):
             layer = f"encoder.layer.{number}."
             projections = {}
             for name, order in (("query", (0, 2, 1, 3)), ("key", (0, 2, 3, 1)), ("value", (0, 2, 1, 3))):

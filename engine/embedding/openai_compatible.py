@@ -9,7 +9,7 @@ a probe with one short text succeeds, its texts are sent in halves. A text that 
 
 import threading
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import asdict, dataclass, replace
 from functools import partial
 from hashlib import sha256
 
@@ -19,6 +19,7 @@ import structlog
 from numpy.typing import NDArray
 
 from engine.clock import Clock
+from engine.embedding.calibration import REFERENCE, Calibration, measure_calibration
 from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
 from memql.errors import Problem, Reason, Refusal
@@ -60,17 +61,23 @@ class EmbeddingApiOptions(ApiOptions):
     batch_characters: int
     price: float
     spend: float
+    query_prefix: str = ""
+    document_prefix: str = ""
 
 
 class RemoteEmbedder:
     """An embedding API at one address. Cheap to create: it imports and requests nothing until it is used. Safe to use
     from any thread."""
 
+    reads_all_scripts = True
+
     def __init__(
         self, options: EmbeddingApiOptions, clock: Clock, key: str = "", sleep: Callable[[float], object] | None = None
     ) -> None:
         self._options, self._clock = options, clock
         identity = "\n".join((options.base_url.rstrip("/"), options.model, str(options.dimensions)))
+        if options.document_prefix:  # Without one, the vectors stored before this setting existed stay valid.
+            identity += f"\n{options.document_prefix}"
         self.digest = sha256(identity.encode()).hexdigest()
         self.model = f"openai/{options.model}@{self.digest[:12]}"
         self.width = options.dimensions
@@ -79,6 +86,8 @@ class RemoteEmbedder:
         self._budget = _Budget(options)
         self._smaller_batch: tuple[int, float] | None = None
         """A number of texts below `batch_texts` that the API accepts, and until when it is used."""
+        self._calibration: Calibration | None = None
+        self._calibration_lock = threading.Lock()
 
     @property
     def spent(self) -> float:
@@ -105,8 +114,31 @@ class RemoteEmbedder:
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
         """Return the vectors of all texts or of none. What was embedded before a failure is discarded, but billed. If
         the API works and rejects one of the texts, the reason of the refusal is `INVALID`."""
+        return self._embed(self._options.document_prefix, texts)
+
+    def embed_queries(self, texts: Sequence[str]) -> Vectors | Refusal:
+        return self._embed(self._options.query_prefix, texts)
+
+    def calibrate(self) -> Calibration | Refusal:
+        """Return the calibration, which is measured once. If the model or the API is not fit for that, it is that of
+        the reference: memories must not wait for ever."""
+        with self._calibration_lock:
+            if self._calibration is None:
+                result = measure_calibration(self.embed, self.embed_queries)
+                if isinstance(result, Refusal) and result.reason is not Reason.INVALID:
+                    return result
+                if isinstance(result, Calibration):
+                    log.info("embedder calibrated", model=self.model, **asdict(result))
+                else:
+                    problem = str(result or "the model doesn't tell similar English texts from unrelated ones")
+                    log.warning("embedder not calibrated", model=self.model, problem=problem)
+                    result = REFERENCE
+                self._calibration = result
+            return self._calibration
+
+    def _embed(self, prefix: str, texts: Sequence[str]) -> Vectors | Refusal:
         rows: list[Vectors] = []
-        for batch in self._batches(texts):
+        for batch in self._batches([prefix + text for text in texts]):
             result = self._client.retry(partial(self._embed_batch, batch))
             parts = self._recover(batch, result) if isinstance(result, Failure) else [result]
             if isinstance(parts, Failure):

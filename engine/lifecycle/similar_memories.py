@@ -26,9 +26,6 @@ from engine.refusals import unwrap
 from engine.text.gazetteer import ORGANIZATION
 from memql.types.values import instant
 
-_MIN_SIMILARITY = 0.7
-"""Cosine above which two memories are SIMILAR_TO each other. With raw texts this makes about 0.4 links per turn of a
-conversation."""
 _MAX_STORE_WAIT_MS = 500
 """Longest time that a read waits for the vector store, so that closing doesn't wait longer."""
 
@@ -39,11 +36,12 @@ def find_similar_memories(context: StepContext, batch: Batch) -> None:
     if embedder is None or not any(pending.embedding for pending in batch.pending):
         return
     events = _EmbeddedEvents.create(batch.pending, embedder.width)
+    min_cosine = unwrap(embedder.calibrate()).similar
     options = ReadOptions(
         valid_at=None, stores=("vectors",), at_least=context.tenant.position, wait_ms=_MAX_STORE_WAIT_MS
     )
     with context.tenant.read_view(WORKER, options) as view:
-        similar = _search_similar(view, embedder.model, events)
+        similar = _search_similar(view, embedder.model, events, min_cosine)
     batch.pending = [
         replace(pending, similar=memories) for pending, memories in zip(batch.pending, similar, strict=True)
     ]
@@ -56,7 +54,8 @@ def relate_memories(view: ReadView, embedder: Embedder, memories: Sequence[Pendi
     unrelated = [memory for memory in memories if memory.event.root not in set(steps.origins.tolist())]
     if not unrelated:
         return []
-    similar = _search_similar(view, embedder.model, _EmbeddedEvents.create(unrelated, embedder.width))
+    events = _EmbeddedEvents.create(unrelated, embedder.width)
+    similar = _search_similar(view, embedder.model, events, unwrap(embedder.calibrate()).similar)
     relations: list[Relate] = []
     for memory, similar_memories in zip((each.event for each in unrelated), similar, strict=True):
         for match in similar_memories:
@@ -104,7 +103,9 @@ class _EmbeddedEvents:
         )
 
 
-def _search_similar(view: ReadView, model: str, embedded: _EmbeddedEvents) -> list[list[SimilarMemory]]:
+def _search_similar(
+    view: ReadView, model: str, embedded: _EmbeddedEvents, min_cosine: float
+) -> list[list[SimilarMemory]]:
     """Return for each event the most similar earlier memories, best first: stored ones, and those that will be made of
     the events before it."""
     limit = view.limits.similar_relations
@@ -117,11 +118,11 @@ def _search_similar(view: ReadView, model: str, embedded: _EmbeddedEvents) -> li
     for (owner, domain), numbers in numbers_by_scope.items():
         keep = _linkable_mask(view.scope, owner, domain)
         hits = view.stores.vectors.find_similar(
-            model, embedded.rows[numbers], mask=keep, min_cosine=_MIN_SIMILARITY, limit=limit
+            model, embedded.rows[numbers], mask=keep, min_cosine=min_cosine, limit=limit
         )
         ids = _item_ids(view, np.unique(np.concatenate([dense_ids for dense_ids, _ in hits])))
         for number, stored in zip(numbers, hits, strict=True):
-            similar[number] = _merge_batch_memories(embedded, number, stored, ids, limit)
+            similar[number] = _merge_batch_memories(embedded, number, stored, ids, min_cosine, limit)
     return similar
 
 
@@ -140,7 +141,7 @@ def _item_ids(view: ReadView, dense_ids: Numbers) -> dict[int, str]:
 
 
 def _merge_batch_memories(
-    embedded: _EmbeddedEvents, number: int, stored: Hits, ids: dict[int, str], limit: int
+    embedded: _EmbeddedEvents, number: int, stored: Hits, ids: dict[int, str], min_cosine: float, limit: int
 ) -> list[SimilarMemory]:
     """Merge the most similar stored memories of an event with those of the same batch, as if all of them were stored
     already."""
@@ -155,10 +156,10 @@ def _merge_batch_memories(
     batch_ids, passages = first_id + embedded.passage_events[:passage_count], embedded.passages[:passage_count]
     mask = np.concatenate([np.zeros(first_id, np.bool_), is_linkable])
     ((batch_ids, batch_weights),) = find_similar(
-        batch_ids, passages, rows[number : number + 1], mask, _MIN_SIMILARITY, limit
+        batch_ids, passages, rows[number : number + 1], mask, min_cosine, limit
     )
     best_ids, scores = rank_newest_first(
-        np.concatenate([stored[0], batch_ids]), np.concatenate([stored[1], batch_weights]), _MIN_SIMILARITY, limit
+        np.concatenate([stored[0], batch_ids]), np.concatenate([stored[1], batch_weights]), min_cosine, limit
     )
     return [
         SimilarMemory(round(weight, 4), id=ids[dense])

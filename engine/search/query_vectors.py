@@ -1,15 +1,21 @@
 """The vectors that a search compares: those of query texts, each embedded once, and those of stored items."""
 
+import re
 from collections.abc import Iterable
+from functools import cached_property
 
 import numpy as np
 
+from engine.embedding.calibration import REFERENCE, Calibration
+from engine.projections.texts.terms import tokenize_query
 from engine.read.read_view import ReadView
 from engine.search.signals import Vector
 from memql.errors import Problem, Reason, Refusal
 
 BATCH_TEXTS = 64
 """Texts that are embedded between two checks of the deadline: half a second for a local model."""
+_OTHER_SCRIPT = re.compile(r"[^\W\d\u0000-\u02ff\u1e00-\u1eff]")
+"""A letter that isn't Latin."""
 
 
 class QueryVectors:
@@ -52,13 +58,30 @@ class QueryVectors:
             if self._view.is_overdue():
                 return self._view.abort_refusal()
             batch = new_texts[start : start + BATCH_TEXTS]
-            embedded = embedder.embed(batch)
+            embedded = embedder.embed_queries(batch)
             if isinstance(embedded, Refusal):
                 self._add_notice(f"found by words alone: {embedded.problems[0].message}")
                 self._vectors.update(dict.fromkeys(batch))
             else:
                 self._vectors.update(zip(batch, embedded, strict=True))
         return None
+
+    def can_read(self, text: str) -> bool:
+        """Return whether the model can read most words of a text. To MiniLM, all Korean texts look alike."""
+        embedder = self._view.embedder
+        if text.isascii() or embedder is None or embedder.reads_all_scripts:
+            return True
+        terms = tokenize_query(text)
+        return not terms or 2 * sum(1 for term in terms if _OTHER_SCRIPT.search(term)) < len(terms)
+
+    @cached_property
+    def calibration(self) -> Calibration:
+        """What the cosines of the vectors of texts mean. If that can't be measured now, `notices` say so."""
+        calibration = self._view.embedder.calibrate() if self._view.embedder else REFERENCE
+        if isinstance(calibration, Refusal):
+            self._add_notice(f"relevances are not calibrated for this model: {calibration.problems[0].message}")
+            return REFERENCE
+        return calibration
 
     def vector_of(self, text: str) -> Vector | None:
         """Return the vector of a prepared text, or None if it has none; `notices` say why."""

@@ -61,12 +61,15 @@ ZSUM = Fusion()
 @dataclass(frozen=True, slots=True)
 class Signal:
     """A signal that scores any dense ids, 0 for no match. `weight` applies to the score on the common scale.
-    `full_score` is that of an item that matches the entire query; 0 if the score says nothing about that."""
+    `full_score` is that of an item that matches the entire query; 0 if the score says nothing about that.
+    `calibrated_scores` take the place of `scores` for the relevance and for a sum of z-scores, if an embedding model
+    has another scale than the reference."""
 
     name: str
     weight: float
     scores: Callable[[DenseIds], Scores]
     full_score: float = 0.0
+    calibrated_scores: Callable[[DenseIds], Scores] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -158,9 +161,10 @@ def rank_candidates(
     totals, relevances = np.zeros(len(candidates), np.float64), np.zeros(len(candidates), np.float64)
     for signal in signals:
         raw = signal.scores(candidates)
-        scored.append((signal, raw, fusion.scale(raw)))
+        calibrated = signal.calibrated_scores(candidates) if signal.calibrated_scores else raw
+        scored.append((signal, raw, fusion.scale(calibrated if fusion.method == "zsum" else raw)))
         if signal.weight and signal.full_score:
-            relevances = np.maximum(relevances, np.clip(raw / signal.full_score, 0, 1))
+            relevances = np.maximum(relevances, np.clip(calibrated / signal.full_score, 0, 1))
     for boost in boosts:
         matches = np.asarray(boost.matches(candidates), np.float32)
         scored.append((boost, matches, matches.astype(np.float64)))

@@ -5,9 +5,11 @@ from dataclasses import replace
 
 import numpy as np
 
+from engine.embedding.calibration import REFERENCE
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.read.read_view import ReadView
 from engine.search.boosts import QuestionBoosts
+from engine.search.context_cosines import NEIGHBOUR_WEIGHT, CosineSignals
 from engine.search.duplicates import find_duplicates
 from engine.search.graph_proximity import graph_proximity
 from engine.search.passages import NO_PASSAGE_QUERY
@@ -20,8 +22,6 @@ from memql.errors import Refusal
 
 MAX_WORD_MATCHES = 200
 """Word matches that count, as hits and as neighbours. Lower ones have almost no score."""
-NEIGHBOUR_WEIGHT = 0.5
-"""Weight of a neighbour relative to the memory itself."""
 SIGNAL_WEIGHTS = {"words": 0.7, "meaning": 1.0, "meaning around": 0.5, "stream": 0.5, "names": 0.4}
 """Weights of the signals of a question, tuned like those of the boosts on complete conversations. `names` ranks texts
 higher that name something: they tell more."""
@@ -31,6 +31,9 @@ MIN_QUESTION_SHARE = 0.4
 """Share of a text that asks from which the next item is an answer to it."""
 LIST_STREAM_WEIGHT = 0.25
 """Weight of `stream` for a question that asks for several things, since they were said in different conversations."""
+_UNREADABLE_NOTICE = (
+    "the embedding model can't read this script, but `embedder = multilingual` can: found by words alone"
+)
 
 
 class SearchScorer:
@@ -44,11 +47,9 @@ class SearchScorer:
         self._best: list[DenseIds] = []
         self._signals: list[Signal] = []
         self._model = "none"
-        self._width = 0
         self._notices: list[str] = []
         self._passage_query = NO_PASSAGE_QUERY
         self._neighbour_cache: dict[bytes, tuple[DenseIds, DenseIds]] = {}
-        self._cosine_cache: dict[bytes, tuple[Scores, Scores]] = {}
 
     # Signals
 
@@ -168,13 +169,16 @@ class SearchScorer:
         self, signal: SearchSignal, query: str | Vector, query_vectors: QueryVectors
     ) -> Refusal | None:
         text = self._question.text if self._question and isinstance(query, str) else query
+        if self._question and not query_vectors.can_read(self._question.text):
+            self._notices.append(_UNREADABLE_NOTICE)
+            return None
         vector = query_vectors.vector_of(text) if isinstance(text, str) else text
         if count := self._view.missing_vector_count:
             self._notices.append(f"{count:,} items have no vector of this embedding model yet: found by words alone")
         if vector is None:
             self._notices += query_vectors.notices
             return None
-        self._model, self._width = query_vectors.model, len(vector)
+        self._model = query_vectors.model
         hits = self._view.stores.vectors.search(self._model, vector, mask=self._keep, limit=self._max_candidates)
         if isinstance(hits, Refusal):
             return hits
@@ -184,50 +188,15 @@ class SearchScorer:
         self._add_hits(signal, hits[0])
         unit_vector: Vector = vector / np.linalg.norm(vector)
         self._passage_query = replace(self._passage_query, model=self._model, vector=unit_vector)
+        calibration = query_vectors.calibration if isinstance(query, str) else REFERENCE
+        self._notices += query_vectors.notices if isinstance(query, str) else ()
+        cosines = CosineSignals(self._view, self._model, unit_vector, calibration)
         if self._question is None:
-            self._signals.append(
-                Signal(
-                    "meaning", signal.weight, lambda dense_ids: self._vectors(dense_ids, unit_vector) @ unit_vector, 1.0
-                )
-            )
-            return None
-        own_weight = signal.weight * SIGNAL_WEIGHTS["meaning"]
-        context_weight = signal.weight * SIGNAL_WEIGHTS["meaning around"]
-        self._signals += [
-            Signal(
-                "meaning",
-                own_weight,
-                lambda dense_ids: self._cosines_with_context(dense_ids, unit_vector)[0],
-                1.0,
-            ),
-            Signal(
-                "meaning around",
-                context_weight,
-                lambda dense_ids: self._cosines_with_context(dense_ids, unit_vector)[1],
-                1.0,
-            ),
-        ]
+            self._signals.append(cosines.create_signal(signal.weight))
+        else:
+            weight, context_weight = (signal.weight * SIGNAL_WEIGHTS[name] for name in ("meaning", "meaning around"))
+            self._signals += cosines.create_question_signals(weight, context_weight, self._find_neighbours)
         return None
-
-    def _vectors(self, dense_ids: DenseIds, query: Vector) -> Vector:
-        """Return the vectors of these versions, which may repeat; for a long text, that of the passage nearest to the
-        query. A version without one has zeros, and all have as long as nothing is embedded."""
-        return self._view.stores.vectors.unit_vectors(self._model, self._width, dense_ids, query)
-
-    def _cosines_with_context(self, dense_ids: DenseIds, query: Vector) -> tuple[Scores, Scores]:
-        """Return the cosines of these versions with the query, and those of the average of each with its neighbours."""
-        if (cached := self._cosine_cache.get(dense_ids.tobytes())) is not None:
-            return cached
-        rows = self._vectors(np.concatenate([dense_ids, *self._find_neighbours(dense_ids)]), query)
-        vectors, mean, following = rows.reshape(3, len(dense_ids), self._width)
-        # In place: each of these arrays is as large as the processor's cache.
-        mean += following
-        mean *= np.float32(NEIGHBOUR_WEIGHT)
-        mean += vectors
-        lengths = np.sqrt(np.einsum("ij,ij->i", mean, mean))
-        mean /= np.where(lengths > 0, lengths, np.float32(1))[:, None]
-        cosines = self._cosine_cache[dense_ids.tobytes()] = vectors @ query, mean @ query
-        return cosines
 
     # Context
 

@@ -138,11 +138,13 @@ def _describe_access(key_requirement: str | None, key_file: str) -> str:
 
 def _describe_missing_embedder(settings: "Settings") -> str:
     """Return a line that says how to install the embedding model, or nothing if it is installed or not used."""
-    from engine.embedding.minilm import MiniLM
+    from server.config.embedder_choice import LOCAL_EMBEDDERS, create_local_embedder
     from server.installation import program_name
 
-    if settings.embedder not in ("auto", "minilm") or MiniLM(settings.embedding.minilm_directory).has_weights:
+    embedder = create_local_embedder(settings)
+    if settings.embedder not in LOCAL_EMBEDDERS or embedder.has_weights:
         return ""
+    model = embedder.published
     consequence = "searches use words alone" if settings.embedder == "auto" else "texts can't be embedded"
-    remedy = f"run `{program_name()} embedder install` (91 MB), then start the server again"
+    remedy = f"run `{program_name()} {model.install_command}` ({model.megabytes} MB), then start the server again"
     return f"the embedding model is not installed, so {consequence}: {remedy}\n"

@@ -13,7 +13,11 @@ from memql.errors import Refusal
 if TYPE_CHECKING:
     from engine.clock import Clock
     from engine.embedding.contract import Embedder
+    from engine.embedding.minilm import MiniLM
     from server.config.settings import Settings
+
+LOCAL_EMBEDDERS = ("auto", "minilm", "multilingual")
+"""The values of the setting `embedder` that select a model on this machine."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,21 +37,28 @@ def create_embedder(settings: "Settings", clock: "Clock", environ: Mapping[str, 
     without the requested vectors.
     """
     config = settings.embedding
-    match settings.embedder:
-        case "none":
-            return None
-        case "openai":
-            from engine.embedding.openai_compatible import EmbeddingApiOptions, RemoteEmbedder
+    if settings.embedder == "openai":
+        from engine.embedding.openai_compatible import EmbeddingApiOptions, RemoteEmbedder
 
-            options = EmbeddingApiOptions(
-                **{field.name: getattr(config, field.name) for field in fields(EmbeddingApiOptions)}
-            )
-            return RemoteEmbedder(options, clock, find_key("MEMQL_EMBEDDING_KEY", config.base_url, environ))
-        case "minilm" | "auto":
-            from engine.embedding.minilm import MiniLM
+        options = EmbeddingApiOptions(
+            **{field.name: getattr(config, field.name) for field in fields(EmbeddingApiOptions)}
+        )
+        return RemoteEmbedder(options, clock, find_key("MEMQL_EMBEDDING_KEY", config.base_url, environ))
+    if settings.embedder == "none":
+        return None
+    embedder = create_local_embedder(settings)
+    return None if settings.embedder == "auto" and not embedder.has_weights else embedder
 
-            embedder = MiniLM(config.minilm_directory, config.threads)
-            return None if settings.embedder == "auto" and not embedder.has_weights else embedder
+
+def create_local_embedder(settings: "Settings") -> "MiniLM":
+    """Create the local model that the settings select, installed or not; the English one if they select none."""
+    from engine.embedding.minilm import MiniLM
+    from engine.embedding.minilm_models import MULTILINGUAL
+
+    config = settings.embedding
+    if settings.embedder == "multilingual":
+        return MiniLM(config.multilingual_directory, config.threads, MULTILINGUAL)
+    return MiniLM(config.minilm_directory, config.threads)
 
 
 def find_key(variable: str, base_url: str, environ: Mapping[str, str]) -> str:
@@ -87,7 +98,7 @@ def end_requests(*models: object) -> None:
 def warm_up(embedder: "Embedder | None") -> Refusal | None:
     """Load the model that the first text would have to wait for. Remote APIs are not called.
 
-    Run it in a separate thread: it takes up to a second.
+    Run it in a separate thread: it takes up to a few seconds.
     """
     load_model = getattr(embedder, "warm", None)
     refusal: Refusal | None = load_model() if load_model else None

@@ -59,6 +59,10 @@ class Embedding(BaseModel):
         default_factory=lambda: user_data_path("memql", appauthor=False) / "models" / "all-minilm-l6-v2"
     )
     """Directory of the MiniLM model, where `memql embedder install` puts it. All data directories share it."""
+    multilingual_directory: Path = Field(
+        default_factory=lambda: user_data_path("memql", appauthor=False) / "models" / "multilingual-minilm-l12-v2"
+    )
+    """Directory of the model that embedder = multilingual uses."""
     threads: int = Field(0, ge=0, le=256)
     """Processors that MiniLM uses; 0 means those available to the process, up to 4, since other tasks run here, too."""
     base_url: str = Field("https://api.openai.com/v1", min_length=1)
@@ -71,6 +75,10 @@ class Embedding(BaseModel):
     ask_dimensions: bool = False
     """Send `dimensions` to the API: some models can return shorter vectors, but many servers do not know the
     parameter."""
+    query_prefix: str = Field("", max_length=1_000)
+    """Sent to the API before each text that is searched for, if its model requires that: "query: " for e5."""
+    document_prefix: str = Field("", max_length=1_000)
+    """Sent to the API before each text that is stored: "passage: " for e5. A change starts a new space."""
     text_characters: int = Field(20_000, ge=1)
     """Maximum length of a text that is sent; the rest is cut off. Longer texts would exceed the 8,000 tokens that most
     models accept."""
@@ -129,9 +137,10 @@ class Settings(BaseSettings):
     name is an error. Turn it on if the tenants are those of an identity provider."""
     graph_engine: Literal["kuzu", "ladybug"] = "kuzu"
     """Graph database. Ladybug, the successor of Kùzu, expands faster. A change rebuilds the graph from the journal."""
-    embedder: Literal["auto", "none", "minilm", "openai"] = "auto"
-    """Embedder for semantic search: auto is MiniLM if it is installed, and none otherwise. With none, search uses words
-    only and adds a notice. Only openai sends texts to another machine."""
+    embedder: Literal["auto", "none", "minilm", "multilingual", "openai"] = "auto"
+    """Embedder for semantic search: auto is MiniLM if it is installed, and none otherwise. MiniLM is for English;
+    multilingual is a larger one for 50 languages. With none, search uses words only and adds a notice. Only openai
+    sends texts to another machine."""
     fact_extractor: Literal["rules", "openai"] = "rules"
     """What finds the facts in events: rules for English on this machine, or a language model. Only openai sends texts
     to another machine."""

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.embedding.calibration import REFERENCE, Calibration
 from memql.errors import Refusal, unavailable
 
 EMBEDDER_FAILURE = unavailable("EMBEDDER_FAILED", "the model does not respond", "try again later")
@@ -20,6 +21,7 @@ class HashEmbedder:
     width = 96
     digest = "0"
     passage_tokens = 250
+    reads_all_scripts = True
 
     def __init__(self) -> None:
         self.failure: Refusal | None = None
@@ -36,6 +38,12 @@ class HashEmbedder:
         rows = np.array([self._embed_text(text) for text in texts])
         unit: NDArray[np.float32] = (rows / np.linalg.norm(rows, axis=1, keepdims=True)).astype(np.float32)
         return unit
+
+    def embed_queries(self, texts: Sequence[str]) -> NDArray[np.float32] | Refusal:
+        return self.embed(texts)
+
+    def calibrate(self) -> Calibration:
+        return REFERENCE
 
     def _embed_text(self, text: str) -> NDArray[np.float64]:
         row = np.full(self.width, 1e-3)

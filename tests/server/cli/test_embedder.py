@@ -15,7 +15,8 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from engine.clock import SystemClock
-from engine.embedding.minilm import FILES, WEIGHTS, MiniLM
+from engine.embedding.minilm import MiniLM
+from engine.embedding.minilm_models import ENGLISH, WEIGHTS
 from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.openai_api.client import OPENAI_URL
 from memql.errors import Refusal
@@ -144,7 +145,7 @@ def test_embedder_is_installed_from_a_folder(tmp_path: Path) -> None:
     the model."""
     source, target = tmp_path / "source", tmp_path / "models" / "minilm"
     source.mkdir()
-    for name in FILES:
+    for name in ENGLISH.files:
         (source / name).symlink_to(MODEL / name)
     options = ["--set", f"embedding.minilm_directory={target}"]
     result = run("embedder", "install", "--from", source, *options)

@@ -27,11 +27,10 @@ SEARCH = """
 """
 
 
-class DrinkEmbedder:
+class DrinkEmbedder(HashEmbedder):
     """An embedder for texts about three drinks: a vector tells which of them the text names."""
 
     model, width, digest = "drinks@1", 3, "1"
-    passage_tokens, count_tokens = 250, HashEmbedder.count_tokens
 
     def __init__(self, is_down: bool = False) -> None:
         self.is_down = is_down

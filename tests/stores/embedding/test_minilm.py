@@ -5,6 +5,7 @@ import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from importlib import metadata
 from pathlib import Path
 
@@ -12,8 +13,8 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
-from engine.embedding import minilm
-from engine.embedding.minilm import VOCABULARY, WEIGHTS, MiniLM
+from engine.embedding.minilm import MiniLM
+from engine.embedding.minilm_models import ENGLISH, VOCABULARY, WEIGHTS
 from memql.errors import Refusal
 from tests.harness.minilm_model import MODEL, needs_model
 from tests.harness.repository import ROOT
@@ -175,16 +176,13 @@ def test_truncated_file_is_detected_when_the_model_is_opened(model_copy: Path) -
 @needs_model
 @pytest.mark.parametrize(
     ("table", "deviation"),
-    [("TEST_VECTOR_STARTS", 2e-4), ("TEST_COSINES", 2e-4), ("TEST_VECTOR_STARTS", float("nan"))],
+    [("test_vector_starts", 2e-4), ("test_cosines", 2e-4), ("test_vector_starts", float("nan"))],
 )
-def test_runtime_with_different_results_is_detected(
-    monkeypatch: pytest.MonkeyPatch, table: str, deviation: float
-) -> None:
+def test_runtime_with_different_results_is_detected(table: str, deviation: float) -> None:
     """The vectors of the test sentences must be the known ones."""
-    rows = [list(row) for row in getattr(minilm, table)]
+    rows = [list(row) for row in getattr(ENGLISH, table)]
     rows[2][3] += deviation
-    monkeypatch.setattr(minilm, table, rows)
-    refusal = MiniLM(MODEL).warm()
+    refusal = MiniLM(MODEL, published=replace(ENGLISH, **{table: rows})).warm()
     assert error_code(refusal) == "EMBEDDER_UNSUPPORTED"
     assert "sentences with known vectors" in str(refusal)
 

@@ -13,8 +13,9 @@ from pathlib import Path
 
 import pytest
 
-from engine.embedding.minilm import FILES, VOCABULARY, WEIGHTS, MiniLM
-from engine.embedding.minilm_install import LOCK, REPOSITORY, REVISION, WORK, check_installation, install
+from engine.embedding.minilm import MiniLM, check_installation
+from engine.embedding.minilm_install import LOCK, WORK, install
+from engine.embedding.minilm_models import ENGLISH, VOCABULARY, WEIGHTS
 from memql.errors import Refusal
 from tests.harness.minilm_model import MODEL, needs_model
 from tests.harness.repository import ROOT
@@ -54,8 +55,8 @@ def serve_hub(model_file: Path) -> Iterator[str]:
         def do_HEAD(self) -> None:
             name = self.path.rpartition("/")[2]
             file = model_file if name == WEIGHTS else model_file.parent / name
-            revision = "main" if name == WEIGHTS else REVISION
-            is_expected = self.path == f"/{REPOSITORY}/resolve/{revision}/{name}" and file.exists()
+            revision = "main" if name == WEIGHTS else ENGLISH.revision
+            is_expected = self.path == f"/{ENGLISH.repository}/resolve/{revision}/{name}" and file.exists()
             self.send_response(200 if is_expected else 404)
             self.send_header("Content-Length", str(file.stat().st_size if is_expected else 0))
             self.send_header("ETag", f'"{40 * "a"}"')
@@ -96,13 +97,13 @@ def test_model_is_installed_from_a_folder(tmp_path: Path, target: Path, folder: 
     """Progress is reported in bytes, the installed model works, and a second installation does nothing."""
     model_folder = tmp_path / "source" / folder
     model_folder.mkdir(parents=True)
-    for name in FILES:
+    for name in ENGLISH.files:
         (model_folder / name).symlink_to(MODEL / name)
     source = Path(os.path.relpath(tmp_path / "source"))  # like `--from models` in a shell
     steps: list[tuple[str, int, int]] = []
     assert install(target, lambda *step: steps.append(step), source) is None
-    assert file_names(target) == set(FILES)
-    assert (f"copying {WEIGHTS}", FILES[WEIGHTS].size, FILES[WEIGHTS].size) in steps
+    assert file_names(target) == set(ENGLISH.files)
+    assert (f"copying {WEIGHTS}", ENGLISH.files[WEIGHTS].size, ENGLISH.files[WEIGHTS].size) in steps
     model = MiniLM.open(target)
     assert isinstance(model, MiniLM)
     assert model.warm() is None
@@ -120,7 +121,7 @@ def test_model_is_downloaded_from_a_model_hub(target: Path) -> None:
     assert (result.returncode, result.stdout) == (0, f"{target}\n"), result.stderr
     assert result.stderr.splitlines()[0] == "MiniLM: downloading (91 MB)"
     assert check_installation(target) is None
-    assert file_names(target) == set(FILES)
+    assert file_names(target) == set(ENGLISH.files)
 
 
 @pytest.mark.slow
@@ -150,7 +151,7 @@ def test_model_is_copied_from_the_cache_of_the_hub_when_offline(target: Path) ->
     for folder in ("0a", "1b"):
         (snapshots / folder).mkdir(parents=True)
         (snapshots / folder / WEIGHTS).symlink_to(MODEL / WEIGHTS)
-    (snapshots / "0a" / VOCABULARY).write_bytes(b" " * FILES[VOCABULARY].size)
+    (snapshots / "0a" / VOCABULARY).write_bytes(b" " * ENGLISH.files[VOCABULARY].size)
     (snapshots / "1b" / VOCABULARY).symlink_to(MODEL / VOCABULARY)
     result = run_installation(target, "http://127.0.0.1:9", HF_HUB_OFFLINE="1")
     assert result.returncode == 0, result.stderr
@@ -197,7 +198,7 @@ def test_interrupted_installation_leaves_no_model(target: Path, last_step: str) 
     (target / WORK).mkdir()
     (target / WORK / WEIGHTS).write_text("a file of a killed installation")
     assert install(target, ignore_progress, MODEL) is None
-    assert file_names(target) == set(FILES)
+    assert file_names(target) == set(ENGLISH.files)
 
 
 @needs_model
@@ -207,7 +208,7 @@ def test_damaged_installation_is_repaired(target: Path) -> None:
     (target / "mine.txt").write_text("a file of the user")
     (target / WEIGHTS).write_text("half")
     assert install(target, ignore_progress, MODEL) is None
-    assert file_names(target) == {*FILES, "mine.txt"}
+    assert file_names(target) == {*ENGLISH.files, "mine.txt"}
     assert check_installation(target) is None
 
 

@@ -42,12 +42,11 @@ HOUR = timedelta(hours=1)
 KINDS = ("Memory", "Insight", "Goal", "Task")
 
 
-class DirectionEmbedder:
+class DirectionEmbedder(HashEmbedder):
     """An embedder with three dimensions: whether a text contains "west", whether it contains "north", and a
     constant."""
 
     model, width, digest = MODEL, 3, "1"
-    passage_tokens, count_tokens = 250, HashEmbedder.count_tokens
 
     def __init__(self, is_down: bool = False) -> None:
         self.is_down = is_down
