@@ -1,7 +1,7 @@
 """The vectors that a search compares: those of query texts, each embedded once, and those of stored items."""
 
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from functools import cached_property
 
 import numpy as np
@@ -40,6 +40,7 @@ class QueryVectors:
                 f"the stored vectors are from {other_models}, not from {embedder.model}: found by words alone"
             )
         self._is_disabled = bool(self.notices)
+        self._sentence_count = 0
 
     def _add_notice(self, notice: str) -> None:
         self.notices[notice] = None
@@ -65,6 +66,16 @@ class QueryVectors:
             else:
                 self._vectors.update(zip(batch, embedded, strict=True))
         return None
+
+    def embed_sentences(self, sentences: Sequence[str]) -> Vector | None:
+        """Return the vectors of parts of stored texts; None if there are none, or if they can't be embedded now. All
+        searches of a read together embed at most `limits.search_texts` of them."""
+        view = self._view
+        self._sentence_count += len(sentences)
+        if not sentences or view.embedder is None or self._sentence_count > view.limits.search_texts:
+            return None
+        vectors = view.check_deadline() or view.embedder.embed(sentences)
+        return None if isinstance(vectors, Refusal) else vectors
 
     def can_read(self, text: str) -> bool:
         """Return whether the model can read most words of a text. To MiniLM, all Korean texts look alike."""

@@ -35,6 +35,7 @@ _REPLY_QUESTION = re.compile(
     re.IGNORECASE,
 )
 """Questions about what the listener has said: "What did you recommend?", "the recipe that you gave me"."""
+_ABOUT_QUESTIONS = re.compile(r"\b(?:ask(?:ed|ing|s)?|questions?)\b", re.IGNORECASE)
 _NO_TOPICS = frozenset(
     [
         *STOP_WORDS,
@@ -53,7 +54,8 @@ class Question:
     """`text` is the question without the names of speakers, or only these if it asks for nothing else. `speakers` are
     the codes of these authors, and `time_spans` the times that it names. `asks_when`: the answer is a time.
     `asks_for_several`: it is a list or a number of things. `has_topic`: it names anything else than speakers and times.
-    `is_about_speakers`: it names speakers alone. `asks_for_reply`: it is about what the assistant has said."""
+    `is_about_speakers`: it names speakers alone. `asks_for_reply`: it is about what the assistant has said.
+    `asks_for_questions`: it is about what was asked."""
 
     text: str
     speakers: frozenset[int]
@@ -63,6 +65,7 @@ class Question:
     has_topic: bool
     is_about_speakers: bool
     asks_for_reply: bool = False
+    asks_for_questions: bool = False
 
 
 def find_names(text: str, names: Mapping[int, str]) -> dict[int, str]:
@@ -105,6 +108,7 @@ def parse_question(text: str, authors: Mapping[int, str], now: int | None, years
         has_topic=has_topic,
         is_about_speakers=is_about_speakers,
         asks_for_reply=bool(_REPLY_QUESTION.search(text)),
+        asks_for_questions=bool(_ABOUT_QUESTIONS.search(text)),
     )
 
 

@@ -118,6 +118,11 @@ class Ranking:
     passage_query: PassageQuery = NO_PASSAGE_QUERY
     default_min_relevance: float = 0.0
 
+    def select_relevant(self, min_relevance: float | None) -> "Ranking":
+        """Return the ranking without the hits of lower relevance. None stands for the default: `MIN_RELEVANCE`, and for
+        a search by embeddings also `MIN_BEST_RELEVANCE`."""
+        return self.select(self.relevances >= (self.default_min_relevance if min_relevance is None else min_relevance))
+
     def select(self, rows: NDArray[np.bool_]) -> "Ranking":
         """Return the ranking with these rows only."""
         if rows.all():
@@ -151,12 +156,9 @@ def rank_candidates(
     signals: Sequence[Signal],
     boosts: Sequence[Boost] = (),
     fusion: Fusion = ZSUM,
-    min_relevance: float | None = 0.0,
     replies: Replies | None = None,
 ) -> Ranking:
-    """Rank distinct candidates by signals and boosts, without those of lower relevance. None stands for the default:
-    `MIN_RELEVANCE`, and for a search by embeddings also `MIN_BEST_RELEVANCE`. An answer in `replies` ranks before its
-    question."""
+    """Rank distinct candidates by signals and boosts. An answer in `replies` ranks before its question."""
     scored: list[tuple[Signal | Boost, Scores, ScaledScores]] = []
     totals, relevances = np.zeros(len(candidates), np.float64), np.zeros(len(candidates), np.float64)
     for signal in signals:
@@ -181,7 +183,6 @@ def rank_candidates(
     is_semantic = any(source.name == "meaning" and raw.any() for source, raw, _ in scored)
     is_found = not is_semantic or relevances.max(initial=0) >= MIN_BEST_RELEVANCE
     default_min_relevance = MIN_RELEVANCE if is_found else math.inf
-    order = order[relevances[order] >= (default_min_relevance if min_relevance is None else min_relevance)]
     parts = tuple(
         ScorePart(source.name, source.weight, raw[order], z[order], source.weight * z[order], raw)
         for source, raw, z in scored

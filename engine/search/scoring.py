@@ -8,14 +8,17 @@ import numpy as np
 from engine.embedding.calibration import REFERENCE
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.read.read_view import ReadView
+from engine.refusals import unwrap
 from engine.search.boosts import QuestionBoosts
 from engine.search.context_cosines import NEIGHBOUR_WEIGHT, CosineSignals
-from engine.search.duplicates import find_duplicates
+from engine.search.duplicates import Hits, find_duplicates, search_distinct
+from engine.search.fillers import find_fillers, find_stock_replies
 from engine.search.graph_proximity import graph_proximity
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.search.query_vectors import QueryVectors
 from engine.search.question_parser import Question
 from engine.search.ranking import DenseIds, Fusion, Ranking, Replies, Scores, Signal, rank_candidates
+from engine.search.sentences import rescore_long_texts
 from engine.search.signals import SearchSignal, Vector
 from engine.text.time_expressions import TimeSpan
 from memql.errors import Refusal
@@ -49,6 +52,8 @@ class SearchScorer:
         self._model = "none"
         self._notices: list[str] = []
         self._passage_query = NO_PASSAGE_QUERY
+        self._text_vectors: QueryVectors | None = None
+        """Set if the search is by the meaning of a text."""
         self._neighbour_cache: dict[bytes, tuple[DenseIds, DenseIds]] = {}
 
     # Signals
@@ -91,8 +96,8 @@ class SearchScorer:
                 )
             )
             return
-        best, scores = texts.search(question.text, mask=self._keep, limit=max(MAX_WORD_MATCHES, self._max_candidates))
-        own_scores = _score_lookup(best, scores)
+        best, (matches, scores) = self._search_words(question.text)
+        own_scores = _score_lookup(matches, scores)
 
         def scores_with_neighbours(dense_ids: DenseIds) -> Scores:
             previous, following = self._find_neighbours(dense_ids)
@@ -106,7 +111,7 @@ class SearchScorer:
             context_scores = reply_weights * neighbour_scores(previous) + NEIGHBOUR_WEIGHT * neighbour_scores(following)
             return (own_scores(dense_ids) + context_scores).astype(np.float32)
 
-        self._add_hits(signal, best[: self._max_candidates])
+        self._add_hits(signal, best)
         stream_weight = LIST_STREAM_WEIGHT if question.asks_for_several else SIGNAL_WEIGHTS["stream"]
         self._signals += [
             Signal(
@@ -115,9 +120,23 @@ class SearchScorer:
                 scores_with_neighbours,
                 texts.full_score(question.text),
             ),
-            Signal("stream", signal.weight * stream_weight, self._stream_scores(best, scores)),
+            Signal("stream", signal.weight * stream_weight, self._stream_scores(matches, scores)),
             Signal("names", signal.weight * SIGNAL_WEIGHTS["names"], texts.name_counts),
         ]
+
+    def _search_words(self, text: str) -> tuple[DenseIds, Hits]:
+        """Return the candidates by the words of a question, and all matches whose scores count."""
+        texts, count = self._view.stores.texts, max(MAX_WORD_MATCHES, self._max_candidates)
+        matches = texts.search(text, mask=self._keep, limit=count)
+
+        def search(limit: int) -> Hits:
+            nonlocal matches
+            if count <= len(matches[0]) < limit:
+                matches = texts.search(text, mask=self._keep, limit=limit)
+            return matches[0][:limit], matches[1][:limit]
+
+        best, _ = unwrap(search_distinct(self._view, search, self._max_candidates))
+        return best, matches
 
     def _add_property_signal(self, signal: SearchSignal, words: str, names: Sequence[str]) -> Refusal | None:
         """Add a signal for the words of the given properties only. The text property of a kind is in the text index,
@@ -179,7 +198,12 @@ class SearchScorer:
             self._notices += query_vectors.notices
             return None
         self._model = query_vectors.model
-        hits = self._view.stores.vectors.search(self._model, vector, mask=self._keep, limit=self._max_candidates)
+
+        def search(limit: int) -> Hits | Refusal:
+            return self._view.stores.vectors.search(self._model, vector, mask=self._keep, limit=limit)
+
+        limit = self._max_candidates
+        hits = search_distinct(self._view, search, limit) if self._question else search(limit)
         if isinstance(hits, Refusal):
             return hits
         if not len(hits[0]) and self._keep.any():
@@ -188,8 +212,10 @@ class SearchScorer:
         self._add_hits(signal, hits[0])
         unit_vector: Vector = vector / np.linalg.norm(vector)
         self._passage_query = replace(self._passage_query, model=self._model, vector=unit_vector)
-        calibration = query_vectors.calibration if isinstance(query, str) else REFERENCE
-        self._notices += query_vectors.notices if isinstance(query, str) else ()
+        calibration = REFERENCE
+        if isinstance(query, str):
+            self._text_vectors, calibration = query_vectors, query_vectors.calibration
+            self._notices += query_vectors.notices
         cosines = CosineSignals(self._view, self._model, unit_vector, calibration)
         if self._question is None:
             self._signals.append(cosines.create_signal(signal.weight))
@@ -290,27 +316,33 @@ class SearchScorer:
     def rank_candidates(self, fusion: Fusion, min_relevance: float | None) -> Ranking | Refusal:
         """Rank the candidates by all signals and boosts, without those of lower relevance."""
         candidates, question = self._candidates(), self._question
-        boosts, replies = [], None
+        boosts, replies, stock_replies = [], None, _NO_IDS
         if question:
-            shares = self._find_question_shares(candidates, question)
+            is_stock = find_stock_replies(self._view, candidates)
+            stock_replies = candidates[is_stock]
+            # A stock reply answers no more than a question does.
+            shares = np.maximum(self._find_question_shares(candidates, question), is_stock)
             boosts = QuestionBoosts(self._view, question, self._passage_query).boosts(candidates, shares)
             replies = self._find_replies(candidates, shares)
         # The signals refer to this object. If it still referred to them, the masks of the view would stay in memory
         # after the search, until the next search for reference cycles.
         signals, self._signals = self._signals, []
-        ranking = rank_candidates(candidates, signals, boosts, fusion, min_relevance, replies)
+        ranking = rank_candidates(candidates, signals, boosts, fusion, replies)
+        ranking = replace(ranking, passage_query=self._passage_query, embedder=self._model)
+        if self._text_vectors:
+            ranking = rescore_long_texts(self._view, ranking, self._text_vectors)
+        ranking = ranking.select_relevant(min_relevance)
         if question:
             ranking = ranking.select(~find_duplicates(self._view, ranking.dense_ids, self._find_fingerprints(ranking)))
+        if question and not question.asks_for_questions:
+            following = self._find_neighbours(candidates)[1][np.searchsorted(candidates, ranking.dense_ids)]
+            is_filler = find_fillers(self._view, ranking, following, stock_replies)
+            ranking = replace(ranking, relevances=ranking.relevances * ~is_filler).select_relevant(min_relevance)
         if len(candidates) and not len(ranking.dense_ids):
             self._notices.append("no item is relevant enough; a minimum relevance of 0 returns the best ones")
         if self._view.is_overdue():
             return self._view.abort_refusal()
-        return replace(
-            ranking,
-            passage_query=self._passage_query,
-            embedder=self._model,
-            notices=tuple(dict.fromkeys(self._notices)),
-        )
+        return replace(ranking, notices=tuple(dict.fromkeys(self._notices)))
 
 
 _NO_IDS: DenseIds = np.empty(0, np.int64)

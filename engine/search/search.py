@@ -74,7 +74,7 @@ class SearchSession:
         min_relevance: float | None = 0.0,
     ) -> Ranking | Refusal:
         """Rank items like the function `search`, with the given fusion, and leave out those of lower relevance; see
-        `rank_candidates`."""
+        `Ranking.select_relevant`."""
         if refusal := self.prepare([signals], fusion):
             return refusal
         question_text = question_of(signals, fusion)

@@ -231,3 +231,12 @@ def test_commands_do_not_import_an_unused_embedder(words: list[str], tmp_path: P
         [sys.executable, "-c", code], cwd=ROOT, env=environ, check=False, capture_output=True, text=True
     )
     assert process.stdout == "0\n[]\n", process.stderr
+
+
+def test_missing_multilingual_model_says_how_to_install_it(tmp_path: Path) -> None:
+    options = ["--set", "embedder=multilingual", "--set", f"embedding.multilingual_directory={tmp_path}"]
+    result = run("embedder", "status", *options)
+    assert "paraphrase-multilingual" in result.stdout
+    assert "embedder install --set embedder=multilingual" in " ".join(result.stderr.split())
+    result = run("embedder", "install", "--wanted", "--from", str(tmp_path), *options)
+    assert "holds no Multilingual MiniLM" in " ".join(result.stderr.split())

@@ -5,7 +5,9 @@ The sentences are model-written.
 
 import pytest
 
+from engine.embedding.minilm import MiniLM
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.minilm_model import MODEL, needs_model
 
 CONTEXT = "query ($text: String!) { promptContext(input: {text: $text, waitForMemories: true}) { text } }"
 SEARCH = """
@@ -96,6 +98,26 @@ async def test_question_about_a_reply_finds_it(caller, question):
     assert (await search(caller, question))[0] == "advice/1"
 
 
+async def test_context_shows_a_long_reply_by_its_passage(caller):
+    reply = write_long_reply("Canvas panniers last longest.")
+    await record(caller, "advice", ("assistant", reply))
+    context = "\n".join(await read_context(caller, "canvas panniers"))
+    assert "Canvas panniers last longest." in context
+    assert len(context) < len(reply) / 4
+
+
+@needs_model
+async def test_one_sentence_of_a_long_text_is_relevant_enough(open_server):
+    minutes = "The boiler contract is renewed in March, and the gutters will be cleared before winter. " * 13
+    async with open_server(MiniLM(MODEL), consolidate=True) as caller:
+        await record(caller, "house", ("user", f"{minutes}By the way, our Lena has taken up the cello."))
+        await record(caller, "bike", ("user", "The chain is rusty."))
+        context = await read_context(caller, "which instrument does the child practise?")
+        assert len(context) == 1
+        assert context[0].endswith("the cello.")
+        assert not await read_context(caller, "who won the chess tournament?")
+
+
 # Duplicates
 
 
@@ -107,12 +129,81 @@ async def test_duplicates_are_one_hit(caller):
     assert sorted(key.split("-")[0] for key in hits) == ["chat", "fitting/0"]
 
 
+@pytest.mark.parametrize("count", [120, 400])
+async def test_more_duplicates_than_candidates_do_not_hide_the_answer(caller, count):
+    """Metadata that differs for each request doesn't make a question another one."""
+    question = "Which saddle size do I ride?"
+    events = [{"role": "user", "content": question, "metadata": {"request": number}} for number in range(count)]
+    await caller.do("recordEvents", stream={"key": "chat"}, events=events)
+    await record(caller, "fitting", ("user", "After the fitting last spring I changed to a saddle of 155 mm."))
+    hits = await search(caller, question)
+    assert len(hits) == 2
+    assert "fitting/0" in hits
+
+
+async def test_same_words_in_another_role_or_with_other_metadata_are_not_duplicates(caller):
+    text = "The spare spokes are in the blue box."
+    await record(caller, "first", ("user", text), metadata={"bike": "tandem"})
+    await record(caller, "same", ("human", text), metadata={"bike": "tandem"})
+    await record(caller, "metadata", ("user", text), metadata={"bike": "racer"})
+    await record(caller, "role", ("assistant", text), metadata={"bike": "tandem"})
+    assert sorted(await search(caller, "spare spokes")) == ["first/0", "metadata/0", "role/0"]
+
+
 async def test_same_words_of_two_people_or_about_two_days_are_not_duplicates(caller):
     await record(caller, "ana", ("user", "The freewheel is loose."), author="Ana")
     await record(caller, "eli", ("user", "The freewheel is loose."), author="Eli")
     for day in ("01", "08"):
         await record(caller, day, ("user", "I had a puncture today."), occurredAt=f"2026-05-{day}T09:00:00Z")
     assert {"ana/0", "eli/0", "01/0", "08/0"} <= {*await search(caller, "freewheel puncture")}
+
+
+# Stock replies and earlier questions
+
+FAILED_ATTEMPTS = [
+    ("What is my saddle size?", "I'm sorry, but I don't have any information about your saddle size."),
+    ("Do you know my saddle size?", "I don’t know your saddle size. Could you tell me?"),
+    ("My saddle size, what was it?", "You haven't told me your saddle size yet. Feel free to share it!"),
+    ("Which saddle size is mine?", "Unfortunately, I have no record of your saddle size."),
+]
+
+
+async def test_stock_replies_and_their_questions_do_not_fill_a_context(caller):
+    for number, (question, reply) in enumerate(FAILED_ATTEMPTS):
+        await record(caller, f"chat-{number}", ("user", question), ("assistant", reply))
+    await record(caller, "fitting", ("user", "My new saddle has size 155."))
+    context = "\n".join(await read_context(caller, "What is my saddle size?"))
+    assert "size 155" in context
+    assert (context.count("] user:"), context.count("] assistant:")) == (2, 1)
+    assert len(await search(caller, "What is my saddle size?")) == 9, "a minimum relevance of 0 returns all"
+
+
+async def test_search_for_what_was_asked_finds_all_questions(caller):
+    for number, (question, reply) in enumerate(FAILED_ATTEMPTS):
+        await record(caller, f"chat-{number}", ("user", question), ("assistant", reply))
+    await record(caller, "shop", ("assistant", "Ask at the shop."))
+    assert "\n".join(await read_context(caller, "Did I ask which saddle size is mine?")).count("] user:") == 4
+
+
+async def test_stock_reply_ranks_below_the_same_words_of_a_person(caller):
+    for role in ("assistant", "user"):
+        await record(caller, role, (role, "I don't know the saddle size."))
+    assert await search(caller, "saddle size") == ["user/0", "assistant/0"]
+
+
+async def test_unanswered_questions_are_one_hit_unless_they_tell_something(caller):
+    for number, (question, _) in enumerate(FAILED_ATTEMPTS):
+        await record(caller, f"chat-{number}", ("user", question))
+    await record(caller, "sore", ("user", "I am sore. Is it my saddle size?"))
+    context = "\n".join(await read_context(caller, "my saddle size"))
+    assert "I am sore" in context
+    assert context.count("] user:") == 2
+
+
+async def test_what_people_do_not_know_is_no_stock_reply(caller):
+    for number, (_, text) in enumerate(FAILED_ATTEMPTS):
+        await record(caller, f"chat-{number}", ("user", text))
+    assert "\n".join(await read_context(caller, "your saddle size")).count("] user:") == 4
 
 
 # Short answers

@@ -15,9 +15,9 @@ import pytest
 
 from engine.embedding.minilm import MiniLM, check_installation
 from engine.embedding.minilm_install import LOCK, WORK, install
-from engine.embedding.minilm_models import ENGLISH, VOCABULARY, WEIGHTS
+from engine.embedding.minilm_models import ENGLISH, MULTILINGUAL, VOCABULARY, WEIGHTS
 from memql.errors import Refusal
-from tests.harness.minilm_model import MODEL, needs_model
+from tests.harness.minilm_model import MODEL, MULTILINGUAL_MODEL, needs_model, needs_multilingual_model
 from tests.harness.repository import ROOT
 
 
@@ -254,3 +254,19 @@ def test_second_installation_waits_for_the_first(target: Path) -> None:
     thread.join()
     assert results == [None, None]
     assert steps == ["waiting for another installation"]
+
+
+@needs_multilingual_model
+def test_multilingual_model_is_installed_from_a_folder(target: Path) -> None:
+    assert install(target, ignore_progress, MULTILINGUAL_MODEL, MULTILINGUAL) is None
+    assert check_installation(target, MULTILINGUAL) is None
+
+
+@needs_model
+def test_one_model_is_not_taken_for_the_other_and_does_not_replace_it(target: Path) -> None:
+    assert "holds no Multilingual MiniLM" in str(install(target, ignore_progress, MODEL, MULTILINGUAL))
+    for name in ENGLISH.files:
+        (target / name).symlink_to(MODEL / name)
+    refusal = install(target, ignore_progress, MODEL, MULTILINGUAL)
+    assert error_code(refusal) == "EMBEDDER_NOT_WRITTEN"
+    assert "embedding.multilingual_directory" in str(refusal)

@@ -12,6 +12,7 @@ from typing import Any
 import numpy as np
 import pytest
 
+from engine.embedding.calibration import REFERENCE
 from engine.embedding.openai_compatible import EmbeddingApiOptions, RemoteEmbedder
 from engine.openai_api.client import OPENAI_URL
 from memql.errors import Reason, Refusal
@@ -122,6 +123,24 @@ def test_model_name_identifies_the_vector_space(api: Api, clock: FakeClock) -> N
     assert name == RemoteEmbedder(replace(options, base_url=f"{OPENAI_URL}/", attempts=9), clock, KEY).model
     other_options = (replace(options, base_url=api.url), replace(options, model="n"), replace(options, dimensions=9))
     assert len({name, *(RemoteEmbedder(each, clock).model for each in other_options)}) == 4
+
+
+def test_queries_and_documents_have_their_prefixes(create_embedder: EmbedderFactory, api: Api) -> None:
+    """Only that of documents changes the stored vectors, and so the name of their space."""
+    remote = create_embedder(query_prefix="query: ", document_prefix="passage: ")
+    remote.embed(["tea"])
+    remote.embed_queries(["drinks"])
+    assert [request.texts for request in api.requests] == [["passage: tea"], ["query: drinks"]]
+    assert remote.model != create_embedder().model == create_embedder(query_prefix="query: ").model
+
+
+def test_calibration_is_measured_again_only_after_a_failure(create_embedder: EmbedderFactory, api: Api) -> None:
+    """The vectors of this API mean nothing, so the thresholds stay those of the reference."""
+    remote = create_embedder(attempts=1, batch_texts=256, batch_characters=100_000)
+    api.script.append(status_response(503))
+    assert isinstance(remote.calibrate(), Refusal)
+    assert remote.calibrate() == remote.calibrate() == REFERENCE
+    assert [len(request.texts) for request in api.requests] == [96, 96, 24]
 
 
 def test_batches_are_limited_by_count_and_characters(create_embedder: EmbedderFactory, api: Api) -> None:

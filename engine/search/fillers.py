@@ -1,0 +1,81 @@
+"""Find the hits that match a question well and tell nothing: an assistant's stock replies, such as "I don't have any
+information about that", and the user's earlier attempts to ask the same."""
+
+import re
+
+import numpy as np
+
+from engine.projections.columns.visibility import Mask
+from engine.read.read_view import ReadView
+from engine.search.duplicates import is_quotation, read_events
+from engine.search.ranking import DenseIds, Ranking
+from engine.search.sentences import split_sentences
+from engine.text.noise_filter import detect_noise
+from engine.text.questions import question_share
+from engine.text.roles import read_role
+
+MIN_REPEAT_RELEVANCE = 0.5
+"""Relevance from which an earlier question that nobody answered is taken to ask the same."""
+_MAX_STOCK_CHARACTERS = 400
+
+_NO_KNOWLEDGE = re.compile(
+    r"\bI(?: \w+ly)?(?: do not| don't| can't| cannot| have no|'ve no|(?:'m| am) (?:not able|unable) to)"
+    r"(?: \w+){0,4}? (?:information|records?|memory|memories|access|details|data|knowledge|context|history|know(?:ing)?"
+    r"|recall|remember)\b"
+    r"|\bI(?:'m| am) not (?:aware|sure (?:what|which|who|where|when|about))\b"
+    r"|\byou (?:haven't|have not|never|didn't)(?: \w+)? (?:told|tell|mention(?:ed)?|shared?|said|say)\b",
+    re.IGNORECASE,
+)
+_COURTESY = re.compile(
+    r"\W*(?:(?:I'm |I am )?(?:\w+ )?(?:sorry|afraid)|(?:I |my )?apologi[sz]e?s?|unfortunately"
+    r"|as an? (?:AI|assistant)[\w ]*)\W*$"
+    r"|.*\b(?:let me know|feel free|(?:happy|glad|here|love) to (?:help|assist)|I can help"
+    r"|(?:tell|remind) me|if you share)\b",
+    re.IGNORECASE,
+)
+_CLAUSE_END = re.compile(r"[;:—]| - |,? \b(?:but|though|although|however)\b|, (?:so|and)\b", re.IGNORECASE)
+
+
+def is_stock_reply(text: str) -> bool:
+    """Return whether an English text says that its speaker doesn't know, and beside that only apologizes, asks or
+    offers help. "I have no access to your calendar, but you said Friday" tells something."""
+    text = text[: _MAX_STOCK_CHARACTERS + 1].replace("’", "'")
+    # Every search tests hundreds of texts, and this is much faster than the pattern.
+    is_negated = "n't" in text or "not" in text or " no " in text or "never" in text or "unable" in text
+    if len(text) > _MAX_STOCK_CHARACTERS or not is_negated or not _NO_KNOWLEDGE.search(text):
+        return False
+    clauses = (clause for sentence in split_sentences(text) for clause in _CLAUSE_END.split(sentence))
+    return all(
+        _NO_KNOWLEDGE.search(clause) or _COURTESY.match(clause) or question_share(clause) or detect_noise(clause)
+        for clause in clauses
+    )
+
+
+def find_stock_replies(view: ReadView, dense_ids: DenseIds) -> Mask:
+    """Return which of these versions are stock replies of an assistant."""
+    is_stock = np.zeros(len(dense_ids), np.bool_)
+    indexes = np.flatnonzero(is_quotation(view, dense_ids) & (view.stores.texts.passage_counts(dense_ids) == 1))
+    memories = {
+        index: memory
+        for index, memory in zip(indexes.tolist(), view.items(dense_ids[indexes].tolist()), strict=True)
+        if is_stock_reply(str(memory.properties.get("text")))
+    }
+    events = read_events(view, list(memories.values()))
+    is_stock[list(memories)] = [read_role(event.properties.get("role")) == "assistant" for event in events]
+    return is_stock
+
+
+def find_fillers(view: ReadView, ranking: Ranking, following: DenseIds, stock_replies: DenseIds) -> Mask:
+    """Return which hits are stock replies or questions without an answer, except for the best of each: that something
+    was asked before is worth knowing once. `following` has the next item of each hit in its stream, or 0."""
+    texts, dense_ids = view.stores.texts, ranking.dense_ids
+    is_stock = np.isin(dense_ids, stock_replies)
+    is_repeat = (following == 0) & (ranking.relevances >= MIN_REPEAT_RELEVANCE)
+    is_unanswered = (is_repeat | np.isin(following, stock_replies)) & (texts.question_shares(dense_ids) == 1)
+    questions = np.flatnonzero(is_unanswered & ~is_stock & is_quotation(view, dense_ids))
+    memories = view.items(dense_ids[questions].tolist())
+    # "I moved to Graz. Where do I register?" tells something.
+    only_asks = [all(map(question_share, split_sentences(str(each.properties.get("text"))))) for each in memories]
+    is_filler = np.zeros(len(dense_ids), np.bool_)
+    is_filler[np.flatnonzero(is_stock)[1:]] = is_filler[questions[np.array(only_asks, np.bool_)][1:]] = True
+    return is_filler
