@@ -56,6 +56,11 @@ _SIMILAR_QUANTILE = 0.98822
 """Share of the pairs of statements in small talk that are not similar for the reference."""
 _MATCH_QUANTILES = {0.1: 0.77729, 0.3: 0.96577}
 """For two cosines of the reference, the share of the pairs of a question and a statement that are below."""
+_MAX_HIDDEN_ANSWERS = 1 / 3
+"""Share of the answers that may be below the higher of these cosines. It is a fifth for the reference, and half for
+e5."""
+_MIN_SPAN = 0.01
+"""Least difference between the cosines of no match and of a full one."""
 _DECIMALS = 3
 """The last digits of an API's vectors differ from one request to the next."""
 
@@ -78,17 +83,25 @@ def measure_calibration(embed: Embed, embed_queries: Embed) -> Calibration | Ref
     plain, framed = np.split(vectors.astype(np.float64), 2)
     cosines = _pair_cosines(plain)
     paraphrase_cosines = np.einsum("ij,ij->i", *np.split(plain, 2))
-    (low, high), (low_cosine, high_cosine) = (
-        _MATCH_QUANTILES,
-        np.quantile(queries @ plain.T, [*_MATCH_QUANTILES.values()]),
-    )
-    if np.median(paraphrase_cosines) <= np.quantile(cosines, 0.9) or high_cosine - low_cosine < 10**-_DECIMALS:
+    no_match, full_match = _measure_matches(queries @ plain.T)
+    if np.median(paraphrase_cosines) <= np.quantile(cosines, 0.9) or full_match - no_match < _MIN_SPAN:
         return None
-    span = (high_cosine - low_cosine) / (high - low)
-    no_match = low_cosine - low * span
     unrelated = max(0, (np.median(cosines) - _REFERENCE_MEDIAN) / (1 - _REFERENCE_MEDIAN))
     similar = np.quantile(_pair_cosines(framed), _SIMILAR_QUANTILE)
-    return Calibration(*(round(float(each), _DECIMALS) for each in (unrelated, similar, no_match, no_match + span)))
+    return Calibration(*(round(float(each), _DECIMALS) for each in (unrelated, similar, no_match, full_match)))
+
+
+def _measure_matches(cosines: NDArray[np.float64]) -> tuple[float, float]:
+    """Return the cosines of the relevances 0 and 1, from those of each question with all statements and paraphrases."""
+    low, high = _MATCH_QUANTILES
+    low_cosine, high_cosine = np.quantile(cosines, [*_MATCH_QUANTILES.values()]).tolist()
+    span = (high_cosine - low_cosine) / (high - low)
+    answers = np.concatenate([np.diagonal(half) for half in np.hsplit(cosines, 2)])
+    if np.mean(answers < high_cosine) > _MAX_HIDDEN_ANSWERS:
+        # No threshold separates the answers of this model from the rest. A needless hit costs less than a hidden one.
+        high_cosine = float(answers.min())
+    no_match = high_cosine - high * span
+    return no_match, no_match + span
 
 
 def _pair_cosines(vectors: NDArray[np.float64]) -> NDArray[np.float64]:

@@ -1,6 +1,6 @@
 """Find the hits of a question that only repeat a better one: a stock reply, or what a user asks in every chat."""
 
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Callable, Sequence
 
 import numpy as np
 
@@ -49,7 +49,7 @@ def find_duplicates(view: ReadView, dense_ids: DenseIds, fingerprints: Scores, m
     indexes = np.flatnonzero(is_quotation(view, dense_ids))
     _, groups, counts = np.unique(fingerprints[indexes], return_inverse=True, return_counts=True)
     indexes = indexes[counts[groups] >= min_count]
-    repeats: dict[Hashable, list[tuple[int, ItemState]]] = {}
+    repeats: dict[tuple[object, ...], list[tuple[int, ItemState]]] = {}
     for index, memory in zip(indexes.tolist(), view.items(dense_ids[indexes].tolist()), strict=True):
         text, author, happened = (memory.properties.get(name) for name in ("text", "author", "happened_from"))
         repeats.setdefault((text, memory.owner, author, happened), []).append((index, memory))
@@ -59,7 +59,7 @@ def find_duplicates(view: ReadView, dense_ids: DenseIds, fingerprints: Scores, m
             continue
         # Metadata may say what a statement is about, such as a project. A question tells nothing either way.
         is_question = question_share(text) == 1
-        first_roots: dict[Hashable, int] = {}
+        first_roots: dict[tuple[object, ...], int] = {}
         for (index, memory), event in zip(group, read_events(view, [memory for _, memory in group]), strict=True):
             metadata = None if is_question else repr([each.properties.get("metadata") for each in (memory, event)])
             first_root = first_roots.setdefault((read_role(event.properties.get("role")), metadata), memory.root)

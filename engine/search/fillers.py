@@ -8,6 +8,7 @@ import numpy as np
 from engine.projections.columns.visibility import Mask
 from engine.read.read_view import ReadView
 from engine.search.duplicates import is_quotation, read_events
+from engine.search.question_parser import Question
 from engine.search.ranking import DenseIds, Ranking
 from engine.search.sentences import split_sentences
 from engine.text.noise_filter import detect_noise
@@ -65,17 +66,23 @@ def find_stock_replies(view: ReadView, dense_ids: DenseIds) -> Mask:
     return is_stock
 
 
-def find_fillers(view: ReadView, ranking: Ranking, following: DenseIds, stock_replies: DenseIds) -> Mask:
-    """Return which hits are stock replies or questions without an answer, except for the best of each: that something
-    was asked before is worth knowing once. `following` has the next item of each hit in its stream, or 0."""
-    texts, dense_ids = view.stores.texts, ranking.dense_ids
-    is_stock = np.isin(dense_ids, stock_replies)
-    is_repeat = (following == 0) & (ranking.relevances >= MIN_REPEAT_RELEVANCE)
-    is_unanswered = (is_repeat | np.isin(following, stock_replies)) & (texts.question_shares(dense_ids) == 1)
-    questions = np.flatnonzero(is_unanswered & ~is_stock & is_quotation(view, dense_ids))
-    memories = view.items(dense_ids[questions].tolist())
-    # "I moved to Graz. Where do I register?" tells something.
-    only_asks = [all(map(question_share, split_sentences(str(each.properties.get("text"))))) for each in memories]
-    is_filler = np.zeros(len(dense_ids), np.bool_)
-    is_filler[np.flatnonzero(is_stock)[1:]] = is_filler[questions[np.array(only_asks, np.bool_)][1:]] = True
+def find_fillers(
+    view: ReadView, question: Question, ranking: Ranking, following: DenseIds, stock_replies: DenseIds
+) -> Mask:
+    """Return which hits are stock replies or questions without an answer, except for the best reply and the best
+    question of each speaker: that something was asked before is worth knowing once. `following` has the next item of
+    each hit in its stream, or 0."""
+    dense_ids = ranking.dense_ids
+    is_stock, is_unanswered = np.isin(dense_ids, stock_replies), np.isin(following, stock_replies)
+    if question_share(question.text):  # Keywords may look for questions, as in the tickets of a help desk.
+        is_unanswered |= (following == 0) & (ranking.relevances >= MIN_REPEAT_RELEVANCE)
+    is_unanswered &= (view.stores.texts.question_shares(dense_ids) == 1) & ~is_stock
+    is_filler = is_stock & (is_stock.cumsum() > 1)
+    indexes = np.flatnonzero(is_unanswered & is_quotation(view, dense_ids))
+    first_roots: dict[tuple[object, ...], int] = {}
+    for index, memory in zip(indexes.tolist(), view.items(dense_ids[indexes].tolist()), strict=True):
+        # "I moved to Graz. Where do I register?" tells something.
+        if all(map(question_share, split_sentences(str(memory.properties.get("text"))))):
+            speaker = memory.owner, memory.properties.get("author")
+            is_filler[index] = first_roots.setdefault(speaker, memory.root) != memory.root
     return is_filler

@@ -336,7 +336,7 @@ class SearchScorer:
             ranking = ranking.select(~find_duplicates(self._view, ranking.dense_ids, self._find_fingerprints(ranking)))
         if question and not question.asks_for_questions:
             following = self._find_neighbours(candidates)[1][np.searchsorted(candidates, ranking.dense_ids)]
-            is_filler = find_fillers(self._view, ranking, following, stock_replies)
+            is_filler = find_fillers(self._view, question, ranking, following, stock_replies)
             ranking = replace(ranking, relevances=ranking.relevances * ~is_filler).select_relevant(min_relevance)
         if len(candidates) and not len(ranking.dense_ids):
             self._notices.append("no item is relevant enough; a minimum relevance of 0 returns the best ones")

@@ -68,7 +68,8 @@ class SettingsOptions:
             name, equals, value = override.partition("=")
             if not equals:
                 raise typer.BadParameter(f"{override!r} has no value: write NAME=VALUE", param_hint="--set")
-            flags[f"--set {name.strip()}"] = value.strip()
+            # The space at the end of "query: " is a part of it.
+            flags[f"--set {name.strip()}"] = value if name.strip().endswith("_prefix") else value.strip()
         loaded_settings = load_settings(flags, os.environ, Path.cwd())
         if isinstance(loaded_settings, Refusal):
             exit_with_problems(loaded_settings.problems)

@@ -240,3 +240,10 @@ def test_missing_multilingual_model_says_how_to_install_it(tmp_path: Path) -> No
     assert "embedder install --set embedder=multilingual" in " ".join(result.stderr.split())
     result = run("embedder", "install", "--wanted", "--from", str(tmp_path), *options)
     assert "holds no Multilingual MiniLM" in " ".join(result.stderr.split())
+
+
+def test_prefix_keeps_its_space() -> None:
+    with serve_api() as api:
+        options = [f"embedding.base_url={api.url}", f"embedding.dimensions={WIDTH}", "embedding.document_prefix=text: "]
+        run("embedder", "try", "tea", *(f"--set={option}" for option in ("embedder=openai", *options)))
+    assert api.requests[0].texts == ["text: tea"]

@@ -195,9 +195,11 @@ async def test_unanswered_questions_are_one_hit_unless_they_tell_something(calle
     for number, (question, _) in enumerate(FAILED_ATTEMPTS):
         await record(caller, f"chat-{number}", ("user", question))
     await record(caller, "sore", ("user", "I am sore. Is it my saddle size?"))
-    context = "\n".join(await read_context(caller, "my saddle size"))
+    await record(caller, "other", ("user", "And my saddle size?"), author="Eli")
+    context = "\n".join(await read_context(caller, "My saddle size?"))
     assert "I am sore" in context
-    assert context.count("] user:") == 2
+    assert (context.count("] user:"), context.count("] Eli:")) == (2, 1)
+    assert "\n".join(await read_context(caller, "saddle size")).count("] user:") == 5
 
 
 async def test_what_people_do_not_know_is_no_stock_reply(caller):

@@ -9,6 +9,7 @@ import pytest
 
 from engine.clock import SystemClock
 from engine.embedding.calibration import measure_calibration
+from engine.embedding.calibration_texts import CALIBRATION_TEXTS
 from engine.embedding.minilm import MiniLM
 from engine.embedding.minilm_models import ENGLISH, MULTILINGUAL
 from server.config.embedder_choice import create_embedder, end_requests
@@ -58,6 +59,14 @@ def test_calibration_of_a_local_model_is_the_measured_one(published):
     assert astuple(measured) == pytest.approx(astuple(model.calibrate()), abs=0.002)
 
 
+def test_model_that_ranks_answers_poorly_does_not_hide_them():
+    """Each question is near to its answers by a random amount, which is often less than that of other texts."""
+    random, rows = np.random.default_rng(1), np.eye(len(CALIBRATION_TEXTS), 400, dtype=np.float32)
+    queries = rows * random.uniform(0, 0.2, (len(rows), 1)) + random.uniform(0, 0.2, rows.shape)
+    calibration = measure_calibration(lambda _: np.tile(rows, (4, 1)), lambda _: queries)
+    assert calibration.convert_matches(np.diagonal(queries)).min() == pytest.approx(0.3, abs=0.01)
+
+
 @pytest.fixture
 def narrow_embedder():
     """An API whose model gives all texts high cosines, as e5 does: MiniLM, with a direction that all vectors share.
@@ -89,7 +98,7 @@ async def test_model_with_high_cosines_links_and_finds_as_the_reference_does(ope
         assert (await search(caller, "Who painted these sunflowers?"))[0] == {}
     query, answer = load_model().embed(["When is the boat?", texts[0]])
     assert hits[texts[0]] == pytest.approx(query @ answer, abs=0.02)
-    assert texts[3] not in hits
+    assert max(hits[text] for text in texts[1:] if text in hits) < 0.3
 
 
 @needs_model

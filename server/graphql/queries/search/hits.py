@@ -56,7 +56,7 @@ class ScoreSignal(Enum):
     MENTIONED_TIME = member("mentioned_time", "Boost: the hit mentions the time that the text names.")
     LENGTH = member("length", "Penalty: the logarithm of the number of the hit's passages.")
     ANY_TIME = member("any_time", "Boost: the text asks for a time, and the hit mentions one.")
-    QUESTION = member("question", "The hit is itself a question, at least in part; this lowers its score.")
+    QUESTION = member("question", "Penalty: the hit is a question, at least in part, or a stock reply.")
     NAMES = member("names", "How many names the hit has: a text that names people and places tells more.")
     ANSWER = member("answer", "The hit answers the item before it, which matches; it then ranks before that one.")
 
