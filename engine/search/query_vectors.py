@@ -1,15 +1,21 @@
 """The vectors that a search compares: those of query texts, each embedded once, and those of stored items."""
 
-from collections.abc import Iterable
+import re
+from collections.abc import Iterable, Sequence
+from functools import cached_property
 
 import numpy as np
 
+from engine.embedding.calibration import REFERENCE, Calibration
+from engine.projections.texts.terms import tokenize_query
 from engine.read.read_view import ReadView
 from engine.search.signals import Vector
 from memql.errors import Problem, Reason, Refusal
 
 BATCH_TEXTS = 64
 """Texts that are embedded between two checks of the deadline: half a second for a local model."""
+_OTHER_SCRIPT = re.compile(r"[^\W\d\u0000-\u02ff\u1e00-\u1eff]")
+"""A letter that isn't Latin."""
 
 
 class QueryVectors:
@@ -34,6 +40,7 @@ class QueryVectors:
                 f"the stored vectors are from {other_models}, not from {embedder.model}: found by words alone"
             )
         self._is_disabled = bool(self.notices)
+        self._sentence_count = 0
 
     def _add_notice(self, notice: str) -> None:
         self.notices[notice] = None
@@ -52,13 +59,40 @@ class QueryVectors:
             if self._view.is_overdue():
                 return self._view.abort_refusal()
             batch = new_texts[start : start + BATCH_TEXTS]
-            embedded = embedder.embed(batch)
+            embedded = embedder.embed_queries(batch)
             if isinstance(embedded, Refusal):
                 self._add_notice(f"found by words alone: {embedded.problems[0].message}")
                 self._vectors.update(dict.fromkeys(batch))
             else:
                 self._vectors.update(zip(batch, embedded, strict=True))
         return None
+
+    def embed_sentences(self, sentences: Sequence[str]) -> Vector | None:
+        """Return the vectors of parts of stored texts; None if there are none, or if they can't be embedded now. All
+        searches of a read together embed at most `limits.search_texts` of them."""
+        view = self._view
+        self._sentence_count += len(sentences)
+        if not sentences or view.embedder is None or self._sentence_count > view.limits.search_texts:
+            return None
+        vectors = view.check_deadline() or view.embedder.embed(sentences)
+        return None if isinstance(vectors, Refusal) else vectors
+
+    def can_read(self, text: str) -> bool:
+        """Return whether the model can read most words of a text. To MiniLM, all Korean texts look alike."""
+        embedder = self._view.embedder
+        if text.isascii() or embedder is None or embedder.reads_all_scripts:
+            return True
+        terms = tokenize_query(text)
+        return not terms or 2 * sum(1 for term in terms if _OTHER_SCRIPT.search(term)) < len(terms)
+
+    @cached_property
+    def calibration(self) -> Calibration:
+        """What the cosines of the vectors of texts mean. If that can't be measured now, `notices` say so."""
+        calibration = self._view.embedder.calibrate() if self._view.embedder else REFERENCE
+        if isinstance(calibration, Refusal):
+            self._add_notice(f"relevances are not calibrated for this model: {calibration.problems[0].message}")
+            return REFERENCE
+        return calibration
 
     def vector_of(self, text: str) -> Vector | None:
         """Return the vector of a prepared text, or None if it has none; `notices` say why."""

@@ -61,12 +61,15 @@ ZSUM = Fusion()
 @dataclass(frozen=True, slots=True)
 class Signal:
     """A signal that scores any dense ids, 0 for no match. `weight` applies to the score on the common scale.
-    `full_score` is that of an item that matches the entire query; 0 if the score says nothing about that."""
+    `full_score` is that of an item that matches the entire query; 0 if the score says nothing about that.
+    `calibrated_scores` take the place of `scores` for the relevance and for a sum of z-scores, if an embedding model
+    has another scale than the reference."""
 
     name: str
     weight: float
     scores: Callable[[DenseIds], Scores]
     full_score: float = 0.0
+    calibrated_scores: Callable[[DenseIds], Scores] | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,6 +118,11 @@ class Ranking:
     passage_query: PassageQuery = NO_PASSAGE_QUERY
     default_min_relevance: float = 0.0
 
+    def select_relevant(self, min_relevance: float | None) -> "Ranking":
+        """Return the ranking without the hits of lower relevance. None stands for the default: `MIN_RELEVANCE`, and for
+        a search by embeddings also `MIN_BEST_RELEVANCE`."""
+        return self.select(self.relevances >= (self.default_min_relevance if min_relevance is None else min_relevance))
+
     def select(self, rows: NDArray[np.bool_]) -> "Ranking":
         """Return the ranking with these rows only."""
         if rows.all():
@@ -148,19 +156,17 @@ def rank_candidates(
     signals: Sequence[Signal],
     boosts: Sequence[Boost] = (),
     fusion: Fusion = ZSUM,
-    min_relevance: float | None = 0.0,
     replies: Replies | None = None,
 ) -> Ranking:
-    """Rank distinct candidates by signals and boosts, without those of lower relevance. None stands for the default:
-    `MIN_RELEVANCE`, and for a search by embeddings also `MIN_BEST_RELEVANCE`. An answer in `replies` ranks before its
-    question."""
+    """Rank distinct candidates by signals and boosts. An answer in `replies` ranks before its question."""
     scored: list[tuple[Signal | Boost, Scores, ScaledScores]] = []
     totals, relevances = np.zeros(len(candidates), np.float64), np.zeros(len(candidates), np.float64)
     for signal in signals:
         raw = signal.scores(candidates)
-        scored.append((signal, raw, fusion.scale(raw)))
+        calibrated = signal.calibrated_scores(candidates) if signal.calibrated_scores else raw
+        scored.append((signal, raw, fusion.scale(calibrated if fusion.method == "zsum" else raw)))
         if signal.weight and signal.full_score:
-            relevances = np.maximum(relevances, np.clip(raw / signal.full_score, 0, 1))
+            relevances = np.maximum(relevances, np.clip(calibrated / signal.full_score, 0, 1))
     for boost in boosts:
         matches = np.asarray(boost.matches(candidates), np.float32)
         scored.append((boost, matches, matches.astype(np.float64)))
@@ -177,7 +183,6 @@ def rank_candidates(
     is_semantic = any(source.name == "meaning" and raw.any() for source, raw, _ in scored)
     is_found = not is_semantic or relevances.max(initial=0) >= MIN_BEST_RELEVANCE
     default_min_relevance = MIN_RELEVANCE if is_found else math.inf
-    order = order[relevances[order] >= (default_min_relevance if min_relevance is None else min_relevance)]
     parts = tuple(
         ScorePart(source.name, source.weight, raw[order], z[order], source.weight * z[order], raw)
         for source, raw, z in scored

@@ -15,7 +15,8 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from engine.clock import SystemClock
-from engine.embedding.minilm import FILES, WEIGHTS, MiniLM
+from engine.embedding.minilm import MiniLM
+from engine.embedding.minilm_models import ENGLISH, WEIGHTS
 from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.openai_api.client import OPENAI_URL
 from memql.errors import Refusal
@@ -144,7 +145,7 @@ def test_embedder_is_installed_from_a_folder(tmp_path: Path) -> None:
     the model."""
     source, target = tmp_path / "source", tmp_path / "models" / "minilm"
     source.mkdir()
-    for name in FILES:
+    for name in ENGLISH.files:
         (source / name).symlink_to(MODEL / name)
     options = ["--set", f"embedding.minilm_directory={target}"]
     result = run("embedder", "install", "--from", source, *options)
@@ -230,3 +231,19 @@ def test_commands_do_not_import_an_unused_embedder(words: list[str], tmp_path: P
         [sys.executable, "-c", code], cwd=ROOT, env=environ, check=False, capture_output=True, text=True
     )
     assert process.stdout == "0\n[]\n", process.stderr
+
+
+def test_missing_multilingual_model_says_how_to_install_it(tmp_path: Path) -> None:
+    options = ["--set", "embedder=multilingual", "--set", f"embedding.multilingual_directory={tmp_path}"]
+    result = run("embedder", "status", *options)
+    assert "paraphrase-multilingual" in result.stdout
+    assert "embedder install --set embedder=multilingual" in " ".join(result.stderr.split())
+    result = run("embedder", "install", "--wanted", "--from", str(tmp_path), *options)
+    assert "holds no Multilingual MiniLM" in " ".join(result.stderr.split())
+
+
+def test_prefix_keeps_its_space() -> None:
+    with serve_api() as api:
+        options = [f"embedding.base_url={api.url}", f"embedding.dimensions={WIDTH}", "embedding.document_prefix=text: "]
+        run("embedder", "try", "tea", *(f"--set={option}" for option in ("embedder=openai", *options)))
+    assert api.requests[0].texts == ["text: tea"]
