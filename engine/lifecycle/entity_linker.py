@@ -131,17 +131,19 @@ class EntityLinker:
         author = find_author_name(self._event)
         if author is None:
             return
-        category, first_name = "person" if is_from_person(self._event) else "agent", find_first_name(author)
-        has_alias = category == "person" and " " in author.strip() and len(first_name) >= _MIN_FIRST_NAME
-        has_alias = (
-            has_alias and not is_ordinary_word(first_name) and not self._names.find_all(first_name, self._lexicons)
-        )
+        category = "person" if is_from_person(self._event) else "agent"
         if namesakes := self._find_all(author):
             entity = None if namesakes[0] is BLOCKED else self._set_category(_choose_author(namesakes), category)
         else:
-            entity = self._create(author, category, (first_name,) if has_alias else ())
+            entity = self._create(author, category, self._find_free_first_name(author) if category == "person" else ())
         if entity:
             self.names[author] = self._meant[fold_for_lookup(author)] = entity
+
+    def _find_free_first_name(self, name: str) -> tuple[str, ...]:
+        """Return the first name in a full name as an alias, unless it is an ordinary word or somebody else's."""
+        first_name = find_first_name(name)
+        is_usable = " " in name.strip() and len(first_name) >= _MIN_FIRST_NAME and not is_ordinary_word(first_name)
+        return (first_name,) if is_usable and not self._names.find_all(first_name, self._lexicons) else ()
 
     # The entities of facts
 
@@ -198,7 +200,8 @@ class EntityLinker:
         elif unnamed:
             entity = self._change(unnamed[0], name=name, aliases=(*unnamed[0].aliases, relation))
         else:
-            entity = self._create(name, category, (relation,), key_name=f"{name} ({relation})" if namesakes else name)
+            aliases = (*self._find_free_first_name(name), relation) if category == "person" else (relation,)
+            entity = self._create(name, category, aliases, key_name=f"{name} ({relation})" if namesakes else name)
         if entity:
             self._meant[fold_for_lookup(name)] = entity
         return entity

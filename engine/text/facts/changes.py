@@ -91,6 +91,8 @@ def find_exclusivity(fact: Fact, sentence: str) -> Exclusivity | None:
     """Return how a fact relates to those with another object, if not as its predicate says."""
     name, is_new = fact.predicate.name, (fact.is_start or tells_of_change(sentence)) and not fact.is_hedged
     object_text = fact.object.text if fact.object else ""
+    if name == "born_in" and object_text[-1:].isdigit():  # Somebody is born in a year, and in a town.
+        return "none"
     if fact.is_negated or fact.tense != "present":
         return None
     if name in HOLDING_PREDICATES and name not in PREDICATES and fact.object_entity:

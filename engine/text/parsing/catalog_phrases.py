@@ -39,7 +39,7 @@ def match_phrases(
 ) -> list[PhraseMatch]:
     """Return the rows of the longest phrase that fits a clause and its object. `complements` follow the verb."""
     verb, words = clause.verb.lemma, [*complements]
-    if clause.is_passive or (clause.aspect == "ability" and clause.is_negated):
+    if clause.is_passive or (clause.aspect == "ability" and clause.is_negated and verb in ("stand", "bear")):
         helper = next(token for token in reversed(clause.auxiliaries) if token.dep in ("aux", "auxpass"))
         verb, words = "can't" if clause.aspect == "ability" else helper.lemma, [clause.verb, *words]
     elif clause.aspect == "wish":

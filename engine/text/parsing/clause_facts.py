@@ -2,12 +2,13 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import takewhile
 
 from engine.text.facts.changes import find_endings
 from engine.text.facts.clauses import Tense
 from engine.text.facts.fact import Fact, Mention
-from engine.text.facts.idioms import has_other_object
-from engine.text.facts.vocabulary import FAMILIAR_THINGS, ROLE_PREDICATES
+from engine.text.facts.idioms import has_other_object, is_other_sense
+from engine.text.facts.vocabulary import FAMILIAR_THINGS, ROLE_PREDICATES, is_possession
 from engine.text.parsing.catalog_phrases import PhraseMatch, find_conjuncts, match_phrases
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import OBJECTS, find_meant_noun, is_specific
@@ -21,6 +22,7 @@ from engine.text.parsing.vocabulary import (
     SOLITARY_VERBS,
     TALK_VERBS,
     TASTE_VERBS,
+    VAGUE_NOUNS,
     WORK_VERBS,
 )
 from engine.text.parsing.wording import Wording, third_person
@@ -94,7 +96,7 @@ class ClauseReader:
         is_present = self._clause.aspect in ("present", "progressive") and self._subject.category != "thing"
         if not is_present or self._time is None or self._time.relation != "during":
             return False
-        is_plan_verb = self._clause.verb.lemma in ("plan", "hope", "intend", "want", "be")
+        is_plan_verb = self._clause.verb.lemma in ("plan", "hope", "intend", "want", "be", "have")
         return not is_plan_verb and self._time.time_span.start > self._wording.moment.timestamp() * 1e6
 
     # Predicates of the catalog
@@ -105,9 +107,16 @@ class ClauseReader:
         tense = self._find_tense(match)
         if tense is None:
             return None
+        if self._is_figurative(match):
+            return []
         if match.object is None or row.object_kind in ("none", "end"):
-            is_figurative = row.name == "dies" and self._referents.is_speaker(self._subject)
-            return [] if is_figurative else [self._create(row.predicate, None, tense, find_endings(row, ""))]
+            return [self._create(row.predicate, None, tense, find_endings(row, ""))]
+        if match.object is self._clause.verb:  # "I'm married" is parsed as a passive.
+            return [
+                self._create(
+                    row.predicate, Mention(match.object.lower, match.object.start, match.object.end), tense, ()
+                )
+            ]
         conjuncts = list(find_conjuncts(match.object, self._tokens)) if row.object_kind != "action" else [match.object]
         facts = []
         for head in conjuncts:
@@ -121,6 +130,20 @@ class ClauseReader:
             text = None if row.is_start else fact.text
             facts.append(replace(fact, object_entity=entity, is_start=row.is_start, text=text))
         return facts
+
+    def _is_figurative(self, match: PhraseMatch) -> bool:
+        """Return whether a phrase means something else by what follows it: "I left Dana in charge"."""
+        name = self._referents.find_name(match.object) if match.object else None
+        last = name.last if name else self._clause.verb.index
+        following = next((token.lower for token in self._words if token.index > last and token.dep != "prt"), "")
+        match match.row.name:
+            case "dies":
+                return self._referents.is_speaker(self._subject)
+            case "leaves":
+                return following not in ("", "after", "because", "to", "for")
+            case "breaks_up" | "named":
+                return following not in ("", "after", "because") and (name is not None or match.row.name != "named")
+        return is_other_sense(self._clause.verb.lower, following)
 
     def _find_tense(self, match: PhraseMatch) -> Tense | None:
         clause, predicate = self._clause, match.row.predicate
@@ -154,7 +177,7 @@ class ClauseReader:
     def _is_worth_knowing(self, match: PhraseMatch, head: Token, tokens: Sequence[Token]) -> bool:
         row, clause = match.row, self._clause
         if row.object_kind in ("trait", "job", *_NAMED_KINDS):
-            return not self._is_passing(row.predicate)
+            return row.is_start or not self._is_passing(row.predicate)
         if has_other_object(row.name, [token.lower for token in tokens if token.index >= match.first]):
             return False
         if head.pos == "VERB" and (head.lemma in TALK_VERBS or head.lemma == "be"):
@@ -197,6 +220,7 @@ class ClauseReader:
         if entity and row.object_kind in _NAMED_KINDS:
             is_job = row.object_kind == "employer" or row.name == "leaves"
             category = "organization" if is_job else "place" if row.object_kind in ("place", "street") else None
+            category = "place" if (row.name, entity.category) == ("leaves", "place") else category
             entity = replace(entity, category=category or entity.category)
             is_entity = row.object_kind != "language" and row.name != "named"
             return entity, entity if is_entity else None
@@ -211,7 +235,7 @@ class ClauseReader:
             return (f"{third_person(verb)} {words}".strip(),) if verb else ()
         if self._referents.find_name(head):
             return (f"works_at {self._quote([t for t in self._words if head.covers(t)], head).text}",)
-        return tuple(f"{predicate} {head.lower}" for predicate in ("drinks", "eats", "plays"))
+        return tuple(f"{predicate} {head.lower}" for predicate in ("drinks", "eats", "plays") if not head.children)
 
     # Other predicates
 
@@ -230,7 +254,8 @@ class ClauseReader:
         """Yield a fact whose predicate is the verb, with its particle and its preposition. `match` is a phrase of the
         catalog that the clause has in another tense."""
         clause, head = self._clause, self._find_object()
-        if not self._has_content() or not self._fits_open_predicate(head):
+        is_former_trait = clause.aspect == "used to" and match is not None and match.row.name == "is"
+        if not is_former_trait and not (self._has_content() and self._fits_open_predicate(head)):
             return
         is_past = clause.aspect in ("past", "used to") or (clause.aspect == "perfect" and not self._lasts())
         words, noun = self._name_predicate(head, is_past=is_past), self._find_open_object(head)
@@ -240,15 +265,17 @@ class ClauseReader:
         if name in PREDICATES and PREDICATES[name].category not in _STATES:
             name = f"usually_{name}"
         predicate = PREDICATES.get(name) or Predicate(name, "event" if is_past else "attribute")
-        if self._is_passing(predicate):
-            return
+        is_home = name == "lives_in" and noun is not None and not self._referents.find_name(noun)
+        if self._is_passing(predicate) or (predicate.is_functional and not is_home):
+            return  # The catalog's phrase didn't fit: "I live in Slack".
         phrase = [
             token for token in self._words if noun and (noun.covers(token) or (is_past and token.index > noun.index))
         ]
         purpose = self._find_purpose(noun) if noun and not is_past else []
         phrase = [token for token in phrase if token not in purpose and not self._is_frequency(token)]
         if clause.verb.lemma == "use" and noun and not is_past:
-            phrase = [token for token in phrase if token.index <= noun.index or token.pos == "NUM"]
+            rest = takewhile(lambda token: token.pos not in ("ADP", "PART", "SCONJ", "ADV"), self._words)
+            phrase = [token for token in rest if token.index >= noun.first] or phrase
         value = self._quote(phrase, noun) if noun and phrase else None
         endings: tuple[str, ...] = ()
         if clause.aspect == "used to":
@@ -296,7 +323,7 @@ class ClauseReader:
             return []
         preposition = next((token for token in self._words if token.lower == "for" and token.index > noun.index), None)
         thing = preposition.child("pobj", "pcomp") if preposition else None
-        if preposition is None or thing is None:
+        if preposition is None or thing is None or not is_specific(thing, self._words):
             return []
         return [token for token in self._words if preposition.index <= token.index <= thing.index]
 
@@ -326,7 +353,7 @@ class ClauseReader:
             )
         if verb.lemma in TALK_VERBS or f"{verb.lemma}{particles}" in TALK_VERBS:
             return False
-        if head is None:
+        if head is None or head.lower == "like":
             return verb.lemma in SOLITARY_VERBS
         if head.dep == "acomp" and (preposition := head.child("prep")):
             return head.lower in LASTING_ADJECTIVES and is_specific(preposition, self._words)
@@ -351,6 +378,10 @@ class ClauseReader:
             return (
                 verb.lemma not in ("go", "get", "have", "do", "eat", "drink", "watch", "head") or has_detail or is_sport
             )
+        if clause.aspect in ("past", "perfect") and not clause.is_negated:  # "I went to a store" is soon forgotten.
+            nouns = [token for token in self._words if token.pos in ("NOUN", "NUM") and token.lower not in VAGUE_NOUNS]
+            is_notable = verb.lemma in SOLITARY_VERBS or any(is_possession(noun.lower) for noun in nouns)
+            return has_detail or is_notable or len(nouns) > 1 or (head is not None and head.tag == "VBG")
         if clause.aspect == "present" and verb.lemma in ("get", "go", "find", "make"):
             return is_habit
         return True
@@ -358,9 +389,11 @@ class ClauseReader:
     def _describes(self, head: Token | None, *, has_detail: bool) -> bool:
         """Return whether "to be" says what somebody is or where they were, rather than how they feel."""
         if head is None or head.dep == "acomp":
-            return head is not None
+            return head is not None and head.child("prep") is not None
         if head.dep == "prep":
             is_past = self._clause.aspect in ("past", "perfect", "used to")
+            if find_meant_noun(head).lower in ("diet", "medication", "leave"):
+                return head.lower == "on"
             return is_past and has_detail and head.lower in ("in", "at", "to", "on")
         is_opinion = any(token.lower in _OPINIONS for token in self._words)
         is_noun = head.pos == "NOUN" and head.child("det") is not None
@@ -387,9 +420,10 @@ class ClauseReader:
         tokens: Sequence[Token] | None = None,
     ) -> Fact:  # fmt: skip
         clause = self._clause
+        is_negated = clause.is_negated and clause.verb.lemma not in ("stand", "bear")
         has_happened = tense == "past" and not clause.is_negated
         return Fact(
-            self._subject, predicate, value, is_negated=clause.is_negated, tense=tense, time=self._time,
+            self._subject, predicate, value, is_negated=is_negated, tense=tense, time=self._time,
             confidence=_CATALOG_CONFIDENCE, ends=endings if has_happened else (), is_hedged=clause.is_hedged,
             text=write_clause(clause, self._subject, self._tokens if tokens is None else tokens, self._wording),
         )  # fmt: skip
@@ -419,6 +453,8 @@ def write_clause(clause: Clause, subject: Mention, complements: Sequence[Token],
 def describe_subject(subject: Mention, *, is_first: bool = True) -> str:
     """Return the words for an entity in a sentence, by default at its beginning."""
     last_word = subject.text.rpartition(" ")[2]
-    is_description = last_word.islower() and subject.category == "thing" and "'s " not in subject.text
+    is_description = (
+        (last_word.islower() or last_word == "API") and subject.category == "thing" and "'s " not in subject.text
+    )
     words = f"the {subject.text}" if is_description else subject.text
     return f"T{words[1:]}" if is_first and words.startswith("the ") else words

@@ -157,6 +157,9 @@ def _create_clause(sentence: Sentence, verb: Token, previous: Clause | None, *, 
             ):
                 return None
             auxiliaries = previous.auxiliaries
+    finite = next((token for token in auxiliaries if token.dep != "neg"), verb)
+    if subject and subject.lower in ("i", "we") and (finite.tag == "VBZ" or finite.lower in ("d", "wanna")):
+        return None  # It is the verb of another subject, or of "Id buy".
     aspect = _find_aspect(verb, auxiliaries)
     if aspect is None or (subject is None and (verb.first < verb.index - 3 or aspect not in _WITHOUT_SUBJECT)):
         return None
@@ -180,6 +183,8 @@ def _find_auxiliaries(sentence: Sentence, verb: Token) -> tuple[Token, ...]:
             tokens += sentence.tokens[child.index - 1 : child.index + 1]
         elif child.lower == "never" and child.dep != "neg":
             tokens.append(child)
+    if verb.lemma == "be" and (sentence.word_at(verb.index + 1), sentence.word_at(verb.index + 2)) == ("no", "longer"):
+        tokens += sentence.tokens[verb.index + 1 : verb.index + 3]
     return tuple(sorted(set(tokens), key=lambda token: token.index))
 
 

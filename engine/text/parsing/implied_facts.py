@@ -1,4 +1,4 @@
-"""Find the facts that a sentence implies: who has taken over a service owns it, and "my wife" says that there is one."""
+"""Find the facts that a sentence implies: who has taken over a service owns it, and "my wife" says there is one."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -27,10 +27,15 @@ _MAX_WORDS = 16
 
 
 def find_consequences(clause: Clause, facts: Sequence[Fact], referents: Referents) -> list[Fact]:
-    """Return the facts of a clause with what is true since it happened: a new owner, or a new tool."""
-    if len(facts) != 1 or facts[0].tense != "past" or facts[0].is_negated:
+    """Return the facts of a clause with what is true since it happened: a new employer, owner or tool."""
+    if len(facts) != 1 or facts[0].is_negated:
         return [*facts]
     event = facts[0]
+    if employer := _find_employer(clause, event, referents):
+        job = replace(event, predicate=PREDICATES["works_at"], object=employer, object_entity=employer, text=None)
+        return [event, replace(job, tense="present", is_start=event.tense == "past")]
+    if event.tense != "past":
+        return [event]
     state = replace(event, tense="present", is_start=True, ends=(), qualifier=None)
     if event.predicate.name in ("took_over", "taken_over") and (thing := event.object_entity):
         text = f"{describe_subject(event.subject)} owns {describe_subject(thing, is_first=False)}"
@@ -49,6 +54,17 @@ def find_consequences(clause: Clause, facts: Sequence[Fact], referents: Referent
     ]
 
 
+def _find_employer(clause: Clause, fact: Fact, referents: Referents) -> Mention | None:
+    """Return the name in "I'm a nurse at Norvik" and "I started a new job at Norvik"."""
+    words = fact.object.text.split() if fact.object else []
+    is_job = fact.predicate.name in ("is", "works_as") and fact.tense == "present" and "student" not in words
+    if not (is_job or (fact.predicate.name == "starts" and fact.tense == "past" and "job" in words[:3])):
+        return None
+    nouns = (token.child("pobj") for token in referents.tokens_after(clause.verb)[:8] if token.lower == "at")
+    employer = next((referents.resolve(noun) for noun in nouns if noun and referents.find_name(noun)), None)
+    return employer and replace(employer, category="organization")
+
+
 def _find_tool(verb: Token, preposition: str, referents: Referents) -> Mention | None:
     """Return the product that is named after "from" or "to"."""
     for token in referents.tokens_after(verb):
@@ -65,6 +81,8 @@ def read_benefit(
     subject, verb = clause.subject, clause.verb
     if subject is None or clause.is_negated or clause.aspect not in ("present", "perfect", "perfect progressive"):
         return None
+    action = verb.child("ccomp")
+    complements = [*complements, *((selector.select(action) or ()) if action and action.index > verb.index else ())]
     is_passion = verb.lemma == "be" and any(token.lower in _PASSIONS and token.dep == "attr" for token in complements)
     is_for_speaker = any(token.lower in ("me", "my") for token in complements) and len(complements) <= _MAX_WORDS
     phrase = selector.select(subject) if is_for_speaker and (is_passion or verb.lemma in _BENEFIT_VERBS) else None
@@ -80,6 +98,8 @@ def read_benefit(
         "get",
     ):
         return None
+    if any(token.pos in ("NUM", "SYM", "X") for token in complements):
+        return None  # A calculation gives somebody a result.
     thing = wording.write(phrase)
     thing = thing[0].lower() + thing[1:] if subject.pos != "PROPN" and phrase[0].lower not in ("my", "our") else thing
     verbs = sorted((*clause.auxiliaries, verb), key=lambda token: token.index)

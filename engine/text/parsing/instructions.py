@@ -12,10 +12,11 @@ from memql.catalog.predicates import PREDICATES
 
 _OPENING = re.compile(
     r"(?:(?:and|also|so|oh|ok|okay|btw)\W+)*(?:please\W+)?"
-    r"(?:i (?:want|need|would like|'d like) you to |you (?:must|should) )?"
+    r"(?:i(?: want| need| would like|'d like) you to |you (?:must|should) )?"
     r"(?:(?P<lasting>from now on|going forward|in (?:the )?future)\W+(?:please\W+)?)?"
     r"(?:(?P<always>always|remember to always|make sure to always) "
-    r"|(?P<never>never|do ?n't ever) |(?P<not>do ?n[o']t ))?",
+    r"|(?P<never>never|do ?n't ever) |(?P<not>do ?n[o']t )"
+    r"|(?P<style>(?=keep (?:your |the )?(?:answers|replies|responses) )))?",
 )
 _CALL_ME = re.compile(
     r"(?:(?:please|just|you can) )*call me (?P<name>[A-Z][\w-]+)\W*(?:from now on\W*)?\Z", re.IGNORECASE
@@ -35,7 +36,11 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
             author, PREDICATES["named"], name, text=f"{describe_subject(author)} wants to be called {name.text}"
         )
     opening = _OPENING.match(text.lower())
-    if opening is None or not any(opening[name] for name in ("lasting", "always", "never")) or tokens[-1].text == "?":
+    if (
+        opening is None
+        or all(opening[name] is None for name in ("lasting", "always", "never", "style"))
+        or tokens[-1].text == "?"
+    ):
         return None
     steps = [token for token in tokens if len(join_tokens(tokens[: token.index + 1])) > opening.end()][: _MAX_WORDS + 1]
     while steps and steps[-1].text in ".!":
@@ -43,6 +48,7 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
     if not 1 < len(steps) <= _MAX_WORDS or steps[0].lower not in _VERBS:
         return None
     is_manner = steps[1].lower in ("in", "on", "your") and steps[0].lower in INSTRUCTION_VERBS | {"reply", "write"}
+    is_manner |= opening["style"] is not None
     if steps[1].lower in _VAGUE_OBJECTS and not is_manner:
         return None
     words, is_negated = wording.write(steps), bool(opening["never"] or opening["not"])

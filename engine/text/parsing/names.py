@@ -18,8 +18,19 @@ _NO_NAME_TYPES = frozenset("NORP LANGUAGE DATE TIME MONEY PERCENT QUANTITY ORDIN
 _JOINS = frozenset("of the de la le du del di da van von der for and in on".split())
 _MARKS = frozenset("- & ' 's . /".split())
 _SUBJECTS = ("nsubj", "nsubjpass", "poss")
+_SLANG = frozenset("woah y'all lemme wanna gonna looky ill iam ive im yum yikes welp dude bro".split())
+_INTRODUCING_WORDS = frozenset("named called at in to from is joined left".split())
+"""Words after which an ordinary word with a capital is a name."""
+_IMPERSONAL_VERBS = frozenset("be help make bring give keep mean let sound have".split())
+_BEFORE_PLACE = frozenset("in to from at near around across of and or , the visit visited visiting love toured".split())
+_BEFORE_ORGANIZATION = frozenset("at for joined join left by from".split())
+_BEFORE_THING = frozenset(
+    "use using used try in on like via install play playing played watch watched the a an".split()
+)
 _GREETINGS = frozenset("hi hey hello dear thanks bye morning congrats sorry".split())
-_PRODUCT_SHAPE = re.compile(r"[a-z][A-Z](?<!Mc[A-Z])(?<!Mac[A-Z])|\w\.[a-z]{2}|\w[+#]|[A-Za-z]\d|\A[A-Z]{2,}[a-z]")
+_PRODUCT_SHAPE = re.compile(
+    r"[a-z][A-Z](?<!Mc[A-Z])(?<!Mac[A-Z])(?<!Le[A-Z])|\w\.[a-z]{2}|\A\w[+#]|[A-Za-z]\d|\A[A-Z]{2,}[a-rt-z]"
+)
 _CODE_SHAPE = re.compile(
     r"[_=(){}<>\[\]\\@:;*$%|~\"]|\A[a-z]{2,}[A-Z]|(?:Error|Exception|Warning)\Z|\A\W|\A\d+[A-Z]{1,2}\Z"
 )
@@ -97,7 +108,8 @@ def _is_opening_word(sentence: Sentence, index: int) -> bool:
     token = sentence.tokens[index]
     if index > 0 or token.text[1:] != token.lower[1:]:
         return False
-    return token.lower in UNINFORMATIVE_WORDS or (not token.entity_type and token.lower.endswith(("ing", "ly", "ed")))
+    is_exclamation = token.lower in UNINFORMATIVE_WORDS or token.lower in _SLANG
+    return is_exclamation or (not token.entity_type and token.lower.endswith(("ing", "ly", "ed")))
 
 
 def _find_continuation(tokens: Sequence[Token], last: int) -> int:
@@ -124,16 +136,24 @@ def _is_name(sentence: Sentence, run: Sequence[Token]) -> bool:
     text, head = join_tokens(run), run[-1]
     if not 1 < len(text) <= MAX_NAME_LENGTH or (sum(map(str.isalpha, text)) < 2 and not text.endswith(("++", "#"))):
         return False
+    if any(_PRODUCT_SHAPE.search(token.text) for token in run):
+        return True
     if all(token.entity_type in _NO_NAME_TYPES or token.pos == "ADJ" or token.lower in TRAITS for token in run):
         return False  # "Thai food", "in English"
+    is_introduced = sentence.word_at(run[0].index - 1) in (*ROLE_PREDICATES, *_INTRODUCING_WORDS)
+    if all(token.is_common and not token.entity_type and token.lower not in SOFTWARE for token in run):
+        return is_introduced or (len(run) > 1 and run[0].index > 0)
     if len(run) > 1:
         return True
-    if head.lower in ROLE_PREDICATES or head.lower in UNINFORMATIVE_WORDS:
+    if head.lower in ROLE_PREDICATES or head.lower in UNINFORMATIVE_WORDS or head.lower in _SLANG:
         return False
     starts_sentence = not any(token.text[0].isalnum() for token in sentence.tokens[: head.index])
     follows_mark = sentence.word_at(head.index - 1) in ("-", "–", "—", ":", "!", '"', "“", "(")
     if not (starts_sentence or follows_mark) or head.text[1:] != head.lower[1:] or head.lower in SOFTWARE:
         return True
+    if head.is_common:  # "Mark lives here", but "Painting is fun".
+        verb = sentence.head(head)
+        return head.entity_type == "PERSON" and head.dep in _SUBJECTS and verb.lemma not in _IMPERSONAL_VERBS
     is_addressed = head.entity_type == "PERSON" and head.dep == "npadvmod"
     is_subject = head.dep in _SUBJECTS or sentence.word_at(head.index + 1) == "and"
     return head.pos == "PROPN" and (is_subject or is_addressed or (follows_mark and bool(head.entity_type)))
@@ -144,6 +164,8 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     head, before, after = run[-1], sentence.word_at(run[0].index - 1), sentence.word_at(run[-1].index + 1)
     if before in ('"', "“") and after in ('"', "”", ",", ".", "!"):
         return "work"
+    if head.lower in ("festival", "conference", "summit", "marathon", "parade") and len(run) > 1:
+        return "event"
     if head.lower in _PLACE_WORDS and len(run) > 1:
         return "place"
     if len(run) > 1 and not _ORGANIZATION_WORDS.isdisjoint((head.lower, run[0].lower)):
@@ -154,5 +176,13 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     if (is_greeted and len(run) == 1) or before in ROLE_PREDICATES:
         return "animal" if ROLE_PREDICATES.get(before) == "pet" else "person"
     category = next((_CATEGORIES[token.entity_type] for token in run if token.entity_type in _CATEGORIES), "thing")
-    is_countable = before in ("a", "an", "my", "our") or (before == "the" and category == "person")
-    return "thing" if is_countable and category in ("person", "place") and head.dep != "compound" else category
+    match category:
+        case "person":
+            is_plausible = before not in _BEFORE_THING and head.dep != "compound" and len(run) <= 3
+        case "place":
+            is_plausible = (before in _BEFORE_PLACE or head.dep in _SUBJECTS) and head.dep != "compound"
+        case "organization":
+            is_plausible = before in _BEFORE_ORGANIZATION
+        case _:
+            is_plausible = True
+    return category if is_plausible else "thing"

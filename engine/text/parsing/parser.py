@@ -3,6 +3,7 @@
 import threading
 import warnings
 from collections.abc import Sequence
+from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
@@ -18,6 +19,8 @@ if TYPE_CHECKING:
 MAX_PARSED_CHARACTERS = 50_000
 """Characters of one text that are parsed, in about a second. A longer text is a document rather than speech."""
 _CHARACTERS_PER_CALL = 4 * MAX_PARAGRAPH_CHARACTERS
+_SHORT_FORMS = {"m": "be", "ve": "have", "'ve": "have", "wanna": "want"}
+"""Verbs that the lemmatizer leaves as they are: "Im", "Ive"."""
 _INSTALL_HINT = "run `memql parser install`, or set `fact_extractor` to rules"
 
 
@@ -29,6 +32,7 @@ class Parser:
         self.problem: Refusal | None = None
         """Why the model could not be loaded the last time."""
         self._pipeline: Language | None = None
+        self._dictionary: frozenset[str] = frozenset()
         self._lock = threading.Lock()
         self._parsed: WeakValueDictionary[str, ParsedText] = WeakValueDictionary()
         """The results that a caller still has. So the steps of one batch share them, and no text stays after it."""
@@ -42,7 +46,10 @@ class Parser:
 
                     # The model on Hugging Face is older than spaCy, which reads it all the same.
                     warnings.filterwarnings("ignore", r"\[W095\]")
-                    self._pipeline, self.problem = spacy.load(self.directory, exclude=["senter"]), None
+                    pipeline = spacy.load(self.directory, exclude=["senter"])
+                    index = pipeline.get_pipe("lemmatizer").lookups.get_table("lemma_index")  # type: ignore[attr-defined]
+                    self._dictionary = frozenset(word for part in ("noun", "verb", "adj") for word in index[part])
+                    self._pipeline, self.problem = pipeline, None
                 except Exception as error:  # spaCy passes on the errors of whatever reads a damaged file.
                     cause = f"{type(error).__name__}: {str(error).partition(chr(10))[0][:200]}"
                     message = f"the parser's model in {self.directory} can't be loaded ({cause})"
@@ -83,22 +90,25 @@ class Parser:
         with self._lock, self._pipeline.memory_zone():
             documents = self._pipeline.pipe([paragraph for _, _, paragraph in paragraphs])
             for (text, start, _), document in zip(paragraphs, documents, strict=True):
-                sentences = (_convert_sentence(span, start) for span in document.sents)
+                sentences = (_convert_sentence(span, start, self._dictionary) for span in document.sents)
                 results[text] += [sentence for sentence in sentences if sentence.tokens]
 
 
-def _convert_sentence(span: "Span", offset: int) -> Sentence:
+def _convert_sentence(span: "Span", offset: int, dictionary: frozenset[str]) -> Sentence:
     """Return a sentence without its white space, as plain objects that outlive the memory zone."""
     words = [word for word in span if not word.is_space]
     indexes = {word.i: index for index, word in enumerate(words)}
     tokens = [
         Token(
             text=word.text,
-            lemma=word.lemma_.lower(),
+            lemma=_SHORT_FORMS.get(word.lower_, word.lemma_.lower())
+            if word.pos_ in ("VERB", "AUX")
+            else word.lemma_.lower(),
             pos=word.pos_,
             tag=word.tag_,
             dep=word.dep_,
             entity_type=word.ent_type_,
+            is_common=not dictionary.isdisjoint((word.lower_, word.lower_.removesuffix("s"))),
             start=offset + word.idx,
             end=offset + word.idx + len(word.text),
             index=index,
@@ -111,4 +121,9 @@ def _convert_sentence(span: "Span", offset: int) -> Sentence:
     for token in tokens:
         if token.head != token.index:
             tokens[token.head].children.append(token)
+    for verb, word in pairwise(tokens):
+        # The model takes some foods for adverbs or verbs: "I can't eat gluten".
+        is_misread = word.dep in ("advcl", "advmod") and word.tag in ("VB", "JJ") and word.first == word.last
+        if is_misread and word.head == verb.index and verb.lemma in ("eat", "drink", "stand") and verb.child("neg"):
+            word.dep, word.pos, word.tag = "dobj", "NOUN", "NN"
     return Sentence(tokens)

@@ -40,7 +40,7 @@ class PhraseSelector:
             is_needed = child.dep in (*OBJECTS, "dative") or (child.dep in ("prep", "agent") and not after)
             if tokens is None and is_needed and not is_fronted:
                 return None
-            (before if is_fronted else after).extend(tokens or ())
+            (before if is_fronted else after).extend(token for token in tokens or () if token not in clause.auxiliaries)
         return [*_trim(sorted(after, key=lambda token: token.index)), *_trim(before)]
 
     def select(self, head: Token, end: int | None = None) -> list[Token] | None:
@@ -54,7 +54,8 @@ class PhraseSelector:
             if child.index >= end or child.dep in _NEVER or self._is_aside(child):
                 continue
             phrase = self.select(child, end)
-            if phrase is None and child.dep not in _OPTIONAL:
+            is_needed = child.dep not in _OPTIONAL or child.tag == "WRB" or (child.dep, head.pos) == ("ccomp", "VERB")
+            if phrase is None and is_needed:
                 return None
             tokens += phrase or ()
         if head.pos == "ADP" and head.dep != "prt" and len(tokens) == 1 and head.index not in self._timed:
@@ -65,8 +66,12 @@ class PhraseSelector:
         if token.index in self._resolved or token.index in self._timed:
             return False
         verb = self._sentence.head(token)
-        if token.dep in SUBJECTS and (verb.dep == "relcl" or (token.lower == "it" and self._is_reason(verb))):
+        if token.dep in SUBJECTS and verb.dep == "relcl":
             return token.lower in ("you", "u")
+        if token.lower in ("it", "its", "they", "them") and self._is_reason(verb):
+            return False  # A reason is about the object: "chose Go because it is fast".
+        if token.tag == "WRB":
+            return verb.dep != "relcl" and self._sentence.word_at(token.index + 1) != "to"
         if token.lower in ("this", "that", "these") and token.dep != "mark":
             is_dated = bool(self._timed)  # "I painted that lake last year" says enough.
             return verb.dep != "relcl" if token.dep != "det" else token.lower == "that" and not is_dated
@@ -157,5 +162,5 @@ def is_specific(head: Token, tokens: Collection[Token]) -> bool:
     if noun.pos in ("PRON", "DET", "ADJ", "ADV", "INTJ", "PART", "SCONJ") or noun.lower in ALWAYS_VAGUE_NOUNS:
         return noun.pos in ("ADJ", "ADV") and noun.text != noun.lower
     if noun.lower not in VAGUE_NOUNS or noun.text != noun.lower:
-        return noun.pos != "NUM" or noun.lower != "one"
+        return noun.pos != "NUM" or (noun.lower != "one" and bool(noun.children))
     return any(child.dep in ("compound", "nummod") and is_specific(child, tokens) for child in noun.children)

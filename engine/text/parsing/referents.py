@@ -103,7 +103,7 @@ class Referents:
             category = "animal" if ROLE_PREDICATES.get(role) == "pet" else "person" if role == head.lower else "group"
             name = f"{holder.text}'s {head.lower}"
             return Mention(name, start, head.end, "group" if head.lower in GROUP_ROLES else category, name)
-        is_work = head.lemma in WORK_NOUNS
+        is_work = head.lemma in WORK_NOUNS or (possessor is None and any(each.pos == "NOUN" for each in compounds))
         purpose = next((each.child("pobj") for each in head.find_children("prep") if each.lower == "for"), None)
         if is_work and not compounds and purpose and purpose.pos in ("NOUN", "PROPN") and head.dep.startswith("nsubj"):
             compounds = [*_find_compounds(self._sentence, purpose), purpose]  # "our budget for the kitchen"
@@ -111,9 +111,12 @@ class Referents:
         if possessor and holder and (is_work or is_possession(head.lower)):
             is_shared = is_work and bool(compounds) and possessor.lower == "our"
             return Mention(words if is_shared else f"{holder.text}'s {words}", start, head.end, "thing")
-        if possessor or head.lower in VAGUE_NOUNS or not is_work or head.tag == "NNS":
+        if possessor or (head.lower in VAGUE_NOUNS and head.lemma not in WORK_NOUNS) or not is_work:
             return None
-        is_definite = article.lower == "the" if article else bool(compounds) and head.dep.startswith("nsubj")
+        if not compounds and (head.tag == "NNS" or head.lower in VAGUE_NOUNS):
+            return None
+        is_system_subject = head.lemma in WORK_NOUNS and head.dep.startswith("nsubj")
+        is_definite = article.lower == "the" if article else bool(compounds) and is_system_subject
         return Mention(words, start, head.end, "thing") if is_definite else None
 
     # Relations

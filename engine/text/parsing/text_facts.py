@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from engine.text.facts import Speech, extract_procedures
+from engine.text.facts import Speech, extract_facts
 from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.changes import adjust_changes, tells_of_change
 from engine.text.facts.fact import Fact, Mention
@@ -29,6 +29,7 @@ MAX_SENTENCE_TOKENS = 150
 """A longer sentence is a list or a table rather than speech."""
 _QUOTATION = re.compile(r'"[^"\n]{0,2000}"|“[^“”]{0,2000}”')
 _ROLE_PLAY = re.compile(r"\b(?:pretend|imagine|suppose|role-?play|let's say|hypothetically|act as)\b", re.IGNORECASE)
+_REQUEST = re.compile(r"\b(?:(?:can|could) you|help me|how (?:do|can|should) I|I need help|I'm trying to)\b|```", re.I)
 _HABITS = frozenset("eat drink play use".split())
 
 
@@ -52,7 +53,12 @@ class TextReader:
                 break
             if len(sentence.tokens) <= MAX_SENTENCE_TOKENS:
                 facts += self._read_sentence(sentence)
-        facts += (fact for fact in extract_procedures(self._speech) if fact.predicate.name == "how_to")
+        found = {(fact.predicate.name, fact.start) for fact in facts}
+        found |= {("has", fact.start) for fact in facts}
+        by_rules = (fact for fact in extract_facts(self._speech) if _is_read_better_by_rules(fact, self._speech.author))
+        facts += (fact for fact in by_rules if (fact.predicate.name, fact.start) not in found)
+        if _REQUEST.search(self._speech.text):  # What the speaker wants is the task at hand.
+            facts = [fact for fact in facts if fact.predicate.category != "plan" or fact.time]
         return [] if is_joke(self._speech.text) else facts
 
     def _read_sentence(self, sentence: Sentence) -> list[Fact]:
@@ -123,6 +129,14 @@ class TextReader:
         for mention in mentions:
             is_acting = referents.is_named(mention) and mention.category != "product" and _is_human(clause)
             yield replace(mention, category="person") if is_acting else mention
+
+
+def _is_read_better_by_rules(fact: Fact, speaker: str) -> bool:
+    """Return whether a fact is a procedure, or a trait of the speaker. The model misreads "I'm lactose intolerant"."""
+    is_trait = (
+        fact.predicate.name in ("is", "allergic_to", "has") and fact.subject.text == speaker and fact.tense == "present"
+    )
+    return is_trait or fact.predicate.name == "how_to"
 
 
 def _is_human(clause: Clause) -> bool:

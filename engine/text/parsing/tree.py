@@ -7,7 +7,8 @@ from dataclasses import dataclass, field
 @dataclass(eq=False, slots=True)
 class Token:
     """A word or a mark. `start` and `end` are its characters in the text. `index`, `head`, `first` and `last` are
-    positions in its sentence: its own, that of the token on which it depends, and the ends of its phrase."""
+    positions in its sentence: its own, that of the token on which it depends, and the ends of its phrase.
+    `is_common`: the dictionary has it as a noun, a verb or an adjective."""
 
     text: str
     lemma: str
@@ -15,6 +16,7 @@ class Token:
     tag: str
     dep: str
     entity_type: str
+    is_common: bool
     start: int
     end: int
     index: int

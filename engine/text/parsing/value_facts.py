@@ -53,8 +53,8 @@ class _ValueReader:
         """Read "I'm Ines" and "I'm 34"."""
         first, words = self._tokens[0], [token.lower for token in self._tokens]
         name = self._referents.find_name(first)
-        if name and name.first == first.index and first.dep in ("attr", "compound") and len(words) <= 3:
-            is_person = name.category == "person" or name.text.split()[0] in author.text.split()
+        if name and name.first == first.index and len(words) <= 3:
+            is_person = first.entity_type == "PERSON" or name.text.split()[0] in author.text.split()
             if is_person and name.last == self._tokens[-1].index:
                 return self._create(
                     author, "named", name.text, text=f"{describe_subject(author)} is called {name.text}"

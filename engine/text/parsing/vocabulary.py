@@ -13,12 +13,12 @@ VAGUE_NOUNS = frozenset(
     "few any none enough sure matter fact deal situation opportunity option options approach balance comfort focus "
     "connection conversation chat talk message story news update feedback attention care purpose meaning growth "
     "success result results perspective insight insights tip tips suggestion suggestions detail details amount week "
-    "weekend morning night evening afternoon month year today tonight process output user users everything place "
-    "back home bed sleep nap shower bathroom ups downs positivity determination wrong right lol haha view "
-    "atmosphere scenery freedom calm faith eye eyes smile face head hand hands breath reminder sign "
-    "event events project projects food spot spots tour series copy lead leads setback ambition ambitions skill skills "
-    "talent talents response color colors colour colours texture finger fingers activity activities routine piece pieces "
-    "item items area aspect task tasks feature features method function case cases level term mood pressure stress".split()
+    "weekend morning night evening afternoon month year today tonight process output user users place back home bed "
+    "sleep nap shower bathroom ups downs positivity determination wrong right lol haha view atmosphere scenery "
+    "freedom calm faith eye eyes smile face head hand hands breath reminder sign event events project projects food "
+    "spot spots tour series copy lead leads setback ambition ambitions skill skills talent talents response color "
+    "colors colour colours texture finger fingers activity activities routine piece pieces good bad dude item items "
+    "area aspect task tasks feature features method function case cases level term mood pressure stress".split()
 )
 """Nouns that say nothing alone. With another noun or a name in its phrase, some of them do: "a gym plan"."""
 ALWAYS_VAGUE_NOUNS = frozenset(
@@ -31,12 +31,13 @@ QUANTITIES = frozenset("lot lots bit bunch ton tons couple kind sort type pair n
 
 TALK_VERBS = frozenset(
     "admire admit agree aim allow amaze apologize appear appreciate ask assume attach believe bet bother care cherish "
-    "come_across continue count deserve doubt expect explain feel figure figure_out forget get_it guess "
-    "happen hear help hope imagine inspire keep_up know let look look_forward mean mention mind motivate need notice "
-    "owe promise realise realize recall reckon reflect relate remain remember remind respect root say see seem sound "
-    "suggest suppose swear talk tell tend thank think treasure trust try understand value wait wish wonder worry "
-    "check check_out answer reply respond encounter struggle face deal wake wake_up sleep chill relax sit stand "
-    "laugh cry smile rest forgive recommend show give bring put keep stay come end end_up turn turn_out catch".split()
+    "come_across continue count deserve doubt expect explain feel figure figure_out forget get_it guess happen hear "
+    "help hope imagine inspire keep_up know let look look_forward mean mention mind motivate need notice owe promise "
+    "realise realize recall reckon reflect relate remain remember remind respect root say see seem sound suggest "
+    "suppose swear talk tell tend thank think treasure trust try understand value wait wish wonder worry stick "
+    "overwhelm confuse excite crash pick gonna gotta check check_out answer reply respond encounter struggle face "
+    "deal wake wake_up sleep chill relax sit stand laugh cry smile rest forgive recommend show give bring put keep "
+    "stay come end end_up turn turn_out catch".split()
 )
 """Verbs of saying, thinking and feeling, and those that mostly make idioms. They tell of the moment."""
 PURSUITS = frozenset([("look", "into"), ("think", "of"), ("think", "about"), ("try", "out")])
@@ -73,10 +74,11 @@ LASTING_ADJECTIVES = frozenset(
 """Adjectives that, with what follows them, stay true of a person."""
 WORK_NOUNS = frozenset(
     "account api app application backend backup board branch budget build bucket cache client cluster contract "
-    "dashboard database deadline demo deposit endpoint environment fee flight frontend gateway index interview "
-    "report essay thesis proposal draft application trip invoice launch lease library limit loan meeting migration milestone module mortgage pipeline platform policy "
-    "port price project queue release rent repo repository retro review roadmap rollout salary schema server service "
-    "site sprint standup system team timeout token version website wedding worker workshop exam appointment".split()
+    "dashboard database deadline demo deposit endpoint environment fee flight frontend gateway index interview deploy "
+    "deployment report essay thesis proposal draft trip invoice launch lease library limit loan meeting migration "
+    "milestone module mortgage pipeline platform policy port price project queue release rent repo repository retro "
+    "review roadmap rollout salary schema server service site sprint standup system team timeout token version "
+    "website wedding worker workshop exam appointment".split()
 )
 """Things that people work with and speak of as "the …"."""
 WORK_VERBS = frozenset(

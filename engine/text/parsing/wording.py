@@ -50,6 +50,7 @@ class Wording:
                 if time not in written_times:
                     written_times.append(time)
                     is_value = previous is None or previous.dep == "prep" or previous.lemma == "be"
+                    is_value = is_value and (previous is None or token.lower not in ("on", "in"))
                     is_target = token.lower in ("to", "for") and time.relation == "during"
                     words = describe_time(time, self.moment, has_preposition=not (is_value or is_target))
                     yield None, token, f"{token.lower} {words}" if is_target else words
@@ -77,7 +78,7 @@ class Wording:
         if not (following and following.lower in ("n't", "nt")):
             word = _NEGATED_FORMS.get(word, word)
         if is_singular or self._follows_speaker(token):
-            is_present = token.tag in ("VBP", "VB")
+            is_present = token.tag in ("VBP", "VB") and word != "quit"
             return _THIRD_PERSON.get(word) or (third_person(token.lemma) if is_present else word)
         return word
 
@@ -113,6 +114,8 @@ def describe_time(time: TimeExpression, moment: datetime, *, has_preposition: bo
         case _:
             first, final = (f"{each:%B} {each.year}" for each in (start, last))
             words = first if first == final else f"{first} to {final}"
+    if time.relation == "from" and " to " in words:
+        words = f"about {words.partition(' to ')[0]}"
     usual_word = "from" if " to " in words else _PRECISION_WORDS.get(time.precision, "on")
     preposition = _RELATION_WORDS.get(time.relation, usual_word if has_preposition else "")
     return f"{preposition} {words}".lstrip()

@@ -17,6 +17,8 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from engine.text.fact_extractor import FactExtractor
+from engine.text.parsing.extractor import ParserFactExtractor
+from engine.text.parsing.parser import Parser
 from engine.text.rule_extractor import RuleFactExtractor
 from memql.errors import Refusal
 
@@ -28,15 +30,21 @@ NOON = datetime(2026, 3, 14, 12, tzinfo=UTC)
 class World:
     """A tenant that consolidates events, with functions that write to it and read the results."""
 
-    def __init__(self, directory: Path, embedder: Embedder | None, **limits: Any) -> None:
+    def __init__(self, directory: Path, embedder: Embedder | None, parser: Parser | None = None, **limits: Any) -> None:
         settings = {"consolidation_gather_ms": 0, "text_commit_ms": 0, "graph_gather_ms": 0, "wait_ms": 20_000} | limits
         self.directory, self.embedder, self.limits = directory, embedder, Limits(**settings)
-        self.extractor: FactExtractor = RuleFactExtractor()
+        self.parser = parser
+        self.extractor: FactExtractor = ParserFactExtractor(parser) if parser else RuleFactExtractor()
         self.tenant = self.open_tenant()
 
     def open_tenant(self, *, consolidate: bool = True) -> Tenant:
         environment = Environment(
-            SystemClock(), self.limits, embedder=self.embedder, consolidate=consolidate, extractor=self.extractor
+            SystemClock(),
+            self.limits,
+            embedder=self.embedder,
+            consolidate=consolidate,
+            extractor=self.extractor,
+            parser=self.parser,
         )
         tenant = Tenant.open("t", self.directory, environment)
         assert isinstance(tenant, Tenant), tenant
