@@ -5,7 +5,7 @@
 In the end there must be the same memories and facts as after an uninterrupted run, once each: the same texts, authors
 and times, the same predecessor in the stream, the same sources, entities and similar memories, and the same vectors, no
 matter how the events were divided into batches. Each trial uses another batch size. Uses MiniLM if it is installed,
-else the embedder of the tests.
+else the embedder of the tests, and with --parser the parser instead of rules.
 """
 
 import argparse
@@ -16,6 +16,7 @@ import subprocess
 import sys
 import tempfile
 from collections import Counter
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -34,10 +35,13 @@ from engine.model.state import ItemState, RelationState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
+from engine.text.parsing.extractor import ParserFactExtractor
+from engine.text.parsing.parser import Parser
 from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.parser_model import load_parser
 from tests.harness.servers.forked_process import shared_fork_server
-from tests.harness.worlds.conversation import generate_conversation
+from tests.harness.worlds.conversation import generate_conversation, tell_life
 
 ADMIN = Principal("root", admin=True)
 TIMEOUT_SECONDS = 120
@@ -49,22 +53,27 @@ def open_embedder() -> Embedder:
     return HashEmbedder() if isinstance(model, Refusal) else model
 
 
-def open_tenant(directory: Path, batch: int, model: Embedder | None, *, consolidate: bool) -> Tenant:
+def open_tenant(
+    directory: Path, batch: int, model: Embedder | None, *, consolidate: bool, parser: Parser | None = None
+) -> Tenant:
     limits = Limits(
         consolidation_events=batch, consolidation_gather_ms=batch % 7, wait_ms=TIMEOUT_SECONDS * 1000,
         seal_records=60, text_commit_ms=20, graph_gather_ms=5,
     )  # fmt: skip
-    tenant = Tenant.open(
-        "trial", directory, Environment(SystemClock(), limits, embedder=model, consolidate=consolidate)
-    )
+    environment = Environment(SystemClock(), limits, embedder=model, consolidate=consolidate)
+    if parser:
+        environment = replace(environment, parser=parser, extractor=ParserFactExtractor(parser))
+    tenant = Tenant.open("trial", directory, environment)
     assert isinstance(tenant, Tenant), tenant
     return tenant
 
 
-def consolidate_conversation(directory: Path, event_count: int, batch: int, model: Embedder) -> None:
+def consolidate_conversation(
+    directory: Path, event_count: int, batch: int, model: Embedder, parser: Parser | None = None
+) -> None:
     """Record the events that the tenant doesn't have yet, and wait until all are consolidated."""
-    tenant = open_tenant(directory, batch, model, consolidate=True)
-    for number, (command, principal) in enumerate(generate_conversation(event_count)):
+    tenant = open_tenant(directory, batch, model, consolidate=True, parser=parser)
+    for number, (command, principal) in enumerate([*tell_life(), *generate_conversation(event_count)]):
         result = tenant.write_sync(command, principal, f"conversation {number}")
         assert isinstance(result, Receipt), result
     position = tenant.read_sync(lambda view: view.position, ADMIN, ReadOptions(wait_for_memories=True))
@@ -93,6 +102,7 @@ def _describe_contents(view: ReadView) -> dict[str, Any]:
     names: dict[int, object] = {state.root: (state.properties["external_key"]) for state in events}
     names |= {state.root: f"memory of {_source_event_key(view, state)}" for state in memories}
     names |= {state.root: f"{state.domain}: {state.properties['name']}" for state in entities}
+    names |= {state.root: (state.properties["text"], state.valid_from) for state in _read_items(view, "Fact")}
     vectors = {dense: (model, data) for dense, model, data in view.stores.vectors.dump()}
     state = view.scope.columns.state
     return {
@@ -116,6 +126,7 @@ def _describe_contents(view: ReadView) -> dict[str, Any]:
                     for relation in _read_relations(view, item)))
             for item in _read_items(view, "Fact")
         ),
+        "proposals": sorted(str(item.properties["text"]) for item in _read_items(view, "Proposal")),
         "noise": {names[root]: flag for root, flag in state.get("noise", {}).items()},
         "consolidated": {streams[root]: names[int(dense)] for root, dense in state.get("consolidated", {}).items()},
         "relations": Counter(view.scope.columns.names[kind] for kind in view.adjacency.column("kind")[1:].tolist()),
@@ -142,18 +153,21 @@ def _read_relations(view: ReadView, item: ItemState) -> list[RelationState]:
 
 def _describe_relations(view: ReadView, item: ItemState, names: dict[int, object]) -> list[tuple[str, str, float]]:
     relations = _read_relations(view, item)
-    assert all(relation.valid_from == item.valid_from for relation in relations)
+    # An entity is also derived from the later events that complete it.
+    assert all(relation.valid_from == item.valid_from for relation in relations) or item.version > 1
     return sorted((relation.kind, str(names[relation.target]), round(relation.weight, 4)) for relation in relations)
 
 
-def run_trial(directory: Path, event_count: int, rng: random.Random, max_seconds: float, max_kills: int) -> int:
+def run_trial(
+    directory: Path, event_count: int, rng: random.Random, max_seconds: float, max_kills: int, options: list[str]
+) -> int:
     """Process one conversation, and kill the process up to `max_kills` times before it finishes. Return the number of
     kills."""
     kills, batch = 0, rng.choice((1, 3, 8, 20, 64))
     while True:
         process = shared_fork_server().start(
             "tests.soak.kill_consolidation",
-            "--child", str(directory), "--events", str(event_count), "--batch", str(batch),
+            "--child", str(directory), "--events", str(event_count), "--batch", str(batch), *options,
             stdout=subprocess.PIPE, stderr=subprocess.PIPE,
         )  # fmt: skip
         process.stdout.readline()
@@ -172,18 +186,24 @@ def run_trial(directory: Path, event_count: int, rng: random.Random, max_seconds
 
 
 def run_trials(
-    trials: int, seed: int, *, event_count: int = 300, max_seconds: float = 5.0, max_kills: int = 20
+    trials: int,
+    seed: int,
+    *,
+    event_count: int = 300,
+    max_seconds: float = 5.0,
+    max_kills: int = 20,
+    has_parser: bool = False,
 ) -> tuple[int, dict[str, Any], list[str]]:
     """Run the trials. Return the number of kills, the content after an uninterrupted run, and the problems."""
     rng = random.Random(seed)
     problems: list[str] = []
     kills = 0
     with tempfile.TemporaryDirectory(prefix="kill-") as folder:
-        consolidate_conversation(Path(folder), event_count, 128, open_embedder())
+        consolidate_conversation(Path(folder), event_count, 128, open_embedder(), load_parser() if has_parser else None)
         expected = read_contents(Path(folder))
     for number in range(trials):
         directory = Path(tempfile.mkdtemp(prefix="kill-"))
-        trial_kills = run_trial(directory, event_count, rng, max_seconds, max_kills)
+        trial_kills = run_trial(directory, event_count, rng, max_seconds, max_kills, ["--parser"] if has_parser else [])
         kills += trial_kills
         contents = read_contents(directory)
         differences = [name for name in expected if contents[name] != expected[name]]
@@ -206,6 +226,7 @@ def main() -> int:
     parser.add_argument("--trials", type=int, default=50)
     parser.add_argument("--events", type=int, default=300)
     parser.add_argument("--seed", type=int, default=random.SystemRandom().randrange(10**6))
+    parser.add_argument("--parser", action="store_true", help="find facts with the parser")
     parser.add_argument("--child", type=Path, help=argparse.SUPPRESS)
     parser.add_argument("--batch", type=int, default=64, help=argparse.SUPPRESS)
     arguments = parser.parse_args()
@@ -214,11 +235,14 @@ def main() -> int:
         wrapper_class=structlog.make_filtering_bound_logger(40),
     )
     if arguments.child:
+        text_parser = load_parser() if arguments.parser else None
         print_line("started")
-        consolidate_conversation(arguments.child, arguments.events, arguments.batch, open_embedder())
+        consolidate_conversation(arguments.child, arguments.events, arguments.batch, open_embedder(), text_parser)
         return 0
     print_line(f"seed {arguments.seed}, embedder {open_embedder().model}")
-    kills, expected, problems = run_trials(arguments.trials, arguments.seed, event_count=arguments.events)
+    kills, expected, problems = run_trials(
+        arguments.trials, arguments.seed, event_count=arguments.events, has_parser=arguments.parser
+    )
     print_line(
         f"{arguments.trials} trials, {kills:,} kills, {len(expected['memories'])} memories, {expected['relations']!r}"
     )

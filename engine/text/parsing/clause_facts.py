@@ -171,6 +171,8 @@ class ClauseReader:
         while token not in conjuncts:
             if token.dep in ("cc", "punct", "preconj") and self._wording.sentence.head(token) in conjuncts:
                 return token.text != "-" and token.text not in '"“”'
+            if token.head == token.index:  # It stands within the list, but belongs elsewhere.
+                return False
             token = self._wording.sentence.head(token)
         return token is not head
 

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from spacy.tokens import Span
 
 MAX_PARSED_CHARACTERS = 50_000
-"""Characters of one text that are parsed, in about a second. A longer text is a document rather than speech."""
+"""Characters of one text that are parsed, in a few seconds. A longer text is a document rather than speech."""
 _CHARACTERS_PER_CALL = 4 * MAX_PARAGRAPH_CHARACTERS
 _SHORT_FORMS = {"m": "be", "ve": "have", "'ve": "have", "wanna": "want"}
 """Verbs that the lemmatizer leaves as they are: "Im", "Ive"."""

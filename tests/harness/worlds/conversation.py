@@ -45,6 +45,24 @@ SMALL_TALK = (
     "You too!",
 )
 
+LIFE = (
+    (5, "I live in Ghent. My sister has a parrot."),
+    (9, "My name is Ines. I left Kestrel Labs."),
+    (7, "I work at Kestrel Labs, and my sister Anna lives in Graz."),
+    (12, "My colleague Anna lives in Lyon. I live in Ghent."),
+    (10, "I moved to Porto. I love sushi."),
+    (14, "I live in Belgium. I hate sushi now."),
+)
+"""Messages of a user without a name, each with its day. They name entities later, and arrive out of order."""
+
+
+def tell_life() -> list[tuple[Command, Principal]]:
+    events = tuple(
+        EventInput(content=text, external_key=f"life {day}", occurred_at=START + timedelta(days=day))
+        for day, text in LIFE
+    )
+    return [(RecordEvents(stream="life", events=events), Principal("usr_ines"))]
+
 
 def generate_conversation(event_count: int, seed: int = 7) -> list[tuple[Command, Principal]]:
     """Return the commands in order, with their principals: first some entities that are named in advance, then
