@@ -117,8 +117,9 @@ def measure(chats: Sequence[Chat], settings: Settings) -> Results:
     clock, parser = SystemClock(), create_parser(settings)
     embedder = create_embedder(settings, clock)
     unwrap(warm_up(embedder) or (parser and parser.load()))
+    limits = Limits(wait_ms=3_600_000, memory_wait_ms=3_600_000, read_ms=3_600_000)
     environment = Environment(
-        clock, Limits(wait_ms=3_600_000, read_ms=3_600_000), embedder=embedder, consolidate=True,
+        clock, limits, embedder=embedder, consolidate=True,
         extractor=choose_fact_extractor(settings, clock, parser), parser=parser,
     )  # fmt: skip
     results = Results()

@@ -192,6 +192,8 @@ class ClauseReader:
             article = head.child("det") or match.object.child("det")
             is_at_hand = article is not None and article.lower in ("the", "this", "these", "that")
             return not is_at_hand or head.lower in FAMILIAR_THINGS or self._follows_article(head)
+        if row.name in ("starts", "finishes") and any(token.lower in ("some", "few") for token in tokens):
+            return False  # "I just finished some chores"
         if row.name in ("eats", "drinks", "plays") and clause.aspect == "progressive":
             return row.name == "plays" and not self._is_passing(row.predicate)
         return not self._is_passing(row.predicate)
@@ -356,7 +358,7 @@ class ClauseReader:
         if verb.lemma in TALK_VERBS or f"{verb.lemma}{particles}" in TALK_VERBS:
             return False
         if head is None or head.lower == "like":
-            return verb.lemma in SOLITARY_VERBS
+            return verb.lemma in SOLITARY_VERBS and verb.lemma != "run" and not particles
         if head.dep == "acomp" and (preposition := head.child("prep")):
             return head.lower in LASTING_ADJECTIVES and is_specific(preposition, self._words)
         is_activity = verb.lemma == "go" and head.tag == "VBG"
@@ -373,7 +375,7 @@ class ClauseReader:
             return self._describes(head, has_detail=has_detail)
         if head and head.dep == "xcomp" and head.tag == "VB":  # "I had to", "I got to"
             return clause.aspect in ("past", "perfect") and head.lemma not in TALK_VERBS and has_detail
-        if clause.aspect in ("ability", "wish"):
+        if clause.aspect in ("ability", "wish") or (clause.aspect == "past" and verb.tag == "VBG"):
             return False
         if clause.aspect == "progressive":
             is_sport = verb.lemma == "do" and head is not None and not head.child("det", "poss")

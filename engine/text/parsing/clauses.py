@@ -21,6 +21,7 @@ _REASONS = frozenset("because since as although though while so cause 'cause cuz
 _DOUBTS = frozenset("maybe perhaps hopefully possibly ideally almost nearly apparently supposedly allegedly".split())
 _FACTIVE = frozenset("turn know realize realise remember mention note forget find learn announce confirm admit".split())
 """Verbs that assert the clause after them, as "glad" and the like do."""
+_ANNOUNCING = frozenset("tell say share glad".split())
 _HEDGES = frozenset("think guess believe reckon suppose".split())
 _REQUESTS = frozenset("hear see know ask chat talk discuss understand get have add make use check explore".split())
 """What people "would like to" do in this conversation."""
@@ -81,7 +82,7 @@ def _read_clause(
             certainty = _find_certainty(sentence, verb, child, clause)
             if certainty and not (is_conditional and child.index > verb.index):
                 yield from _read_clause(sentence, child, None, is_hedged=is_hedged or certainty == "hedged")
-        elif child.dep in ("xcomp", "acomp") and not is_conditional and child.lemma in ("tell", "say", "share", "glad"):
+        elif child.dep in ("xcomp", "acomp") and clause and not clause.is_negated and child.lemma in _ANNOUNCING:
             for inner in child.find_children("ccomp"):  # "I wanted to tell you that …"
                 yield from _read_clause(sentence, inner, None, is_hedged=is_hedged)
 
@@ -160,6 +161,8 @@ def _create_clause(sentence: Sentence, verb: Token, previous: Clause | None, *, 
     finite = next((token for token in auxiliaries if token.dep != "neg"), verb)
     if subject and subject.lower in ("i", "we") and (finite.tag == "VBZ" or finite.lower in ("d", "wanna")):
         return None  # It is the verb of another subject, or of "Id buy".
+    if subject and subject.tag == "NNP" and finite.tag == "VBP" and not subject.child("conj"):
+        return None
     aspect = _find_aspect(verb, auxiliaries)
     if aspect is None or (subject is None and (verb.first < verb.index - 3 or aspect not in _WITHOUT_SUBJECT)):
         return None

@@ -18,7 +18,7 @@ _NO_NAME_TYPES = frozenset("NORP LANGUAGE DATE TIME MONEY PERCENT QUANTITY ORDIN
 _JOINS = frozenset("of the de la le du del di da van von der for and in on".split())
 _MARKS = frozenset("- & ' 's . /".split())
 _SUBJECTS = ("nsubj", "nsubjpass", "poss")
-_SLANG = frozenset("woah y'all lemme wanna gonna looky ill iam ive im yum yikes welp dude bro".split())
+_SLANG = frozenset("kinda ido woah y'all lemme wanna gonna looky ill iam ive im yum yikes welp dude bro".split())
 _INTRODUCING_WORDS = frozenset("named called at in to from is joined left".split())
 """Words after which an ordinary word with a capital is a name."""
 _IMPERSONAL_VERBS = frozenset("be help make bring give keep mean let sound have".split())
@@ -32,7 +32,7 @@ _PRODUCT_SHAPE = re.compile(
     r"[a-z][A-Z](?<!Mc[A-Z])(?<!Mac[A-Z])(?<!Le[A-Z])|\w\.[a-z]{2}|\A\w[+#]|[A-Za-z]\d|\A[A-Z]{2,}[a-rt-z]"
 )
 _CODE_SHAPE = re.compile(
-    r"[_=(){}<>\[\]\\@:;*$%|~\"]|\A[a-z]{2,}[A-Z]|(?:Error|Exception|Warning)\Z|\A\W|\A\d+[A-Z]{1,2}\Z"
+    r"[_!=(){}<>\[\]\\@:;*$%|~\"]|\A[a-z]{2,}[A-Z]|(?:Error|Exception|Warning)\Z|\A\W|\A\d+[A-Z]{1,2}\Z"
 )
 """Identifiers and amounts, which have capitals too."""
 _PLACE_WORDS = frozenset(
@@ -178,7 +178,8 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     category = next((_CATEGORIES[token.entity_type] for token in run if token.entity_type in _CATEGORIES), "thing")
     match category:
         case "person":
-            is_plausible = before not in _BEFORE_THING and head.dep != "compound" and len(run) <= 3
+            is_full_name = len(run) == 2 and not any(token.is_common for token in run[1:])
+            is_plausible = (before not in _BEFORE_THING or is_full_name) and head.dep != "compound" and len(run) <= 3
         case "place":
             is_plausible = (before in _BEFORE_PLACE or head.dep in _SUBJECTS) and head.dep != "compound"
         case "organization":

@@ -85,6 +85,8 @@ class PhraseSelector:
         if token.index in self._timed or self._sentence.word_at(token.index + 1) == "-":
             return False
         before, size = self._sentence.word_at(token.first - 1), token.last - token.first + 1
+        if token.lower == "myself" and token.dep in ("npadvmod", "appos"):
+            return True
         match token.dep:
             case "advmod":
                 return token.lower in FILLERS and not token.child("npadvmod")
@@ -161,6 +163,9 @@ def is_specific(head: Token, tokens: Collection[Token]) -> bool:
         return is_specific(objects[0], tokens) if objects else False
     if noun.pos in ("PRON", "DET", "ADJ", "ADV", "INTJ", "PART", "SCONJ") or noun.lower in ALWAYS_VAGUE_NOUNS:
         return noun.pos in ("ADJ", "ADV") and noun.text != noun.lower
+    shortened = noun.lower.rstrip(noun.lower[-1]) + noun.lower[-1]  # "himmm"
+    if shortened != noun.lower and (shortened in VAGUE_NOUNS or shortened in UNCLEAR_WORDS):
+        return False
     if noun.lower not in VAGUE_NOUNS or noun.text != noun.lower:
         return noun.pos != "NUM" or (noun.lower != "one" and bool(noun.children))
     return any(child.dep in ("compound", "nummod") and is_specific(child, tokens) for child in noun.children)
