@@ -1,4 +1,4 @@
-"""The demonstration of `memql serve --demo`: import the examples into their own tenant, and show three things to try.
+"""The demonstration of `memql serve --demo`: import the examples into their own tenants, and show things to try.
 
 It works from outside, while the server runs: the examples are imported like any files, and the output shown below each
 command is what the command really prints. A second start finds the lines recorded and adds nothing.
@@ -11,7 +11,7 @@ import shutil
 import subprocess
 import sys
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import chain
 from pathlib import Path
 from typing import Any
@@ -32,12 +32,16 @@ from server.http.welcome import key_header_option
 from server.installation import program_name
 
 TENANT = "demo"
+"""The tenant with the records of a cliff railway, which the manuals use."""
+CHATS_TENANT = "demo-chats"
+"""The tenant with an assistant's chats. It sorts after `demo`, since the console opens the first tenant with data."""
 COMMAND_SECONDS = 120.0
 """Timeout for each command: many times what it takes on a slow machine."""
 INDENT = "    "
 SEARCH_QUERY = (
     "query ($text: String!) { search(input: {text: $text}, first: 1) { edges { score sources { content } } } }"
 )
+PROFILE_ARGUMENTS = ("context", "Draft my weekly update", "--profile", "--as", "ravi")
 
 
 class DemoError(Exception):
@@ -51,7 +55,7 @@ def start_demo(settings: Settings, url: str, is_running: RunningCheck) -> None:
 
 def _run_demo(settings: Settings, url: str, is_running: RunningCheck) -> None:
     # Without dozens of log lines about its own requests.
-    with log_format.suppress_request_logs(TENANT):
+    with log_format.suppress_request_logs(TENANT), log_format.suppress_request_logs(CHATS_TENANT):
         for text in run_demo(settings, url):
             if is_running():
                 sys.stdout.write(f"{text}\n")
@@ -78,12 +82,16 @@ def run_demo(settings: Settings, url: str) -> Iterator[str]:
         tasks = {task["as"]: task for task in orjson.loads((examples / "questions.json").read_bytes())["try"]}
         yield from asyncio.run(import_examples(examples, url, key))
         yield from _run_tasks(tasks, _location_options(settings), url, key)
+        # Only now, so that the first things to try don't wait for it.
+        yield from asyncio.run(import_chats(examples, url, key))
+        profile_command = _format_command(PROFILE_ARGUMENTS, CHATS_TENANT, _location_options(settings))
+        yield f"\nWhat an assistant knows about a user after months of chats:\n\n  {profile_command}\n"
         body = orjson.dumps({"query": SEARCH_QUERY, "variables": {"text": tasks["search"]["question"]}}).decode()
         options = f"-H 'content-type: application/json' -H 'x-memql-tenant: {TENANT}' -d {shlex.quote(body)}"
         key_option = key_header_option(
             abbreviate_home(settings.data / ADMIN_KEY) if requires_local_key(settings) else ""
         )
-        yield f"The first one in GraphQL:\n\n  curl -s {url}/graphql{key_option} {options}\n"
+        yield f"The first search in GraphQL:\n\n  curl -s {url}/graphql{key_option} {options}\n"
     except DemoError as problem:
         yield f"demo: {problem}"
     except subprocess.TimeoutExpired:
@@ -93,40 +101,56 @@ def run_demo(settings: Settings, url: str) -> Iterator[str]:
 
 
 async def import_examples(examples: Path, url: str, key: str) -> list[str]:
-    """Import the examples and wait until they are consolidated into memories. Return the messages to print."""
+    """Import the records of the cliff railway and wait for their memories. Return the messages to print."""
+    folder = examples / "cliff-lift"
+    return await _import_files(folder, {None: _example_files(folder)}, TENANT, url, key)
+
+
+async def import_chats(examples: Path, url: str, key: str) -> list[str]:
+    """Import the chats and wait for their memories. Each file has those of one user, who owns them and after whom it is
+    named. Return the messages to print."""
+    folder = examples / "chats"
+    return await _import_files(folder, {file.stem: [file] for file in _example_files(folder)}, CHATS_TENANT, url, key)
+
+
+async def _import_files(
+    folder: Path, files_by_owner: Mapping[str | None, Sequence[Path]], tenant: str, url: str, key: str
+) -> list[str]:
+    """Import files of `folder` into a tenant, which is created if necessary. The owner None is the caller."""
     refused_lines: list[RefusedLine] = []
-    async with connect_to_url(url, TENANT, key) as client:
+    recorded_count = position = 0
+    async with connect_to_url(url, tenant, key) as client:
         if isinstance(client, Refusal):
             raise DemoError(client)
-        if isinstance(tenant := await client.mutate("createTenant", "", {"name": TENANT}), Refusal):
-            raise DemoError(tenant)
-        recorder = LineRecorder(client, refused_lines.append)
-        try:
-            counts = await recorder.record_lines(
-                chain.from_iterable(map(_read_lines, _example_files(examples))), lambda counts: None
-            )
-        except ImportAbortedError as error:
-            raise DemoError(error.refusal) from None
-        if refusal := await wait_for_memories(client, counts.position):
+        if isinstance(response := await client.mutate("createTenant", "", {"name": tenant}), Refusal):
+            raise DemoError(response)
+        for owner, files in files_by_owner.items():
+            recorder = LineRecorder(client, refused_lines.append, owner)
+            try:
+                counts = await recorder.record_lines(chain.from_iterable(map(_read_lines, files)), lambda counts: None)
+            except ImportAbortedError as error:
+                raise DemoError(error.refusal) from None
+            recorded_count += counts.recorded_lines
+            position = max(position, counts.position)
+        if refusal := await wait_for_memories(client, position):
             raise DemoError(refusal)
     changed_lines = [line for line in refused_lines if line.problem.code == "EXTERNAL_KEY_TAKEN"]
     messages = [f"demo: {line.location}: {line.problem}" for line in refused_lines if line not in changed_lines]
     if changed_lines:
         messages.append(
-            f"demo: the tenant `{TENANT}` has the examples of an earlier version, which still work. For the new ones, "
-            f"run `{program_name()} tenants delete {TENANT} --yes` and start the server again"
+            f"demo: the tenant `{tenant}` has the examples of an earlier version, which still work. For the new ones, "
+            f"run `{program_name()} tenants delete {tenant} --yes` and start the server again"
         )
-    elif counts.recorded_lines:
-        messages.append(
-            f"demo: {counts.recorded_lines:,} lines of {abbreviate_home(examples)} are in the tenant `{TENANT}`"
-        )
+    elif recorded_count:
+        messages.append(f"demo: {recorded_count:,} lines of {abbreviate_home(folder)} are in the tenant `{tenant}`")
     return messages
 
 
-def _example_files(examples: Path) -> list[Path]:
+def _example_files(folder: Path) -> list[Path]:
     """Return the files to import. Entities come first, so that they exist when the events that mention them are
     consolidated."""
-    return sorted(examples.glob("*/*.jsonl"), key=lambda file: (file.stem != "entities", file))
+    files = [file for file in folder.iterdir() if file.suffix == ".jsonl"]  # Unlike `glob`, it fails without a folder.
+    return sorted(files, key=lambda file: (file.stem != "entities", file))
 
 
 def _read_lines(file: Path) -> Iterator[Line]:
@@ -146,7 +170,7 @@ def _run_tasks(tasks: dict[str, Any], location_options: Sequence[str], url: str,
         ("memql", ["query", tasks["memql"]["query"].replace("\n", " ")]),
         ("walk", ["show", _find_first_hit(question, url, key)]),
     ):
-        command = " ".join([program_name(), *map(quote_word, [*arguments, "--tenant", TENANT, *location_options])])
+        command = _format_command(arguments, TENANT, location_options)
         yield f"{tasks[name]['say']}\n\n  {command}\n\n{_indent_lines(_run_command(arguments, url, key))}\n"
 
 
@@ -156,6 +180,10 @@ def _find_first_hit(question: str, url: str, key: str) -> str:
     if not hits:
         raise DemoError("nothing was found")
     return str(hits[0]["id"])
+
+
+def _format_command(arguments: Sequence[str], tenant: str, location_options: Sequence[str]) -> str:
+    return " ".join([program_name(), *map(quote_word, [*arguments, "--tenant", tenant, *location_options])])
 
 
 def quote_word(word: str) -> str:

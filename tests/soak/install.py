@@ -127,6 +127,10 @@ def check_demo(user: User) -> None:
         printed_command = re.search(r"^  (\S+ show .*)", output, re.MULTILINE)
         require(printed_command, "the demonstration to print a command")
         user.run(*shlex.split(printed_command[1]))
+        profile_command = re.search(r"^  (\S+ context .*)", output, re.MULTILINE)
+        require(profile_command, "the demonstration to print the command for a profile")
+        profile = user.run(*shlex.split(profile_command[1]))
+        require(re.search(r"\[P\d+\] .*bad news first", profile), "a standing instruction in the profile")
         check_console(re.search(r"serves (\S+)graphql", output)[1])
 
 

@@ -26,7 +26,8 @@ from tests.harness.servers.serve_command import run_server
 @pytest.fixture
 def environ() -> dict[str, str]:
     variables = {key: value for key, value in os.environ.items() if not key.startswith(("MEMQL_", "COLUMNS"))}
-    return variables | {"MEMQL_EMBEDDER": "none", "PATH": os.defpath}  # Without `memql`, commands start with `./run`.
+    # Without `memql` on PATH, commands start with `./run`. The README's test has the demonstration with both models.
+    return variables | {"MEMQL_EMBEDDER": "none", "MEMQL_FACT_EXTRACTOR": "rules", "PATH": os.defpath}
 
 
 @contextmanager
@@ -58,13 +59,13 @@ def run_query(url: str, query: str, tenant: str, key: str = "") -> Any:
 
 @pytest.mark.slow
 def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dict[str, str]) -> None:
-    """A second start prints the same commands and records nothing. If requests from this machine need a key too, the
-    printed request sends one."""
+    """A second start prints the same commands, and records only a tenant that is missing. If requests from this machine
+    need a key too, the printed request sends one."""
     with run_demo(tmp_path / "data", environ) as lines:
-        assert sum(line.startswith("demo: ") for line in lines) == 1
+        assert sum(line.startswith("demo: ") for line in lines) == 2
         command_indexes = [n for n, line in enumerate(lines) if line.startswith("  ") and "/run " in line]
-        assert [shlex.split(lines[n])[1] for n in command_indexes] == ["search", "query", "show"]
-        for n in command_indexes:
+        assert [shlex.split(lines[n])[1] for n in command_indexes] == ["search", "query", "show", "context"]
+        for n in command_indexes[:3]:
             words = shlex.split(lines[n])
             command = shared_fork_server().start("server.cli", *words[1:], env=environ, stdout=subprocess.PIPE)
             output = [f"    {line}".rstrip() for line in command.communicate()[0].strip().splitlines()]
@@ -81,8 +82,20 @@ def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dic
         for row in examples["memql"]["rows"]:
             assert row[1] in text
 
+        words = shlex.split(lines[command_indexes[3]])
+        command = shared_fork_server().start("server.cli", *words[1:], env=environ, stdout=subprocess.PIPE)
+        prompt = command.communicate()[0]
+        assert prompt.startswith("Profile of Ravi\n")
+        assert "Nora" not in prompt
+        streams = run_query(url, "{ streams(first: 100) { nodes { owner } } }", "demo-chats")["data"]["streams"]
+        assert {stream["owner"] for stream in streams["nodes"]} == {"nora", "ravi"}
+        assert asyncio.run(demo.import_chats(ROOT / "examples", url, "")) == []
+        words = ["tenants", "delete", "demo-chats", "--yes", "--url", url]
+        assert shared_fork_server().start("server.cli", *words, env=environ, stdout=subprocess.DEVNULL).wait() == 0
+
     with run_demo(tmp_path / "data", environ | {"MEMQL_AUTH__LOCAL": "false"}) as second_lines:
-        assert not [line for line in second_lines if line.startswith("demo: ")]
+        (message,) = (line for line in second_lines if line.startswith("demo: "))
+        assert message.endswith("are in the tenant `demo-chats`")
         assert [line for line in second_lines if "/run " in line] == [line for line in lines if "/run " in line]
         process = subprocess.run(["sh", "-c", second_lines[-1]], capture_output=True, text=True, timeout=30, check=True)
         assert "errors" not in json.loads(process.stdout)
@@ -96,7 +109,7 @@ def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dic
 @pytest.mark.slow
 def test_examples_of_an_earlier_version_stay(tmp_path: Path) -> None:
     """One message says so, however many lines have changed."""
-    file = tmp_path / "examples" / "shop" / "talk.jsonl"
+    file = tmp_path / "examples" / "cliff-lift" / "talk.jsonl"
     file.parent.mkdir(parents=True)
     with run_server(tmp_path / "data") as url:
         for word, expected_message in (
@@ -115,11 +128,11 @@ def test_demo_reports_missing_examples(tmp_path: Path, monkeypatch: pytest.Monke
     settings, url = Settings(data=tmp_path), "http://127.0.0.1:9"
     (message,) = demo.run_demo(settings, url)
     assert "the examples are not part of this installation" in message
-    (tmp_path / "examples" / "a").mkdir(parents=True)
+    (tmp_path / "examples" / "cliff-lift").mkdir(parents=True)
     (message,) = demo.run_demo(settings, url)
     assert "incomplete" in message
     (tmp_path / "examples" / "questions.json").write_text('{"try": []}')
-    (tmp_path / "examples" / "a" / "b.jsonl").write_text('{"content": "a"}')
+    (tmp_path / "examples" / "cliff-lift" / "b.jsonl").write_text('{"content": "a"}')
     (message,) = demo.run_demo(settings, url)
     assert message.startswith("demo: UNREACHABLE")
 

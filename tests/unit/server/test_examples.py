@@ -26,7 +26,7 @@ def read_lines(path: Path) -> list[Line]:
     return [json.loads(line) for line in path.read_text("utf-8").splitlines()]
 
 
-FILES = {path: read_lines(path) for path in sorted(EXAMPLES.glob("*/*.jsonl"))}
+FILES = {path: read_lines(path) for path in sorted(EXAMPLES.glob("cliff-lift/*.jsonl"))}
 STREAMS = {path.stem: events for path, events in FILES.items() if path.name not in (GAZETTEER, PLANS)}
 EVENTS = [event for events in STREAMS.values() for event in events]
 ENTITIES = [line["entity"] for path, lines in FILES.items() if path.name == GAZETTEER for line in lines]
@@ -61,6 +61,17 @@ def test_texts_are_short_and_printable() -> None:
     for event in EVENTS:
         assert len(event["content"]) <= MAX_LENGTH, event
         assert event["content"].replace("\n", "").isprintable(), event
+
+
+@pytest.mark.parametrize("user", ["Nora", "Ravi"])
+def test_chats_have_only_messages_of_their_user_and_the_assistant(user: str) -> None:
+    """No fact or entity is given. The messages alternate, in chronological order, and their keys are unique."""
+    events = read_lines(EXAMPLES / "chats" / f"{user.lower()}.jsonl")
+    assert all(set(event) == REQUIRED_FIELDS for event in events)
+    speakers = [(event["author"], event["role"]) for event in events]
+    assert speakers == [(user, "user"), ("Assistant", "assistant")] * (len(events) // 2)
+    assert all(occurred_at(previous) < occurred_at(following) for previous, following in pairwise(events))
+    assert len({event["externalKey"] for event in events}) == len(events) > 40
 
 
 def test_keys_are_unique() -> None:
