@@ -6,6 +6,8 @@ How MEMQL.md, WRITING.md, FUNCTIONS.md and TASKS.md are read:
 - A block ```memql is a query. Its first lines may set parameters: `// $name = "Ada"`, with the value in JSON.
 - A plain block directly after it is its output: a table, a plan, or error messages. `…` as the last line stands for all
   further output. A query without such a block must only succeed.
+- After the line `<!-- numbers vary -->`, the numbers in the output and the order of its rows are not compared: they
+  depend on which facts and entities are found. The manual shows those of the parser.
 - The text between `<!-- generated: name -->` and `<!-- end -->` is generated from tables of the program.
 - Each part of the manual starts with the demo data as `./run` loads it, so that no part sees the writes of another. The
   embedder of these tests only compares words, so the manual must not show results that depend on the meaning of texts.
@@ -41,6 +43,7 @@ from server.cli.connection import Client
 from server.cli.demo import TENANT, _example_files, _read_lines
 from server.cli.importers.recorder import LineRecorder, wait_for_memories
 from server.cli.query import print_result, run_statement
+from server.config.fact_extractor_choice import choose_fact_extractor, create_parser
 from server.config.setting_descriptions import setting_descriptions
 from server.config.settings import Settings
 from server.http.app import make_app
@@ -52,13 +55,15 @@ MANUAL = DOCS / "MEMQL.md"
 PAGES = ("MEMQL.md", "WRITING.md", "FUNCTIONS.md", "TASKS.md")
 PART = re.compile(r"^##? (?P<title>.+?)\n(?P<body>.*?)(?=^##? |\Z)", re.MULTILINE | re.DOTALL)
 QUERY = re.compile(
-    r"^```memql(?: file=\S+)?\n(?P<query>.*?)^```\n(?:\n?```\n(?P<output>.*?)^```\n)?", re.MULTILINE | re.DOTALL
+    r"^(?P<varies><!-- numbers vary -->\n)?"
+    r"```memql(?: file=\S+)?\n(?P<query>.*?)^```\n(?:\n?```\n(?P<output>.*?)^```\n)?",
+    re.MULTILINE | re.DOTALL,
 )
 POSITION = re.compile(r"position \d+")
 """The number of records that consolidation writes depends on the timing of the events."""
 PARAMETER = re.compile(r"// \$(?P<name>\w+) = (?P<value>.+)\n")
-
-
+PARSER = create_parser(Settings(fact_extractor="auto"))
+"""As by default; None if its model is not installed. All tests share it, so that the model is loaded once."""
 GENERATED = re.compile(r"(?<=<!-- generated: )(?P<name>\w+) -->\n(?P<text>.*?)(?=<!-- end -->)", re.DOTALL)
 
 
@@ -69,6 +74,7 @@ class Example:
     query: str
     params: dict[str, Any]
     output: str | None
+    has_varying_numbers: bool
 
 
 def find_parts() -> list[Any]:
@@ -83,16 +89,18 @@ def find_parts() -> list[Any]:
 def find_examples(body: str) -> Iterator[Example]:
     for block in QUERY.finditer(body):
         params = {parameter["name"]: json.loads(parameter["value"]) for parameter in PARAMETER.finditer(block["query"])}
-        yield Example(block["query"], params, block["output"])
+        yield Example(block["query"], params, block["output"], bool(block["varies"]))
 
 
 @asynccontextmanager
 async def serve_in_process(data: Path) -> AsyncIterator[Client]:
     """Run the application on this data directory, and yield a client that calls it without a network."""
     settings = Settings(data=data)
-    tenants = TenantRegistry(
-        data, Environment(SystemClock(), settings.limits, embedder=HashEmbedder(), consolidate=True)
-    )
+    environment = Environment(
+        SystemClock(), settings.limits, embedder=HashEmbedder(), consolidate=True,
+        extractor=choose_fact_extractor(settings, SystemClock(), PARSER), parser=PARSER,
+    )  # fmt: skip
+    tenants = TenantRegistry(data, environment)
     app = make_app(settings, tenants, SystemClock())
     async with app.router.lifespan_context(app):
         transport = httpx.ASGITransport(app)
@@ -110,7 +118,7 @@ def demonstration(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
     async def record() -> None:
         async with serve_in_process(data) as client:
-            lines = chain.from_iterable(map(_read_lines, _example_files(ROOT / "examples")))
+            lines = chain.from_iterable(map(_read_lines, _example_files(ROOT / "examples" / "cliff-lift")))
             count = await LineRecorder(client, lambda bad: pytest.fail(str(bad.problem))).record_lines(
                 lines, lambda count: None
             )
@@ -146,6 +154,8 @@ def test_queries_print_the_documented_output(
             new_body = new_body.replace(
                 f"{query}{gap}```\n{example.output}```\n", f"{query}{gap}```\n{new_output}```\n"
             )
+        elif example.has_varying_numbers:
+            assert _mask_numbers(output) == _mask_numbers(example.output), example.query
         else:
             assert _truncate(output, example.output) == example.output, example.query
     if new_body != body:
@@ -169,6 +179,11 @@ async def _run_examples(
             screen = capsys.readouterr()
             results.append((example, POSITION.sub("position …", screen.out + screen.err)))
     return results
+
+
+def _mask_numbers(table: str) -> list[list[str]]:
+    """Return the words of each row, with one sign for every number, and the rows sorted."""
+    return sorted(re.sub(r"\d+(?:\.\d+)?", "#", row).split() for row in table.splitlines())
 
 
 def _truncate(output: str, expected: str) -> str:

@@ -15,8 +15,8 @@ How a page is read:
 - `kill -9 N` ends the second node of that cluster.
 - Commands that test, lint or fetch the sources (`./run test`, `./run lint`, `./run types`, `git clone`) are skipped.
 
-The clone gets this checkout's .venv if that is up to date, and this user's embedder if one is installed. With
-MEMQL_FRESH=1, `./run` installs everything, as for a new user.
+The clone gets this checkout's .venv if that is up to date, and this user's embedder and parser if they are installed.
+With MEMQL_FRESH=1, `./run` installs everything, as for a new user.
 """
 
 import os
@@ -335,7 +335,8 @@ def _link_installation(folder: Path, home: Path) -> None:
             content = file.read_bytes()
             file.unlink()
             file.write_bytes(content)
-    (folder / ".venv" / "embedder").unlink(missing_ok=True)
+    for model in ("embedder", "parser"):
+        (folder / ".venv" / model).unlink(missing_ok=True)
     # Compiled files are cached by the path of their source. Without them, the first commands compile all packages.
     compiled_files = folder / ".venv" / "pycache" / ROOT.relative_to("/")
     if compiled_files.is_dir() and ROOT not in folder.parents:
