@@ -22,7 +22,7 @@ def serve(
     demo: Annotated[
         bool,
         typer.Option(
-            "--demo/--no-demo", help="Import the examples into the tenants `demo` and `demo-chats`, and show things to try."
+            "--demo/--no-demo", help="Import examples into the tenants `demo` and `demo-chats`, and show what to try."
         ),
     ] = False,
 ) -> None:
