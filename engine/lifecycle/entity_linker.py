@@ -79,7 +79,7 @@ class EntityLinker:
         """The names of the entities that are in the domain of the event."""
         self._speaker = find_speaker(event) or ""
         self._meant: dict[str, EntityRef] = {}
-        """Whom the event means by a name that others may have too, by the folded name."""
+        """Whom the event means by each name, folded. Others may have it too."""
         self.commands: list[Command] = []
         self.names: dict[str, EntityRef] = {}
         """The author and the mentioned entities, by their names as written."""
@@ -113,6 +113,7 @@ class EntityLinker:
             if entity:
                 entity = self._set_category(entity, category) if entity.category is None else entity
                 self.names.setdefault(written_name, entity)
+                self._meant.setdefault(fold_for_lookup(written_name), entity)
                 unique.setdefault(entity.identity, entity)
         return list(unique.values())
 
@@ -171,6 +172,9 @@ class EntityLinker:
         if category == "thing" and not self._find_all(name):
             variants = (f"{self._speaker}'s {name}", *(f"{name} {word}" for word in _SYSTEM_WORDS))
             name = next((variant for variant in variants if self._find_all(variant)), name)
+        model = name.rpartition(" ")[2]
+        if any(map(str.isdigit, model)) and not self._find_all(name) and self._find_all(model):
+            name = model  # A known model number after its maker's name.
         namesakes = self._find_all(name)
         is_role = bool(namesakes) and all(fold_name(entity.name) != fold_name(name) for entity in namesakes)
         entity = self.find(name)

@@ -53,14 +53,13 @@ def find_duplicates(view: ReadView, dense_ids: DenseIds, fingerprints: Scores, m
     for index, memory in zip(indexes.tolist(), view.items(dense_ids[indexes].tolist()), strict=True):
         text, author, happened = (memory.properties.get(name) for name in ("text", "author", "happened_from"))
         repeats.setdefault((text, memory.owner, author, happened), []).append((index, memory))
-    for group in repeats.values():
-        text = str(group[0][1].properties.get("text"))
-        if len(group) == 1 or detect_noise(text) is not None:
-            continue
+    groups_of_repeats = [group for key, group in repeats.items() if len(group) > 1 and not detect_noise(str(key[0]))]
+    events = iter(read_events(view, [memory for group in groups_of_repeats for _, memory in group]))
+    for group in groups_of_repeats:
         # Metadata may say what a statement is about, such as a project. A question tells nothing either way.
-        is_question = question_share(text) == 1
+        is_question = question_share(str(group[0][1].properties.get("text"))) == 1
         first_roots: dict[tuple[object, ...], int] = {}
-        for (index, memory), event in zip(group, read_events(view, [memory for _, memory in group]), strict=True):
+        for (index, memory), event in zip(group, events, strict=False):
             metadata = None if is_question else repr([each.properties.get("metadata") for each in (memory, event)])
             first_root = first_roots.setdefault((read_role(event.properties.get("role")), metadata), memory.root)
             # Versions of one memory, in a search WITH HISTORY, all stay too.

@@ -115,6 +115,7 @@ FACTS = {
     "I like to knit. I bought a ticket for my niece.": ["Ada bought a ticket for Ada's niece", "Ada likes to knit"],
     "I live in St. Louis. I love C++ and Node.js.": ["Ada lives in St. Louis", "Ada loves C++", "Ada loves Node.js"],
     "I'm vegetarian, can you recommend a restaurant?": ["Ada is vegetarian"],
+    "I'm vegan, and Isla is allergic to sesame.": ["Ada is vegan", "Isla is allergic to sesame"],
     "I can't eat gluten. I'm lactose intolerant.": ["Ada can't eat gluten", "Ada is lactose intolerant"],
     "Always answer in British English.": ["Ada's standing instruction: always answer in British English"],
     "We chose Terraform because it is cheaper.": ["Ada chose Terraform because it is cheaper"],

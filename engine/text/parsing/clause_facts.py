@@ -65,12 +65,18 @@ class ClauseReader:
             return list(self._read_plan())
         words = self._tokens if clause.verb.lower == "born" else self._words
         matches = match_phrases(self._wording.sentence, clause, words, self._referents)
+        if matches and matches[0].row.predicate.category in _STATES and self._is_unknown_name():
+            self._subject = replace(self._subject, category="person")  # "Isla is allergic to sesame"
         if not matches or self._subject.category not in ("person", "animal", "group", "agent"):
             return list(self._read_open())
         results = [self._read_match(match) for match in matches]
         if all(result is None for result in results):
             return list(self._read_open(matches[0]))
         return [fact for result in results for fact in result or ()]
+
+    def _is_unknown_name(self) -> bool:
+        is_owning = self._clause.verb.lemma in ("have", "own")
+        return self._subject.category == "thing" and self._referents.is_named(self._subject) and not is_owning
 
     def _dates_verb(self, token: Token) -> bool:
         """Return whether a time is that of the clause, and not of another one in it."""
@@ -399,8 +405,9 @@ class ClauseReader:
             if find_meant_noun(head).lower in ("diet", "medication", "leave"):
                 return head.lower == "on"
             return is_past and has_detail and head.lower in ("in", "at", "to", "on")
+        article = head.child("det")
         is_opinion = any(token.lower in _OPINIONS for token in self._words)
-        is_noun = head.pos == "NOUN" and head.child("det") is not None
+        is_noun = head.pos == "NOUN" and article is not None and (article.lower != "the" or len(head.children) > 1)
         return is_noun and not is_opinion and head.lower not in ROLE_PREDICATES
 
     # Words

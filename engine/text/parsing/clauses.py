@@ -161,8 +161,8 @@ def _create_clause(sentence: Sentence, verb: Token, previous: Clause | None, *, 
     finite = next((token for token in auxiliaries if token.dep != "neg"), verb)
     if subject and subject.lower in ("i", "we") and (finite.tag == "VBZ" or finite.lower in ("d", "wanna")):
         return None  # It is the verb of another subject, or of "Id buy".
-    if subject and subject.tag == "NNP" and finite.tag == "VBP" and not subject.child("conj"):
-        return None
+    if subject and subject.tag == "NNP" and finite.tag in ("VB", "VBP", "VBN") and not subject.child("conj"):
+        return None  # An order or a headline: "Tom take the keys", "Tom found safe".
     aspect = _find_aspect(verb, auxiliaries)
     if aspect is None or (subject is None and (verb.first < verb.index - 3 or aspect not in _WITHOUT_SUBJECT)):
         return None

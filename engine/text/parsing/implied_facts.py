@@ -19,7 +19,7 @@ _OWNS, _USES, _VALUES = (
     Predicate("values", "preference"),
 )
 _SWITCH_VERBS = frozenset(["switch", "migrate", "move", "change", "upgrade"])
-_BENEFIT_VERBS = frozenset("help give bring keep make inspire motivate calm let allow mean teach relax".split())
+_BENEFIT_VERBS = frozenset("help give bring keep make inspire motivate calm let allow teach relax".split())
 _PASSIONS = frozenset("passion hobby therapy escape favorite favourite outlet refuge sanctuary priority".split())
 _HOUSEHOLD = frozenset("wife husband girlfriend boyfriend fiancé fiancée son daughter kid child dog cat".split())
 _IMPLIED_CONFIDENCE = 0.7

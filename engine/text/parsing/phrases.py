@@ -87,6 +87,8 @@ class PhraseSelector:
         before, size = self._sentence.word_at(token.first - 1), token.last - token.first + 1
         if token.lower == "myself" and token.dep in ("npadvmod", "appos"):
             return True
+        if token.lower == "by" and (noun := token.child("pobj")) and noun.lower == "way":
+            return True
         match token.dep:
             case "advmod":
                 return token.lower in FILLERS and not token.child("npadvmod")
@@ -106,6 +108,8 @@ class PhraseSelector:
     def _is_circumstance(self, token: Token) -> bool:
         """Return whether what stands before the verb says when or where, unlike "by the way"."""
         phrase = self._sentence.phrase(token)
+        if self._sentence.word_at(token.last + 1) == ":":  # a label
+            return False
         if token.dep == "advcl":
             return phrase[0].lower in ("when", "after", "while")
         is_specific = any(each.index in self._timed or each.pos in ("PROPN", "NUM") for each in phrase)

@@ -22,7 +22,7 @@ from engine.text.parsing.tree import ParsedText, Sentence, Token
 from engine.text.parsing.value_facts import read_value_facts
 from engine.text.parsing.vocabulary import TASTE_VERBS, WORK_VERBS
 from engine.text.parsing.wording import Wording
-from engine.text.time_expressions import find_time_expressions
+from engine.text.time_expressions import TimeExpression, find_time_expressions
 from memql.catalog.predicates import PREDICATES
 
 MAX_SENTENCE_TOKENS = 150
@@ -30,6 +30,8 @@ MAX_SENTENCE_TOKENS = 150
 _QUOTATION = re.compile(r'"[^"\n]{0,2000}"|“[^“”]{0,2000}”')
 _ROLE_PLAY = re.compile(r"\b(?:pretend|imagine|suppose|role-?play|let's say|hypothetically|act as)\b", re.IGNORECASE)
 _REQUEST = re.compile(r"\b(?:(?:can|could) you|help me|how (?:do|can|should) I|I need help|I'm trying to)\b|```", re.I)
+_BOOKING_VERBS = frozenset("sign register book enroll enrol apply reserve schedule".split())
+_DATE_WITHOUT_YEAR = re.compile(r"(?:in|on|for) (?!.*\d{4}).*")
 _HABITS = frozenset("eat drink play use".split())
 
 
@@ -57,6 +59,7 @@ class TextReader:
         found |= {("has", fact.start) for fact in facts}
         by_rules = (fact for fact in extract_facts(self._speech) if _is_read_better_by_rules(fact, self._speech.author))
         facts += (fact for fact in by_rules if (fact.predicate.name, fact.start) not in found)
+        facts = [fact for fact in facts if not (fact.object and fact.object.text == fact.subject.text)]
         if _REQUEST.search(self._speech.text):  # What the speaker wants is the task at hand.
             facts = [fact for fact in facts if fact.predicate.category != "plan" or fact.time]
         return [] if is_joke(self._speech.text) else facts
@@ -67,7 +70,7 @@ class TextReader:
         self.antecedents = referents.antecedents
         if not is_sincere(speech.text, start, end):
             return []
-        times = [time for time in self._times if start <= time.start < end]
+        times = [time for time in self._times if start <= time.start < end and not _is_booked(sentence, time, speech)]
         wording = Wording(sentence, referents.pronouns, times, speech.moment)
         facts = [_describe_relation(each) for each in referents.relations if self._is_own(each.role_token)]
         if self._is_own(sentence.tokens[0]) and (instruction := read_instruction(sentence, speech.author, wording)):
@@ -137,6 +140,14 @@ def _is_read_better_by_rules(fact: Fact, speaker: str) -> bool:
         fact.predicate.name in ("is", "allergic_to", "has") and fact.subject.text == speaker and fact.tense == "present"
     )
     return is_trait or fact.predicate.name == "how_to"
+
+
+def _is_booked(sentence: Sentence, time: TimeExpression, speech: Speech) -> bool:
+    """Return whether a time that was taken for a past one may be that of what is booked: "I signed up for a race in
+    October". It stays in words then."""
+    is_booking = any(token.lemma in _BOOKING_VERBS and token.start < time.start for token in sentence.tokens)
+    has_no_year = _DATE_WITHOUT_YEAR.fullmatch(speech.text, time.start, time.end) is not None
+    return is_booking and has_no_year and time.time_span.end <= speech.moment.timestamp() * 1e6
 
 
 def _is_human(clause: Clause) -> bool:

@@ -115,6 +115,8 @@ class _ValueReader:
         if thing is None or thing.category not in ("thing", "product", "event"):
             return None
         tokens = self._tokens
+        if self._referents.is_named(thing) and tokens[0].pos != "ADP" and tokens[0].lower != "due":
+            return None  # It may be a person.
         if self._clause.verb.lemma != "be":
             starts = [n for n, token in enumerate(tokens) if token.lower == "to" or (token.lower == "for" and not n)]
             tokens = tokens[starts[0] :] if starts else ()

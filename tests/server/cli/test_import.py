@@ -80,6 +80,7 @@ def memql(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> CommandLine:
     for name in [name for name in os.environ if name.startswith("MEMQL_")]:
         monkeypatch.delenv(name)
     monkeypatch.setenv("MEMQL_EMBEDDER", "none")
+    monkeypatch.setenv("MEMQL_FACT_EXTRACTOR", "rules")
     return CommandLine(tmp_path)
 
 

@@ -110,8 +110,10 @@ async def test_each_level_takes_one_storage_call(
 
 
 async def test_search_takes_one_storage_call_per_level(caller: Any, calls: StorageCalls) -> None:
-    """The hits are read in one call and their sources in another, both for three and for thirty hits."""
+    """The hits are read in one call and their sources in another, both for three and for thirty hits. So are the
+    duplicates among them."""
     counts = []
+    await create_memories(caller, 1)
     query = """query ($input: SearchInput!) { search(input: $input, first: 30) {
         edges { score node { id } sources { content } explanation { parts { signal share } } }
     } }"""
