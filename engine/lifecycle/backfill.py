@@ -4,8 +4,8 @@ Each call reads as many events as one batch of consolidation. What exists is not
 interrupted and repeated.
 """
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 
 import numpy as np
 
@@ -35,6 +35,8 @@ class Backfill:
     last_event: str | None
     facts: Sequence[tuple[ItemState, RememberFact]]
     model_calls: int = 0
+    rejections: Mapping[str, int] = field(default_factory=dict)
+    """The number of facts that were left out, by their reason in `REJECTION_REASONS`."""
 
 
 def backfill_facts(
@@ -60,6 +62,7 @@ def backfill_facts(
         batch.events[-1].id if batch.events else None,
         [(plan.event, fact) for plan in batch.plans for fact in plan.facts],
         batch.usage.calls,
+        batch.rejections,
     )
 
 

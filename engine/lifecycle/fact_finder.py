@@ -1,25 +1,36 @@
 """The step of consolidation that asks the extractor for the facts in a batch of events."""
 
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
 
 import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch, EventPlan, RecordedFact, StepContext
+from engine.lifecycle.fact_background import read_background
 from engine.lifecycle.memory_planner import plan_memories
+from engine.llm.model_extractor import ModelFactExtractor
+from engine.llm.reply_facts import REJECTED_FACT_CODES
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
-from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact
+from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, FactExtractor
 from engine.text.roles import read_role
 from engine.text.speakers import find_speaker
 
 _FIRST_CHUNK = 256
 """Versions that are searched first for the events before one, and then four times as many."""
-_REJECTION_REASONS = {"LLM_CITATION": "quotation", "LLM_FACT": "invalid"}
-"""Why a fact is rejected, by the code of the extractor's problem. Other codes mean that a text wasn't read."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Segment:
+    """Events of a stream that are read together, after a few earlier ones, and the plans of those to find facts in."""
+
+    events: Sequence[ItemState]
+    plans: Sequence[EventPlan]
+    extractor: FactExtractor
 
 
 def plan_facts(context: StepContext, batch: Batch) -> None:
@@ -33,15 +44,16 @@ def find_facts(context: StepContext, batch: Batch) -> None:
     if not batch.plans:
         return
     with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
-        segments = _find_segments(view, batch)
+        segments = list(_find_segments(view, batch, context.extractor))
         batch.recorded_facts = _find_recorded_facts(view, [plan.event for plan in batch.plans])
     facts: dict[str, list[ExtractedFact]] = defaultdict(list)
-    for events, plans in segments:
+    for segment in segments:
+        plans = segment.plans
         names = {name for plan in plans for written, entity in plan.names.items() for name in (written, entity.name)}
         new_events, predicates = {plan.event.id for plan in plans}, context.tenant.catalog.predicates
-        extraction = unwrap(context.extractor.extract(events, new_events, names, predicates))
+        extraction = unwrap(segment.extractor.extract(segment.events, new_events, names, predicates))
         batch.usage += extraction.usage
-        batch.rejections.update(_REJECTION_REASONS.get(problem.code, "unread") for problem in extraction.rejections)
+        batch.rejections.update(REJECTED_FACT_CODES.get(problem.code, "unread") for problem in extraction.rejections)
         for fact in extraction.facts:
             facts[fact.event].append(fact)
     batch.fact_counts.update({event: len(recorded) for event, recorded in batch.recorded_facts.items()})
@@ -52,9 +64,10 @@ def find_facts(context: StepContext, batch: Batch) -> None:
         plan_memories(context, batch)
 
 
-def _find_segments(view: ReadView, batch: Batch) -> list[tuple[list[ItemState], list[EventPlan]]]:
-    """Return for each stream the events of the batch, after a few earlier ones, and the plans of those that may tell
-    facts. The output of a tool tells none, nor does a system prompt or an assistant without a name."""
+def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> Iterator[_Segment]:
+    """Yield a segment for each stream with events that may tell facts.
+
+    The output of a tool tells none, nor does a system prompt or an assistant without a name."""
     streams: dict[int, tuple[list[ItemState], list[EventPlan]]] = {}
     for event in batch.events:
         if event.stream not in streams:
@@ -63,7 +76,22 @@ def _find_segments(view: ReadView, batch: Batch) -> list[tuple[list[ItemState], 
     for plan in batch.plans:
         if find_speaker(plan.event) and read_role(plan.event.properties.get("role")) in ("user", "assistant"):
             streams[plan.event.stream][1].append(plan)
-    return [segment for segment in streams.values() if segment[1]]
+    for events, plans in streams.values():
+        if isinstance(extractor, ModelFactExtractor):
+            yield from _split_by_owner(view, events, plans, extractor)
+        elif plans:
+            yield _Segment(events, plans, extractor)
+
+
+def _split_by_owner(
+    view: ReadView, events: Sequence[ItemState], plans: Sequence[EventPlan], extractor: ModelFactExtractor
+) -> Iterator[_Segment]:
+    """Yield a segment for each owner and domain, so that nobody's texts steer what a model finds for another."""
+    for scope in dict.fromkeys((plan.event.owner, plan.event.domain) for plan in plans):
+        own_plans = [plan for plan in plans if (plan.event.owner, plan.event.domain) == scope]
+        own_events = [event for event in events if (event.owner, event.domain) == scope]
+        background = read_background(view, [plan.event for plan in own_plans])
+        yield _Segment(own_events, own_plans, extractor.with_background(background))
 
 
 def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:

@@ -1,4 +1,4 @@
-"""Find facts in events with a language model. The quality of real models has not been measured."""
+"""Find facts in events with a language model."""
 
 import threading
 from collections import defaultdict
@@ -13,9 +13,11 @@ from cachetools import TTLCache
 
 from engine.clock import Clock
 from engine.llm.excerpts import Excerpt, group_excerpts
-from engine.llm.fact_prompt import PROMPT_VERSION, FactsReply
+from engine.llm.fact_prompt import PROMPT_VERSION, Background, FactsReply
 from engine.llm.fact_reading import STALL_CODES, CallResult, FactReading
+from engine.llm.insight_writer import InsightWriter
 from engine.llm.language_model import LanguageModel, Prompt
+from engine.llm.reply_facts import REJECTED_FACT_CODES
 from engine.llm.usage import RunBudget, UsageBudget
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
@@ -39,9 +41,11 @@ class ModelFactExtractor:
 
     is_slow = True
 
-    def __init__(self, model: LanguageModel, clock: Clock) -> None:
+    def __init__(self, model: LanguageModel, clock: Clock, instructions: str = "") -> None:
         self.method = f"{model.name}, prompt {PROMPT_VERSION}"
         self.model = model
+        self.insight_writer = InsightWriter(model, clock)
+        self._background = Background([instructions] if instructions.strip() else ())
         self._budget: UsageBudget = model.daily_budget
         self._lock = threading.Lock()
         self._results: TTLCache[bytes, CallResult] = TTLCache(_CACHED_RESULTS, _CACHE_SECONDS, clock.monotonic)
@@ -56,6 +60,14 @@ class ModelFactExtractor:
         limited_extractor._budget = RunBudget(max_calls, self._budget)
         return limited_extractor
 
+    def with_background(self, background: Background) -> "ModelFactExtractor":
+        """Return this extractor, with the same model, cache and limits, for events of which more is known. The
+        instructions of `background` follow those that it has."""
+        informed_extractor = copy(self)
+        instructions = (*self._background.instructions, *background.instructions)
+        informed_extractor._background = replace(background, instructions=instructions)
+        return informed_extractor
+
     def extract(
         self,
         events: Sequence[ItemState],
@@ -63,20 +75,20 @@ class ModelFactExtractor:
         names: Collection[str],
         predicates: Mapping[str, Predicate] = PREDICATES,
     ) -> Extraction | Refusal:
-        """Return the facts in the new events, as `FactExtractor` describes. Long texts take several calls. `predicates`
-        are those that a fact may have."""
+        """Return the facts in the new events, as `FactExtractor` describes. Long texts take several calls. `names`
+        aren't sent: a fact names things as the events do."""
         options = self.model.options
         create_budget = partial(
             UsageBudget, "segment", options.calls_per_segment, options.tokens_per_segment, self._budget
         )
         reading = FactReading(
-            self._complete, defaultdict(create_budget), events, names, predicates, options.context_characters
+            self._complete, defaultdict(create_budget), events, self._background, predicates, options.context_characters
         )
         groups = group_excerpts([event for event in events if event.id in new_events], options.request_characters)
         extraction = reading.read(groups)
         if isinstance(extraction, Extraction):
             for problem in extraction.rejections:
-                is_fact = problem.code in ("LLM_CITATION", "LLM_FACT")
+                is_fact = problem.code in REJECTED_FACT_CODES
                 log.warning(
                     "fact rejected" if is_fact else "event skipped for facts", id=problem.place, problem=str(problem)
                 )

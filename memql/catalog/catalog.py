@@ -309,7 +309,10 @@ WORK_KINDS = ("Goal", "Task")
 
 REJECTION_REASONS: Mapping[str, str] = {
     "quotation": "its quotation is in none of the events",
-    "invalid": "it lacks a subject, or has an impossible predicate or time",
+    "invalid": "it lacks a subject or an object, or has an impossible predicate or time",
+    "unstated": "it quotes a question, a condition, a joke, pasted text or an assistant",
+    "invented": "its subject or object has words that are in none of its owner's events",
+    "past": "it was true only at an unknown time in the past",
     "entity": "its subject was forgotten, or has the name of several people",
     "limit": "its event tells more facts than `limits.facts_per_event`",
     "refused": "it could not be written",

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from memql.binder.calls import SCORE_PARTS
 from memql.binder.names import property_type
 from memql.binder.scope import BindingContext
-from memql.catalog.catalog import STATE, Catalog, Kind, RelationKind
+from memql.catalog.catalog import REJECTION_REASONS, STATE, Catalog, Kind, RelationKind
 from memql.functions.times import COMPONENT_NAMES, DATE_COMPONENT_NAMES
 from memql.language_service.visible_variables import SCORE
 from memql.syntax.ast import NO_LOCATION
@@ -40,6 +40,7 @@ STATE_DOCS = {
     "run_model_calls": "calls of a language model in it",
     "run_input_tokens": "tokens that were sent to the model",
     "run_output_tokens": "tokens that the model returned",
+    **{f"run_rejected_{reason}": f"facts left out because {text}" for reason, text in REJECTION_REASONS.items()},
 }
 """Descriptions of the derived state values."""
 _MAX_KINDS_SHOWN = 3

@@ -1,5 +1,6 @@
 """The command `memql consolidate`: find the facts in events that were consolidated before."""
 
+from collections import Counter
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Annotated, Any
 
@@ -13,7 +14,9 @@ if TYPE_CHECKING:
     from memql.errors import Refusal
     from server.cli.connection import Client
 
-SELECTION = "... on ConsolidatePayload { eventCount remainingCount lastEvent modelCalls facts { text quote event } }"
+SELECTION = """... on ConsolidatePayload {
+  eventCount remainingCount lastEvent modelCalls facts { text quote event } rejectedFacts { reason description count }
+}"""
 COLUMNS = ("fact", "quote", "event")
 DEFAULT_MODEL_CALLS = 1_000
 
@@ -26,6 +29,7 @@ class _Progress:
     facts: list[dict[str, Any]] = field(default_factory=list)
     event_count: int = 0
     model_calls: int = 0
+    rejections: Counter[str] = field(default_factory=Counter)
     refusal: "Refusal | None" = None
 
 
@@ -57,6 +61,8 @@ def consolidate(
     action = "missing; nothing was written" if dry_run else "recorded"
     calls = f", {progress.model_calls:,} calls of the language model" if progress.model_calls else ""
     print_note(f"{progress.event_count:,} events read, {len(progress.facts):,} facts {action}{calls}")
+    for reason, count in progress.rejections.most_common():
+        print_note(f"{count:,} rejected as {reason}")
     if progress.refusal:
         start = f" --after {progress.last_event}" if progress.last_event else ""
         problems = [str(problem) for problem in progress.refusal.problems]
@@ -90,6 +96,9 @@ async def _consolidate(
             progress.facts += payload["facts"]
             progress.event_count += payload["eventCount"]
             progress.model_calls += payload["modelCalls"]
+            progress.rejections.update(
+                {f"{each['reason']}: {each['description']}": each["count"] for each in payload["rejectedFacts"]}
+            )
             progress.last_event = payload["lastEvent"] or progress.last_event
             on_progress(progress.event_count, progress.event_count + payload["remainingCount"])
             if not payload["remainingCount"]:

@@ -56,4 +56,4 @@ def create_fact_extractor(
         **{field.name: getattr(config, field.name) for field in fields(LanguageModelOptions)}
     )
     model = LanguageModel(options, clock, find_key("MEMQL_LLM_KEY", config.base_url, environ))
-    return ModelFactExtractor(model, clock)
+    return ModelFactExtractor(model, clock, config.instructions)

@@ -13,6 +13,8 @@ class LanguageModelSettings(BaseModel):
     http://127.0.0.1:11434/v1. Its key is read from the variable MEMQL_LLM_KEY, or OPENAI_API_KEY for OpenAI itself."""
     model: str = Field("gpt-4.1-mini", min_length=1)
     """Model that the API uses."""
+    instructions: str = Field("", max_length=4_000)
+    """What the model is told about the facts to find, for all tenants, such as "Keep order numbers and deadlines"."""
     temperature: float | None = Field(None, ge=0, le=2)
     """Temperature of the model; with none the API chooses it. 0 gives the most repeatable facts, but makes some models,
     such as Qwen3, repeat themselves endlessly."""

@@ -37,10 +37,17 @@ def chat_response(content: Any, finish_reason: str = "stop", **changes: Any) -> 
 def fact(quote: str, **changes: Any) -> Data:
     """Return a fact as a model writes it: Ada lives in Porto, as event 1 tells."""
     return {
-        "event": 1, "quote": quote, "subject": "Ada", "predicate": "lives_in", "qualifier": None, "object": "Porto",
-        "object_is_name": True, "negated": False, "text": "Ada lives in Porto.", "from_date": None, "to_date": None,
-        "is_explicit": True,
+        "event": 1, "quote": quote, "subject": "Ada", "subject_type": "person", "predicate": "lives_in",
+        "category": "attribute", "qualifier": None, "object": "Porto", "object_type": "place", "negated": False,
+        "tense": "present", "is_new": False, "is_explicit": True, "from_date": None, "to_date": None,
+        "text": "Ada lives in Porto.",
     } | changes  # fmt: skip
+
+
+def fact_of_event(event: Data, **changes: Any) -> Data:
+    """Return a fact that quotes a whole event: Ada lives in its last word."""
+    place = event["text"].split()[-1].strip(".")
+    return fact(event["text"], event=event["number"], object=place, text=f"Ada lives in {place}.") | changes
 
 
 @contextmanager
@@ -49,7 +56,7 @@ def serve_model(find_facts: Callable[[Data], list[Data]] = lambda data: []) -> I
 
     def respond(handler: RequestHandler) -> None:
         data = read_data(handler.recorded_request)
-        chat_response({"facts": find_facts(data) if data else []})(handler)
+        chat_response({"facts": find_facts(data) if "events" in data else []})(handler)
 
     with serve_api(respond) as api:
         yield api

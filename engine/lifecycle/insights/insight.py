@@ -6,7 +6,7 @@ from typing import Any, Literal
 
 from engine.model.local_time import to_local
 
-Category = Literal["theme", "pattern", "change", "contradiction", "question"]
+Category = Literal["theme", "pattern", "change", "contradiction", "question", "summary"]
 SUCCESSOR_MARK = "~"
 """Separates the external key of an insight from a number, if an earlier one with the same key has ended."""
 ActorLookup = Callable[[int], str]
@@ -19,7 +19,7 @@ class DerivedInsight:
 
     `key` names it among the insights of its category, and stays the same as data is added. `sources` are the ids of
     items whose words its text repeats: it is erased with any of them. `evidence` has memories with their weights, from
-    0 to 1.
+    0 to 1; for a summary, facts. `about` is the id of the entity that it describes.
     """
 
     key: str
@@ -29,6 +29,7 @@ class DerivedInsight:
     evidence: Mapping[str, float]
     tags: Sequence[str] = ()
     properties: Mapping[str, Any] = field(default_factory=dict)
+    about: str | None = None
 
 
 @dataclass(frozen=True, slots=True)

@@ -4,7 +4,7 @@ The external key of a derived insight has its category and its key. Each change 
 quotes and its evidence change together. What a person corrected or forgot stays that way.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from itertools import count
 from typing import Any, Literal
@@ -60,34 +60,41 @@ class Reconciler:
     actor_of: ActorLookup
 
     def plan_changes(
-        self, category: Category, insights: Iterable[DerivedInsight], end_reason: str
+        self, category: Category, insights: Iterable[DerivedInsight], end_reason: str, kept: Collection[str] = ()
     ) -> Iterator[InsightChange]:
         """Yield the changes after which the stored insights of a category are equal to `insights`. Those that no longer
-        follow are retired for `end_reason`."""
-        view, prefix = self.view, f"{category}:"
-        stored = [
-            item
-            for item in view.items(group_versions(view, self.key, "Insight").tolist())
-            if str(item.properties.get("external_key")).startswith(prefix)
-        ]
-        current = {str(item.properties.get("external_key")).partition(SUCCESSOR_MARK)[0]: item for item in stored}
+        follow are retired for `end_reason`, unless their keys are in `kept`."""
+        prefix, stored = f"{category}:", self._read_items(category)
+        current = {_read_key(item): item for item in stored}
         # An undo can bring an insight back beside its successor. The one that was written last stays.
         current_roots = {item.root for item in current.values()}
         duplicates = [item for item in stored if item.root not in current_roots]
         for insight in insights:
-            if item := current.pop(f"{prefix}{insight.key}", None):
+            if item := current.pop(insight.key, None):
                 if steps := list(self._plan_revision(item, insight)):
                     yield self._create_change("revised", category, item.id, insight, steps)
             elif external_key := self._find_free_key(f"{prefix}{insight.key}"):
                 steps = list(self._plan_creation(category, insight, external_key))
                 yield self._create_change("created", category, None, insight, steps)
-        for item in (*current.values(), *duplicates):
+        for item in (*(item for key, item in current.items() if key not in kept), *duplicates):
             text, tags = str(item.properties.get("text")), item.properties.get("tags")
             command = RetireItem(id=item.id, if_version=item.version, reason=end_reason)
             yield InsightChange(
                 "retired", category, item.id, text, [str(tag) for tag in tags] if isinstance(tags, list) else [], 0,
                 command, title if isinstance(title := item.properties.get("title"), str) else None,
             )  # fmt: skip
+
+    def read_stored(self, category: Category) -> dict[str, ItemState]:
+        """Return the stored insights of a category by their keys."""
+        return {_read_key(item): item for item in self._read_items(category)}
+
+    def can_create(self, category: Category, key: str) -> bool:
+        """Return whether an insight with this key would be created: there is none, and no person has forgotten it."""
+        return self._find_free_key(f"{category}:{key}") is not None
+
+    def _read_items(self, category: Category) -> list[ItemState]:
+        items = self.view.items(group_versions(self.view, self.key, "Insight").tolist())
+        return [item for item in items if str(item.properties.get("external_key")).startswith(f"{category}:")]
 
     def _find_free_key(self, external_key: str) -> str | None:
         """Return the external key of a new insight. Return None if a person has forgotten or replaced it, or if another
@@ -115,17 +122,19 @@ class Reconciler:
         return InsightChange(action, category, id_, insight.text, insight.tags, memory_count, command, title)
 
     def _plan_creation(self, category: Category, insight: DerivedInsight, external_key: str) -> Iterator[Command]:
+        links = [Link(kind="DERIVED_FROM", target=source) for source in insight.sources]
+        links += [Link(kind="ABOUT", target=insight.about)] if insight.about else []
         yield DeriveInsight(
             text=insight.text, category=category, tags=tuple(insight.tags) or None, confidence=insight.confidence,
             owner=self.key.owner, domain=self.key.domain, external_key=external_key,
             properties={"method": METHOD, **insight.properties},
-            links=tuple(Link(kind="DERIVED_FROM", target=source) for source in insight.sources),
+            links=tuple(links),
         )  # fmt: skip
         yield from (_support(memory, "@0", weight) for memory, weight in insight.evidence.items())
 
     def _plan_revision(self, item: ItemState, insight: DerivedInsight) -> Iterator[Command]:
         """Yield what changes a stored insight. If somebody else wrote its last version, only the evidence changes."""
-        if self._has_derived_text(item):
+        if self.has_derived_text(item):
             if changes := _changed_properties(item, insight):
                 yield ReviseItem(id=item.id, set=changes, if_version=item.version)
             sources = {source for _, source in self._read_relations(item, "DERIVED_FROM")}
@@ -134,7 +143,7 @@ class Reconciler:
                     yield Relate(source=item.id, kind="DERIVED_FROM", target=source)
         yield from _update_evidence(item.id, insight.evidence, self._read_relations(item, "SUPPORTS"))
 
-    def _has_derived_text(self, item: ItemState) -> bool:
+    def has_derived_text(self, item: ItemState) -> bool:
         """Return whether the server wrote this version of the insight, or an equal one that an undo restored."""
         if self.actor_of(item.born) == CONSOLIDATION_ID:
             return True
@@ -161,6 +170,10 @@ def find_retired_by_server(view: ReadView, insights: Sequence[ItemState]) -> lis
         for item in insights
         if endings[item.dense].actor == CONSOLIDATION_ID or endings[item.dense].reason == FOLLOWED_SOURCE
     ]
+
+
+def _read_key(insight: ItemState) -> str:
+    return str(insight.properties.get("external_key")).partition(":")[2].partition(SUCCESSOR_MARK)[0]
 
 
 def _support(memory: str, insight: str, weight: float) -> Relate:

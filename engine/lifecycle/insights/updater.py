@@ -1,6 +1,6 @@
 """Update the insights of a tenant, one group after the other."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
 
@@ -11,21 +11,26 @@ from engine.lifecycle.batch import WORKER
 from engine.lifecycle.insights.derivations import DERIVATIONS
 from engine.lifecycle.insights.group_data import GroupData
 from engine.lifecycle.insights.groups import GroupKey, find_groups
+from engine.lifecycle.insights.insight import DerivedInsight
 from engine.lifecycle.insights.reconciliation import InsightChange, Reconciler
+from engine.lifecycle.insights.summaries import EntityFacts, find_missing_summaries, plan_summaries
 from engine.lifecycle.insights.theme_insights import (
     describe_theme,
     find_communities_of_insights,
     find_ended_communities,
 )
+from engine.lifecycle.insights.theme_titles import find_untitled_themes, keep_written_title, plan_title
 from engine.lifecycle.themes.theme import Theme, analyze_group
+from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Receipt
+from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 from engine.tenant_interface import TenantInterface
 from memql.compiler import Store
-from memql.errors import Reason
+from memql.errors import Reason, Refusal
 
 log = structlog.get_logger(__name__)
 
@@ -80,6 +85,37 @@ class InsightUpdater:
             changes = list(self._derive(GroupData(view, key, self._actor_of), is_quick=True))
         return [change for change in changes if self._write(change)]
 
+    def update_by_model(self, key: GroupKey, should_stop: Callable[[], bool]) -> list[InsightChange]:
+        """Let the language model, if there is one, write the missing titles and summaries of a group. Return the
+        changes. What a failure, a limit or `should_stop` prevents is left to the next update."""
+        if not isinstance(self.tenant.extractor, ModelFactExtractor):
+            return []
+        # No view is open during the calls, which may take minutes.
+        with self.tenant.read_view(WORKER) as view:
+            reconciler = Reconciler(view, key, self._actor_of)
+            themes, entities = find_untitled_themes(reconciler), find_missing_summaries(reconciler)
+        writer = self.tenant.extractor.insight_writer
+        budget, model = writer.create_budget(), writer.model.name
+        changes: list[InsightChange] = []
+        summaries: dict[str, DerivedInsight] = {}
+        subjects: list[ItemState | EntityFacts] = [*themes, *entities]
+        for subject in subjects:
+            if should_stop():
+                break
+            result: object
+            if isinstance(subject, ItemState):
+                if isinstance(result := writer.write_title(str(subject.properties["text"]), budget), str):
+                    changes.append(plan_title(subject, result, model))
+            elif isinstance(result := writer.write_summary(subject.texts, budget), tuple):
+                summaries[subject.digest] = subject.describe(result[0], result[1], model)
+            if isinstance(result, Refusal):
+                log.warning("insight not written", problem=str(result))
+                break
+        if summaries:
+            with self.tenant.read_view(WORKER) as view:
+                changes += plan_summaries(Reconciler(view, key, self._actor_of), summaries)
+        return [change for change in changes if self._write(change)]
+
     def _read_view(self) -> AbstractContextManager[ReadView]:
         stores: Sequence[Store] = ("texts", "vectors") if self.embedder else ("texts",)
         return self.tenant.read_view(
@@ -93,13 +129,15 @@ class InsightUpdater:
                 yield from reconciler.plan_changes(
                     derivation.category, derivation.derive(group), derivation.end_reason
                 )  # fmt: skip
+        yield from plan_summaries(reconciler, {})
 
     def _plan_themes(self, group: GroupData) -> "_ThemePlan":
         view, limits = group.view, self.tenant.limits
         reserved = find_ended_communities(view, group.key)
         analysis = analyze_group(group.memories, limits.theme_memories, limits.theme_evidence, reserved)
-        insights = (describe_theme(view, theme) for theme in analysis.themes)
         reconciler = Reconciler(view, group.key, self._actor_of)
+        stored, derived = reconciler.read_stored("theme"), (describe_theme(view, theme) for theme in analysis.themes)
+        insights = (keep_written_title(insight, stored.get(insight.key)) for insight in derived)
         changes = list(reconciler.plan_changes("theme", insights, "too few memories support it"))
         ids = [memory.id for memory in group.memories.memories]
         communities = dict(zip(ids, analysis.communities.tolist(), strict=True))

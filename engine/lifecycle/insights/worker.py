@@ -110,7 +110,7 @@ class InsightWorker(Worker):
             if self._is_closing:
                 return
             update = self._updater.update if key in outdated_groups else self._updater.update_quickly
-            if changes := update(key):
+            if changes := update(key) + self._updater.update_by_model(key, lambda: self._is_closing):
                 log.info("insights updated", owner=key.owner, domain=key.domain, changes=len(changes))
 
     def _retry_later(self, written_roots: set[int], changed_memories: set[int]) -> None:

@@ -31,6 +31,9 @@ from engine.write.decide.staged_view import StagedView
 from memql.catalog.catalog import WORK_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict
 
+SUMMARY_METHOD = "model_summary"
+QUOTING_METHODS = ("extractive", SUMMARY_METHOD)
+"""The methods of the server's insights, whose texts may repeat any of their sources."""
 FOLLOWED_SOURCE = "its source was forgotten or corrected"
 """The reason of each such change. It is stored, and tells these changes from those that a person chose."""
 WITHDRAWN_CODE = "SOURCE_WITHDRAWN"
@@ -211,7 +214,7 @@ def _agrees_with_correction(item: ItemState, original: str, correction: str, spa
 
 def _is_quotation(item: ItemState) -> bool:
     """Return whether the item is an insight of the server, which repeats the words of all its sources."""
-    return item.kind == "Insight" and item.properties.get("method") == "extractive"
+    return item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS
 
 
 def _is_extracted(item: ItemState) -> bool:

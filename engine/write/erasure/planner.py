@@ -18,6 +18,7 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.text.gazetteer import external_key, is_extracted
+from engine.write.decide.dependents import QUOTING_METHODS
 from engine.write.erasure.entity_content import QUOTING_PROPERTIES, reduce_entity
 from engine.write.erasure.origins import find_origins
 from engine.write.erasure.plan import ErasedItem, ErasurePlan, ReducedEntity, RetainedItem, RetentionCause
@@ -127,7 +128,7 @@ class _Planner:
     def _quotes_erased_item(self, item: ItemState) -> bool:
         """Return whether an item that was derived from an erased one repeats its words: it is a theme, which quotes all
         of its sources, or the memory that quotes an event, whose id is its external key."""
-        if item.kind == "Insight" and item.properties.get("method") == "extractive":
+        if item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS:
             return True
         key = item.properties.get("external_key")
         event = self._data.index.item(key) if item.kind == "Memory" and isinstance(key, str) else None

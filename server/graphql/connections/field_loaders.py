@@ -14,14 +14,14 @@ from engine.projections.columns.visibility import isin_codes
 from engine.read.lookup import find_items
 from engine.read.restatements import find_restatements
 from engine.read.work_progress import compute_progress
-from memql.catalog.catalog import RUN_KIND
+from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
 from server.graphql.connections import related
 from server.graphql.connections.lineage import load_lineage
 from server.graphql.connections.profiles import load_profiles
 from server.graphql.connections.related import NO_STEPS
 from server.graphql.connections.response_builder import FieldLoader, ResponseBuilder, ValueLookup, change_fields
 from server.graphql.execution.selection import RequestedField
-from server.graphql.types.nodes import Change, Item, Provenance, RunCounts, Usage
+from server.graphql.types.nodes import Change, Item, Provenance, RunCounts, Usage, list_rejected_facts
 from server.graphql.types.scalars import Timestamp
 
 
@@ -108,8 +108,11 @@ def _load_runs(
 def _run_counts(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     def count(state: ItemState) -> RunCounts:
         values = builder.view.state_values(state.root)
-        names = (each.name for each in dataclasses.fields(RunCounts))
-        return RunCounts(**{name: int(values.get(f"run_{name}", 0)) for name in names})
+        names = (each.name for each in dataclasses.fields(RunCounts) if each.name != "rejected_facts")
+        rejected = list_rejected_facts(
+            {reason: values.get(f"run_rejected_{reason}", 0) for reason in REJECTION_REASONS}
+        )
+        return RunCounts(**{name: int(values.get(f"run_{name}", 0)) for name in names}, rejected_facts=rejected)
 
     return count
 

@@ -10,6 +10,7 @@ from memql.errors import Refusal
 from server.graphql.context import ResolverInfo
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.fields import field, optional_field
+from server.graphql.types.nodes import RejectedFacts, list_rejected_facts
 
 DEFAULT_MODEL_CALLS = 1_000
 
@@ -41,6 +42,7 @@ class ConsolidatePayload:
     last_event: strawberry.ID | None = field("ID of the last event that was read; null if there was none left.")
     facts: list[MissingFact] = field("The facts that were recorded or, with `dryRun`, would be.")
     model_calls: int = field("How often a language model was called for these events, also shortly before.")
+    rejected_facts: list[RejectedFacts] = field("The facts in these events that were left out, by reason.")
 
 
 async def _consolidate(info: ResolverInfo, input_: ConsolidateInput) -> Any:
@@ -63,6 +65,7 @@ async def _consolidate(info: ResolverInfo, input_: ConsolidateInput) -> Any:
         last_event=strawberry.ID(result.last_event) if result.last_event else None,
         facts=facts,
         model_calls=result.model_calls,
+        rejected_facts=list_rejected_facts(result.rejections),
     )
 
 

@@ -35,7 +35,7 @@ class InsightAction(Enum):
 @strawberry.type(description="A change of an insight.")
 class InsightUpdate:
     action: InsightAction = field("What was done, or would be done in a dry run.")
-    category: str = field("Its category: `theme`, `pattern`, `change`, `contradiction` or `question`.")
+    category: str = field("Its category: `theme`, `pattern`, `change`, `contradiction`, `question` or `summary`.")
     id: strawberry.ID | None = field("ID of the insight; null if it is new.")
     title: str | None = field("For a theme, its title; else null.")
     text: str = field("The insight after the change.")
@@ -59,6 +59,8 @@ async def _update_insights(info: ResolverInfo, input_: UpdateInsightsInput) -> U
         updated_groups, deadline = min(max(input_.skip, 0), len(groups)), tenant.clock.monotonic() + _MAX_SECONDS
         while updated_groups < len(groups) and tenant.clock.monotonic() < deadline:
             changes += update(groups[updated_groups])
+            if not input_.dry_run:
+                changes += updater.update_by_model(groups[updated_groups], lambda: tenant.clock.monotonic() > deadline)
             updated_groups += 1
         updates = [
             InsightUpdate(

@@ -152,7 +152,8 @@ class Insight(Item):
     tags: list[str] = property_field("Tags; full-text search matches them too.", _to_list)
     confidence: float | None = property_field("Confidence that it is true, from 0 to 1; null if not set.")
     method: str | None = property_field(
-        "`extractive` if the server derived it, and its text quotes its sources; else null."
+        "`extractive` if the server derived it, and its text quotes its sources; `model_summary` if a language model "
+        "wrote it from them; else null."
     )
     memory_count: int | None = property_field("For a theme or pattern, the number of its memories; else null.")
     monthly_counts: list[MonthlyCount] = property_field(

@@ -11,6 +11,7 @@ from strawberry import Private
 from strawberry.scalars import JSON
 
 from engine.model.state import ItemState, RelationState
+from memql.catalog.catalog import REJECTION_REASONS
 from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import Path, path_of
 from server.graphql.policy.cost import Cost
@@ -220,6 +221,22 @@ class Change:
     position: Position = field("Journal position of the change.")
 
 
+@strawberry.type(description="How many facts were left out for one reason.")
+class RejectedFacts:
+    reason: str = field(f"One of {', '.join(f'`{reason}`' for reason in REJECTION_REASONS)}. More may be added.")
+    description: str = field("The reason in words.")
+    count: int = field("Number of facts; for `unread`, of texts.")
+
+
+def list_rejected_facts(counts: Mapping[str, float]) -> list[RejectedFacts]:
+    """Return the reasons that have a count."""
+    return [
+        RejectedFacts(reason=reason, description=description, count=int(counts[reason]))
+        for reason, description in REJECTION_REASONS.items()
+        if counts.get(reason)
+    ]
+
+
 @strawberry.type(description="What a run of consolidation has done so far.")
 class RunCounts:
     events: int = field("Events that were read.")
@@ -228,6 +245,9 @@ class RunCounts:
     model_calls: int = field("Calls of a language model.")
     input_tokens: int = field("Tokens that were sent to the model.")
     output_tokens: int = field("Tokens that the model returned.")
+    rejected_facts: list[RejectedFacts] = strawberry.field(
+        description="Facts that were left out, by reason. Reasons without any are omitted.", directives=[Cost(weight=0)]
+    )
 
 
 @strawberry.type(

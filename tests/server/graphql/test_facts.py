@@ -11,7 +11,8 @@ SEARCH = """{ search(input: {text: "where does Ada live?", waitForMemories: true
     node { ... on Memory { text } } sources { content } facts { text validTo }
 } } }"""
 FACTS = """{ entity(key: "Ada") { facts { nodes { ... on Fact {
-    text provenance { actor run { method embedder counts { events memories facts modelCalls } } }
+    text
+    provenance { actor run { method embedder counts { events memories facts modelCalls rejectedFacts { count } } } }
 } } } } }"""
 
 CONSOLIDATE = """mutation ($dryRun: Boolean!) { consolidate(input: {dryRun: $dryRun}) {
@@ -40,7 +41,7 @@ async def test_a_fact_leads_to_its_run(open_server: Callable[..., Any]) -> None:
     async with open_server(consolidate=True) as caller:
         await caller.do("recordEvents", stream={"key": "talk"}, events=EVENTS)
         await caller.ask(SEARCH)
-        counts = {"events": 2, "memories": 2, "facts": 3, "modelCalls": 0}
+        counts = {"events": 2, "memories": 2, "facts": 3, "modelCalls": 0, "rejectedFacts": []}
         for fact in (await caller.ask(FACTS))["entity"]["facts"]["nodes"]:
             assert fact["provenance"] == {
                 "actor": "memql:consolidation",

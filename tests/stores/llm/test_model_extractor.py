@@ -9,7 +9,7 @@ import pytest
 from engine.llm.language_model import LanguageModel
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.state import NEVER, ItemState
-from engine.text.fact_extractor import Extraction, FactExtractor, ModelUsage
+from engine.text.fact_extractor import EntityDescription, Extraction, FactExtractor, ModelUsage
 from memql.catalog.predicates import Predicate
 from memql.errors import Reason, Refusal
 from memql.types.values import iso
@@ -19,6 +19,7 @@ from tests.harness.chat_api import (
     Data,
     chat_response,
     fact,
+    fact_of_event,
     read_data,
     serve_model,
 )
@@ -33,10 +34,8 @@ ExtractorFactory = Callable[..., ModelFactExtractor]
 
 @pytest.fixture
 def api() -> Iterator[Api]:
-    """A model for which every event tells that Ada lives in Porto, quoting its whole text."""
-    with serve_model(
-        lambda data: [fact(event["text"], event=event["number"]) for event in data["events"]]
-    ) as running_api:
+    """A model for which every event tells that Ada lives in its last word."""
+    with serve_model(lambda data: [fact_of_event(event) for event in data["events"]]) as running_api:
         yield running_api
 
 
@@ -77,12 +76,14 @@ def requests(api: Api) -> list[Data]:
 
 
 def test_times_are_those_of_the_speaker(create_extractor: ExtractorFactory, api: Api) -> None:
-    api.script.extend([chat_response({"facts": [fact("moved to Porto", event=1, from_date="2026-05-02")]})])
+    api.script.extend(
+        [chat_response({"facts": [fact("moved to Porto", event=1, from_date="2026-05-02", is_new=True)]})]
+    )
     (event,) = create_events("I moved to Porto yesterday.")
     event = replace(event, properties={**event.properties, "utc_offset": -10 * 3_600})
     (found_fact,) = create_extractor().extract([event], {event.id}, ["Ada"]).facts
     assert requests(api)[0]["events"][0]["time"] == "Sunday 2026-05-03 23:00 UTC-10:00"
-    assert iso(found_fact.valid_from) == "2026-05-02T10:00:00Z"
+    assert iso(found_fact.valid_from) == "2026-05-03T10:00:00Z"
 
 
 def test_fact_cites_its_sentence(create_extractor: ExtractorFactory, api: Api) -> None:
@@ -94,17 +95,17 @@ def test_fact_cites_its_sentence(create_extractor: ExtractorFactory, api: Api) -
     (found_fact,) = extraction.facts
     assert (found_fact.event, found_fact.start, found_fact.end) == ("evt_2", 4, 21)
     assert (found_fact.subject, found_fact.predicate, found_fact.object) == ("Ada", "lives_in", "Porto")
-    assert found_fact.names_entity
+    assert found_fact.object_entity == EntityDescription("Porto", "place")
     assert found_fact.valid_from is not None
     assert iso(found_fact.valid_from) == "2026-05-01T00:00:00Z"
     assert found_fact.valid_to is None
     assert not extraction.rejections
     assert extraction.usage == ModelUsage(1, INPUT_TOKENS, OUTPUT_TOKENS)
-    assert extractor.method == "m, prompt 2"
-    time = {"time": "Monday 2026-05-04 09:00 UTC", "author": "Ada"}
+    assert extractor.method == "m, prompt 3"
+    time = {"time": "Monday 2026-05-04 09:00 UTC", "role": "user", "speaker": "Ada"}
     assert requests(api) == [
         {
-            "names": ["Ada"],
+            "known": [],
             "earlier": [{**time, "text": "Where are you?"}],
             "events": [
                 {"number": 1, **time, "text": "Hi!"},
@@ -133,9 +134,9 @@ def test_dates_say_when_something_is_true_or_happens(
 ) -> None:  # fmt: skip
     """In days since that of the event. Both dates are included. Something that has happened is true since then, and a
     plan since it was told."""
-    reply = fact("I said so.", predicate=predicate, from_date=dates[0], to_date=dates[1])
+    reply = fact("Porto, I said.", predicate=predicate, from_date=dates[0], to_date=dates[1])
     api.script.extend([chat_response({"facts": [reply]})])
-    (found_fact,) = extract(create_extractor(), "I said so.").facts
+    (found_fact,) = extract(create_extractor(), "Porto, I said.").facts
     times = (found_fact.valid_from, found_fact.valid_to, found_fact.happened_from, found_fact.happened_to)
     day = 86_400_000_000
     assert [None if time is None else time / day - MOMENT // day for time in times] == [*valid_days, *happened_days]
@@ -146,14 +147,18 @@ def test_dates_say_when_something_is_true_or_happens(
     [
         ({"quote": "I live in Lisbon."}, "LLM_CITATION"),
         ({"quote": ""}, "LLM_CITATION"),
-        ({"event": 2}, "LLM_CITATION"),
-        ({"event": 0}, "LLM_CITATION"),
-        ({"predicate": "deletes"}, "LLM_FACT"),
+        ({"predicate": "delete()"}, "LLM_FACT"),
+        ({"predicate": "rents", "category": "housing"}, "LLM_FACT"),
+        ({"object": "Lisbon"}, "LLM_WORDS"),
+        ({"subject": "Lisbon's mayor"}, "LLM_WORDS"),
+        ({"qualifier": "Lisbon"}, "LLM_WORDS"),
+        ({"subject": "the assistant"}, "LLM_UNSTATED"),
+        ({"tense": "past"}, "LLM_PAST"),
         ({"subject": " "}, "LLM_FACT"),
         ({"object": ""}, "LLM_FACT"),
         ({"object": "x" * 201}, "LLM_FACT"),
         ({"from_date": "2026-05-02", "to_date": "2026-05-01"}, "LLM_FACT"),
-        ({"to_date": "2026-05-01"}, "LLM_FACT"),
+        ({"to_date": "2026-05-01"}, "LLM_PAST"),
     ],
 )
 def test_invalid_fact_is_rejected_alone(
@@ -242,11 +247,10 @@ def test_reply_that_was_cut_off_is_requested_in_halves(create_extractor: Extract
 def test_facts_have_predicates_of_the_catalog(create_extractor: ExtractorFactory, api: Api) -> None:
     """The model gets their names and descriptions."""
     text, predicate = "I sail on the Argo.", Predicate("sails_on", "attribute", description="the ship of a sailor")
-    api.script.extend([chat_response({"facts": [fact(text), fact(text, predicate="sails_on")]})])
+    api.script.extend([chat_response({"facts": [fact(text, predicate="sails_on", category="event", object="Argo")]})])
     extraction = create_extractor().extract(create_events(text), {"evt_0"}, [], {predicate.name: predicate})
     assert isinstance(extraction, Extraction)
-    assert [each.predicate for each in extraction.facts] == ["sails_on"]
-    assert [problem.code for problem in extraction.rejections] == ["LLM_FACT"]
+    assert [(each.predicate, each.category) for each in extraction.facts] == [("sails_on", "attribute")]
     instructions = api.requests[-1].body["messages"][0]["content"]
     assert instructions.endswith("\n- attribute: sails_on (the ship of a sailor)")
 
