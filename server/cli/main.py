@@ -88,6 +88,7 @@ COMMANDS: tuple[tuple[str, str, Command], ...] = (
     (SETUP, "parser install", parser.install_parser),
     (SETUP, "parser try", parser.try_parser),
     (SETUP, "model try", model.try_model),
+    (SETUP, "model measure", model.measure_model),
     (MAINTENANCE, "backup", backup.backup),
     (MAINTENANCE, "restore", restore.restore),
     (MAINTENANCE, "tenants list", tenants.list_tenants),

@@ -1,17 +1,21 @@
-"""The command `memql model try`: find the facts in a text with the language model of the settings. It opens no tenant,
-so a server may run at the same time."""
+"""The commands `memql model try` and `memql model measure`: find facts with the language model of the settings. They
+open no tenant, so a server may run at the same time."""
 
+import sys
+from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from server.cli.data_directory import show_progress
 from server.cli.options import SettingsOptions, exit_with_problems
-from server.cli.output import FormatOption, print_rows
+from server.cli.output import FormatOption, print_note, print_rows
 
 if TYPE_CHECKING:
-    from engine.text.fact_extractor import ExtractedFact
+    from engine.llm.measurement import Measurement
+    from engine.text.fact_extractor import ExtractedFact, FactExtractor
 
 TextArgument = Annotated[str, typer.Argument(metavar="TEXT", help="What somebody says.")]
 AuthorOption = Annotated[str, typer.Option(metavar="NAME", help="Who says it.")]
@@ -50,6 +54,74 @@ def try_model(
     )
     if extraction.rejections:
         exit_with_problems([replace(problem, place="") for problem in extraction.rejections])  # There is no event.
+
+
+def measure_model(
+    options: SettingsOptions,
+    first: Annotated[int | None, typer.Option(min=1, metavar="N", help="Read only the first N messages.")] = None,
+    details: Annotated[bool, typer.Option("--details", help="Also print the facts that have no label.")] = False,
+    output_format: FormatOption = "table",
+) -> None:
+    """Measure the language model, the parser and the rules on labelled messages that come with MemQL.
+
+    Nothing is stored. If the settings choose a model, it is called once for each of up to 40 messages, which may cost
+    money. Recall is the share of the labelled facts that are found, and precision the share of all facts that have a
+    label.
+
+    [bold]memql model measure --first 10 --set fact_extractor=openai --set llm.model=gpt-4.1-mini[/bold]
+    """
+    from engine.clock import SystemClock
+    from engine.llm.measurement import measure_extractor, read_labelled_messages
+    from engine.text.parsing.extractor import ParserFactExtractor
+    from engine.text.rule_extractor import RuleFactExtractor
+    from memql.errors import Refusal
+    from server.config.fact_extractor_choice import MISSING_PARSER, create_fact_extractor, create_parser
+    from server.config.log_format import configure_logging
+
+    configure_logging(
+        options.settings.log_format, "error", sys.stderr
+    )  # Rejections are counted, and printed at the end.
+    clock, messages = SystemClock(), list(read_labelled_messages())[:first]
+    model = create_fact_extractor(options.settings, clock)
+    parser = create_parser(options.settings.model_copy(update={"fact_extractor": "auto"}))
+    if model is None:
+        print_note("no language model is measured: set `fact_extractor` to openai")
+    if parser is None:
+        print_note(MISSING_PARSER)
+    extractors: list[FactExtractor | None] = [
+        model,
+        ParserFactExtractor(parser) if parser else None,
+        RuleFactExtractor(),
+    ]
+    rows = []
+    for extractor in filter(None, extractors):
+        started_at = clock.monotonic()
+        with show_progress(extractor.method) as on_progress:
+            result = measure_extractor(extractor, messages, on_progress)
+        if isinstance(result, Refusal):
+            exit_with_problems(result.problems)
+        rows.append(
+            {"method": extractor.method, **_summarize(result), "seconds": round(clock.monotonic() - started_at)}
+        )
+        _print_notes(extractor.method, result, details=details)
+    print_rows(rows, output_format)
+
+
+def _summarize(result: "Measurement") -> dict[str, float | None]:
+    return {
+        "messages": result.messages, "labels": result.expected, "found": result.found, "facts": result.facts,
+        "right": result.right, "recall": round(result.found / result.expected, 2) if result.expected else None,
+        "precision": round(result.right / result.facts, 2) if result.facts else None,
+        "rejected": len(result.rejections), "tokens": result.usage.input_tokens + result.usage.output_tokens,
+    }  # fmt: skip
+
+
+def _print_notes(method: str, result: "Measurement", *, details: bool) -> None:
+    for message, count in Counter(problem.message for problem in result.rejections).most_common():
+        print_note(f"{method}, {count} rejected: {message}")
+    for event, fact in result.unlabelled if details else ():
+        statement = f"{fact.subject} | {'not ' if fact.negated else ''}{fact.predicate} | {fact.object}"
+        print_note(f"{method}, no label: {statement!r} from {event.properties['content']!r}")
 
 
 def print_facts(facts: "Sequence[ExtractedFact]", text: str, output_format: FormatOption) -> None:

@@ -1,4 +1,4 @@
-"""The command `memql model try`, the choice of the fact extractor, and the page that explains them."""
+"""The commands `memql model try`, `memql model measure`, the choice of the fact extractor, and their page."""
 
 import json
 import os
@@ -16,7 +16,7 @@ from server.cli.main import app
 from server.cli.options import ExitCode
 from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings
-from tests.harness.chat_api import Data, chat_response, fact, serve_model
+from tests.harness.chat_api import Data, chat_response, fact, fact_of_event, serve_model
 from tests.harness.embedding_api import Api, status_response
 from tests.harness.repository import ROOT
 
@@ -31,7 +31,7 @@ def clear_environment(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture
 def api() -> Iterator[Api]:
     def find_facts(data: Data) -> list[Data]:
-        return [fact(event["text"], from_date="2026-05-04") for event in data["events"]]
+        return [fact_of_event(event) for event in data["events"]]
 
     with serve_model(find_facts) as running_api:
         yield running_api
@@ -47,7 +47,7 @@ def test_page_shows_a_valid_file_and_the_output_of_the_command(
 ) -> None:
     """Only the address of the model differs, and the number of tokens."""
     page = (ROOT / "docs" / "LANGUAGE_MODEL.md").read_text("utf-8")
-    settings, command, output = re.findall(r"^```\w*\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)
+    settings, command, output = re.findall(r"^```\w*\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)[:3]
     (tmp_path / "memql.toml").write_text(settings.replace("http://127.0.0.1:11434/v1", api.url), "utf-8")
     monkeypatch.chdir(tmp_path)
     result = CliRunner().invoke(app, shlex.split(command)[1:], env={"COLUMNS": "200"})
@@ -70,7 +70,7 @@ def test_try_prints_the_exact_problem(api: Api) -> None:
     api.default = chat_response({"facts": [{"event": "one"}]})
     result = try_model(api, "I live in Porto.")
     assert result.exit_code == ExitCode.FAILED
-    assert "LLM_REPLY: the reply of the language model is invalid at `facts.0.event`" in result.stderr
+    assert "LLM_REPLY: the reply of the language model is invalid at `facts.0.quote`" in result.stderr
     api.default = chat_response({"facts": [fact("I live in Porto."), fact("I live in Lisbon.")]})
     result = try_model(api, "I live in Porto.")
     assert result.exit_code == ExitCode.FAILED
@@ -100,7 +100,7 @@ def test_key_is_sent_only_to_its_api(url: str, environ: dict[str, str], key: str
     settings = Settings.model_validate({"fact_extractor": "openai", "llm": {"base_url": url, "model": "m"}})
     extractor = create_fact_extractor(settings, SystemClock(), environ)
     assert extractor
-    assert extractor.method == "m, prompt 2"
+    assert extractor.method == "m, prompt 3"
     assert extractor.model._client._key == key
 
 
@@ -125,3 +125,26 @@ def test_consolidate_stops_before_it_calls_the_model_too_often(api: Api, tmp_pat
     result = run(*shlex.split(command), options=small_batches)
     assert (result.exit_code, len(api.requests)) == (ExitCode.OK, 2)
     assert "Ada wohnt in Lyon." in result.stdout
+    api.default = chat_response({"facts": [fact("Ada wohnt in Porto.", object="Oslo")]})
+    result = run("consolidate", "--dry-run", options=model)
+    assert "1 rejected as quotation: its quotation is in none of the events" in result.stderr
+    assert "1 rejected as invented: " in result.stderr
+
+
+def test_measure_compares_facts_with_labels(api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Of the first three messages, the model finds one labelled fact, a wrong one, and one in a question."""
+    monkeypatch.setattr("server.config.fact_extractor_choice.create_parser", lambda settings: None)
+    replies = [
+        fact("I'm allergic to shellfish.", subject="I", predicate="allergic_to", object="shellfish"),
+        fact("What is the weather like in Nairobi?", subject="I", object="Nairobi"),
+        fact("I work at Halden Marine as a welder.", subject="I", object="Halden Marine"),
+    ]
+    api.script.extend(chat_response({"facts": [reply]}) for reply in replies)
+    options = ("--set", "fact_extractor=openai", "--set", f"llm.base_url={api.url}", "--format", "json")
+    result = CliRunner().invoke(app, ["model", "measure", "--first", "3", "--details", *options])
+    assert result.exit_code == ExitCode.OK, result.output
+    model, rules = json.loads(result.stdout)
+    expected = {"messages": 3, "labels": 2, "found": 1, "facts": 2, "right": 1, "precision": 0.5, "rejected": 1}
+    assert {name: model[name] for name in expected} == expected
+    assert (rules["found"], rules["tokens"]) == (2, 0)
+    assert "the user | lives_in | Halden Marine" in result.stderr
