@@ -148,7 +148,7 @@ class ReplyReader:
             return Problem("LLM_FACT", "a fact ends before it begins", event.id)
         if reason := _explain_unstated(source, start, end, predicate, subject, object_):
             return Problem("LLM_UNSTATED", f"a fact {reason}", event.id)
-        if not source.words.covers(f"{subject} {object_} {'' if qualifier in ROLE_PREDICATES else qualifier}"):
+        if not all(source.words.covers(_remove_role(words)) for words in (subject, object_, qualifier)):
             return Problem("LLM_WORDS", "a fact has words that aren't in the events", event.id)
         subject_type = self._find_type(reply.subject_type)
         if subject == source.speaker:
@@ -170,8 +170,10 @@ class ReplyReader:
 
     def _find_predicate(self, reply: FactReply) -> Predicate | None:
         name = "_".join(reply.predicate.split())
-        if predicate := self._predicates.get(name) or self._predicates.get(name.lower()):
-            return predicate
+        # As an open predicate, `is_allergic_to` would neither end nor contradict the catalog's `allergic_to`.
+        for variant in (name, name.lower(), name.lower().removeprefix("is_"), f"{name.lower()}s"):
+            if variant in self._predicates:
+                return self._predicates[variant]
         is_valid = reply.category in FACT_CATEGORIES and _OPEN_PREDICATE.fullmatch(name.lower())
         return Predicate(name.lower(), reply.category) if is_valid else None
 
@@ -207,6 +209,12 @@ def _replace_speaker(name: str, speaker: str) -> str:
     if match is None:
         return name
     return f"{speaker}'s{name[match.end() :]}" if match.end() < len(name) else speaker
+
+
+def _remove_role(words: str) -> str:
+    """Return words without a role such as "sister", which is in English whatever the language of the message."""
+    holder, _, role = words.rpartition("'s ")
+    return holder if role in ROLE_PREDICATES else words
 
 
 def _locate(source: _Source, words: str, start: int, end: int) -> Mention:

@@ -77,6 +77,18 @@ def test_words_come_from_events_of_the_owner(create_extractor, api):
     assert codes(create_extractor().extract([replace(earlier, owner="bo"), event], {event.id}, [])) == ["LLM_WORDS"]
 
 
+@pytest.mark.parametrize(("written", "name"), [("is_allergic_to", "allergic_to"), ("Like", "likes")])
+def test_variant_of_a_predicate_is_the_catalogs(create_extractor, api, written, name):
+    reply(api, fact("Nuts!", predicate=written, object="nuts"))
+    assert [each.predicate for each in extract(create_extractor(), "Nuts!").facts] == [name]
+
+
+def test_roles_are_english_in_any_language(create_extractor, api):
+    text = "Meine Schwester wohnt in Porto."
+    reply(api, fact(text, subject="Ada's sister"))
+    assert [each.subject for each in extract(create_extractor(), text).facts] == ["Ada's sister"]
+
+
 def test_changes_are_decided_as_for_the_parser(create_extractor, api):
     texts = "I left Acme.", "I also work at Norvik.", "I moved to Porto as a child."
     reply(
