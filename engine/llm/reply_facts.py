@@ -113,7 +113,7 @@ class ReplyReader:
             fact = self._read_fact(reply, self._sources[number], start, end)
             if isinstance(fact, Problem):
                 yield fact
-            else:
+            elif fact not in sentences[place]:  # Small models repeat themselves.
                 sentences[place].append(fact)
         for (number, start, end), facts in sorted(sentences.items()):
             yield from _convert_sentence(self._sources[number], start, end, facts)

@@ -83,6 +83,12 @@ def test_variant_of_a_predicate_is_the_catalogs(create_extractor, api, written, 
     assert [each.predicate for each in extract(create_extractor(), "Nuts!").facts] == [name]
 
 
+def test_repeated_fact_counts_once(create_extractor, api):
+    text = "I moved to Porto."
+    reply(api, fact(text, is_new=True, tense="past"), fact(text, is_new=True))
+    assert len(extract(create_extractor(), text).facts) == 1
+
+
 def test_roles_are_english_in_any_language(create_extractor, api):
     text = "Meine Schwester wohnt in Porto."
     reply(api, fact(text, subject="Ada's sister"))
