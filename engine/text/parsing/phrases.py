@@ -38,6 +38,8 @@ class PhraseSelector:
                 continue
             tokens = self.select(child, end)
             is_needed = child.dep in (*OBJECTS, "dative") or (child.dep in ("prep", "agent") and not after)
+            # Without a part, a denial says more than was said: "I never had cheese on it".
+            is_needed |= clause.is_negated and child.dep == "prep"
             if tokens is None and is_needed and not is_fronted:
                 return None
             (before if is_fronted else after).extend(token for token in tokens or () if token not in clause.auxiliaries)
