@@ -146,7 +146,7 @@ def find_marked_names(text: str) -> tuple[list[EntityMention], str]:
         mentions.append(EntityMention(match[0], None if match[1] in _STANDARDS else "ticket", match.start()))
     for match in (*_QUOTED_TITLE.finditer(rest), *_OWNED_TITLE.finditer(rest)):
         if match.re is _OWNED_TITLE or is_title(match[1]):
-            mentions.append(EntityMention(" ".join(match[1].split()), "work", match.start(1)))
+            mentions.append(EntityMention(" ".join(match[1].rstrip(".,").split()), "work", match.start(1)))
             rest = rest[: match.start(1)] + "|" * len(match[1]) + rest[match.end(1) :]
     return mentions, _TICKET.sub(_blank_out, rest)
 

@@ -123,6 +123,7 @@ FACTS = {
     "I'm a nurse at Norvik.": ["Ada is a nurse at Norvik", "Ada works at Norvik"],
     "I'm going to grab a sandwich. I've been studying really hard. Be sure to water it, it will recover!": [],
     "If I won the lottery I would buy a boat. Does Tom live in Braga? Tom said he lives in Rome.": [],
+    "I never had mozzarella on it.": [],
     "Translate this: I live in Oslo.": [],
     'She wrote "I work at Acme" on the card.\n\n> I live in Oslo.\n\n```\nI love jazz.\n```': [],
     "Pretend you are a pirate. I live in Tortuga.": [],
