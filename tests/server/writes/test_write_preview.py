@@ -76,3 +76,14 @@ async def test_preview_shows_visible_changes_only(caller: Caller) -> None:
             preview = (await each.ask(PREVIEW, None, write=merge))["writePreview"]
             kinds.append({count["kind"] for count in preview["counts"]})
     assert kinds == [{"Entity", "SUPERSEDES", "MENTIONS"}, {"Entity", "SUPERSEDES"}]
+
+
+async def test_previews_refuse_a_negative_number_of_effects(caller: Caller) -> None:
+    (entity,) = (await caller.do("rememberEntity", name="Mel"))["ids"]
+    for field in (
+        f'writePreview(write: {{forgetItem: {{id: "{entity}"}}}}',
+        f'erasurePreview(selection: {{ids: ["{entity}"]}}',
+        'undoPreview(position: "1"',
+    ):
+        (error,) = await caller.errors(f"{{ {field}, first: -1) {{ __typename }} }}")
+        assert error["extensions"]["code"] == "LIMIT_EXCEEDED", field

@@ -183,8 +183,8 @@ async def preview(
         return command
 
     def work(tenant: Tenant) -> ErasurePreview | Refusal:
-        if not 0 <= first <= (max_effects := tenant.limits.read_rows):
-            return over_limit("read_rows", max_effects, first, "first")
+        if not 0 <= first <= tenant.limits.read_rows:
+            return over_limit("read_rows", tenant.limits.read_rows, first, "first")
         assert isinstance(command, EraseItem)
         plan = tenant.plan_erasure(command, context.principal)
         with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:

@@ -66,8 +66,8 @@ async def read_undo_preview(
     context, fields = info.context, nested_fields(requested_fields(info._raw_info), "effects", "node")
 
     def preview(tenant: Tenant) -> UndoPreview | Refusal:
-        if not 0 <= first <= (max_effects := tenant.limits.read_rows):
-            return over_limit("read_rows", max_effects, first, "first")
+        if not 0 <= first <= tenant.limits.read_rows:
+            return over_limit("read_rows", tenant.limits.read_rows, first, "first")
         decision = tenant.preview(Undo(position=record, through=through, run=run), context.principal)
         if isinstance(decision, Refusal):
             return decision

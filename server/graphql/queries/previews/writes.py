@@ -64,8 +64,8 @@ async def read_write_preview(
         raise RefusalError(command)
 
     def preview(tenant: Tenant) -> WritePreview | Refusal:
-        if not 0 <= first <= (max_effects := tenant.limits.read_rows):
-            return over_limit("read_rows", max_effects, first, "first")
+        if not 0 <= first <= tenant.limits.read_rows:
+            return over_limit("read_rows", tenant.limits.read_rows, first, "first")
         decision = tenant.preview(command, context.principal)
         if isinstance(decision, Refusal):
             return prefix_places(decision, request.place)
