@@ -89,7 +89,9 @@ class User:
                     if last_line in line or (line.startswith("demo: ") and "are in the tenant" not in line):
                         break
                 require(last_line in output, f"the server to print `{last_line}`")
-                require(not re.search(r"^\{", output, re.MULTILINE), "no log lines at the start")
+                # On a busy machine, the demonstration lasts until the first insights are due.
+                log_line = re.search(r'^\{(?!.*"insights updated")', output, re.MULTILINE)
+                require(not log_line, "no log lines at the start")
                 yield output
             finally:
                 server.send_signal(signal.SIGINT)
