@@ -9,7 +9,7 @@ from tests.cluster.simulator.checked_etcd import Violation
 from tests.cluster.simulator.controls import CONTROLS
 from tests.cluster.simulator.simulation import simulate
 
-SEEDS = 1_000
+SEEDS = 2_000
 STALE_READ = "a read at .* shows position"
 LOST_WRITE = "was acknowledged at"
 EXPECTED_VIOLATIONS = {
