@@ -28,6 +28,14 @@ RESERVED = frozenset(
 _NO_GRAPH_COLUMNS = ("utc_offset", "tense", "exclusivity")
 """Properties for which graphs of earlier releases have no column."""
 
+ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
+    ("Event", "utc_offset"): "integer", ("Memory", "utc_offset"): "integer", ("Insight", "title"): "string",
+    ("Fact", "tense"): "string", ("Fact", "exclusivity"): "string", ("Fact", "ends"): "string[]",
+    ("DERIVED_FROM", "asserted_at"): "datetime",
+})  # fmt: skip
+"""The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
+another type, as it could then."""
+
 SEARCHABLE_TYPES = ("string", "string[]", "any")
 """Types of properties that a text search can use."""
 
@@ -369,6 +377,14 @@ class Catalog:
         """Return the relation kind with that name, or None. In an open catalog every valid name is a relation kind."""
         relation = self.relations.get(name)
         return relation or (RelationKind(name) if self.open and NAME.match(name) else None)
+
+    def is_redeclared(self, owner: str, name: str) -> bool:
+        """Return whether the tenant has declared one of `ADDED_PROPERTIES` with another type. `owner` is a kind or a
+        relation kind."""
+        built_in_type = ADDED_PROPERTIES.get((owner, name))
+        if built_in_type is None:
+            return False
+        return (self.kinds.get(owner) or self.relations[owner]).properties[name].type != built_in_type
 
     def with_kind(self, kind: Kind) -> "Catalog":
         kinds = MappingProxyType({**self.kinds, kind.name: kind})

@@ -8,6 +8,7 @@ from pathlib import Path
 import pytest
 
 from engine.lifecycle.backfill import Backfill, backfill_facts
+from engine.model.catalog_commands import DeclareProperty
 from engine.model.commands import EraseItem, EventInput, RecordEvents, RetireItem, ReviseItem
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
@@ -340,3 +341,13 @@ def test_a_run_starts_when_the_settings_change(world: World) -> None:
         {"run_events": 5, "run_memories": 3, "run_facts": 3},
         {"run_events": 1, "run_memories": 1, "run_facts": 1},
     ]
+
+
+def test_a_tenants_own_declarations_cost_no_facts(world: World) -> None:
+    """Release 0.1.0 had none of these properties, so its programs may declare them with any type."""
+    for kind, name in (("Fact", "tense"), ("Fact", "ends"), ("DERIVED_FROM", "asserted_at")):
+        unwrap(world.tenant.write_sync(DeclareProperty(kind=kind, name=name, type="integer"), ADMIN))
+    say(world, "Ada: I work at Acme.")
+    say(world, "Ada: I left Acme.", at=NOON + timedelta(days=9))
+    assert texts(world) == ["(Ada works at Acme)", "Ada leaves Acme"]
+    assert not any(fact.properties.keys() & {"tense", "ends"} for fact in current_facts(world))

@@ -27,6 +27,7 @@ from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.validation import Validator
 from memql.catalog.catalog import (
+    ADDED_PROPERTIES,
     COMMON_PROPERTIES,
     KIND_NAME,
     PREFIX,
@@ -139,10 +140,11 @@ def declare_property(view: DecisionView, command: DeclareProperty) -> Decision:
     if existing_property := declared_properties.get(command.name):
         if existing_property.type == command.type:
             return Decision(())
-        message = f"`{command.kind}.{command.name}` is declared as {existing_property.type}"
-        raise RefusedError(
-            conflict("PROPERTY_EXISTS", message, "type", "a property's type cannot change; use another name")
-        )
+        if ADDED_PROPERTIES.get((command.kind, command.name)) != existing_property.type:
+            message = f"`{command.kind}.{command.name}` is declared as {existing_property.type}"
+            raise RefusedError(
+                conflict("PROPERTY_EXISTS", message, "type", "a property's type cannot change; use another name")
+            )
     validator.check_limit("properties_per_kind", len(declared_properties) + 1, "name")
     event = PropertyDeclared(command.kind, command.name, command.type, command.description)
     validator.raise_problems()

@@ -20,6 +20,7 @@ from engine.model.commands import (
     ReviseItem,
     SetGoal,
     SupersedeItem,
+    Values,
 )
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
 from engine.model.key_scopes import item_scope
@@ -106,7 +107,9 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     if duplicates := sorted(own_values.keys() & command.properties.keys()):
         validator.add_problem("GIVEN_TWICE", f"`{duplicates[0]}` is given twice", f"properties.{duplicates[0]}")
     properties = validator.check_properties(name, declared_properties, own_values, "")
-    properties |= validator.check_properties(name, declared_properties, command.properties, "properties.")
+    properties |= validator.check_properties(
+        name, declared_properties, _writable_values(view, name, command.properties, principal), "properties."
+    )
     properties = {key: value for key, value in properties.items() if value is not None}
     text = kind.text if kind else ""
     _check_values(validator, name, text, properties)
@@ -136,6 +139,13 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     if name == "Memory" and len(streams := {source.stream for source in sources if source.kind == "Event"}) == 1:
         item.stream = streams.pop()
     return Decision((item, *relations), (item.id,))
+
+
+def _writable_values(view: DecisionView, kind: str, values: Values, principal: Principal) -> Values:
+    """Return the properties to write. Consolidation leaves out those that the tenant uses for something else."""
+    if principal.id != CONSOLIDATION_ID:
+        return values
+    return {name: value for name, value in values.items() if not view.catalog.is_redeclared(kind, name)}
 
 
 @cache
@@ -228,7 +238,12 @@ def create_relations(
         row = view.next_row + len(relations)
         valid_from, valid_to = validator.resolve_valid_time(link.valid_from, link.valid_to, view.recorded_at, place)
         validator.check_weight(link.weight, f"{place}weight")
-        properties = validator.check_properties(kind.name, kind.properties, link.properties, f"{place}properties.")
+        properties = validator.check_properties(
+            kind.name,
+            kind.properties,
+            _writable_values(view, kind.name, link.properties, principal),
+            f"{place}properties.",
+        )
         relations.append(
             RelationRecorded(
                 view.generate_id("rel"), row, row, 1, 0, kind.name, item.root, target.root, link.weight,
@@ -315,7 +330,9 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
     if "external_key" in command.set:
         message = "`external_key` identifies the item and cannot be changed"
         validator.add_problem("FIXED", message, "set.external_key")
-    changes = validator.check_properties(item.kind, declared_properties, command.set, "set.")
+    changes = validator.check_properties(
+        item.kind, declared_properties, _writable_values(view, item.kind, command.set, principal), "set."
+    )
     properties = {k: v for k, v in {**item.properties, **changes}.items() if v is not None}
     if item.kind == "Fact" and "text" in properties and "text" not in changes:
         properties["text"] = _adapt_fact_text(item.properties, properties)
