@@ -43,6 +43,8 @@ class User:
             "MEMQL_DATA": str(folder / "data"),
             "MEMQL_EMBEDDING__MINILM_DIRECTORY": str(folder / "model"),
             "MEMQL_PARSER_DIRECTORY": str(folder / "parser"),
+            # On a busy machine, insights would be due, and logged, before the demonstration has ended.
+            "MEMQL_LIMITS__THEME_QUIET_MS": str(COMMAND_SECONDS * 1000),
             "MEMQL_PORT": "0",
             "HF_HUB_DISABLE_TELEMETRY": "1",
         }
@@ -89,9 +91,7 @@ class User:
                     if last_line in line or (line.startswith("demo: ") and "are in the tenant" not in line):
                         break
                 require(last_line in output, f"the server to print `{last_line}`")
-                # On a busy machine, the demonstration lasts until the first insights are due.
-                log_line = re.search(r'^\{(?!.*"insights updated")', output, re.MULTILINE)
-                require(not log_line, "no log lines at the start")
+                require(not re.search(r"^\{", output, re.MULTILINE), "no log lines at the start")
                 yield output
             finally:
                 server.send_signal(signal.SIGINT)

@@ -153,8 +153,11 @@ def _read_relations(view: ReadView, item: ItemState) -> list[RelationState]:
 
 def _describe_relations(view: ReadView, item: ItemState, names: dict[int, object]) -> list[tuple[str, str, float]]:
     relations = _read_relations(view, item)
-    # An entity is also derived from the later events that complete it.
-    assert all(relation.valid_from == item.valid_from for relation in relations) or item.version > 1
+    for relation in relations:
+        # An entity is also derived from the later events that complete it, from the time of each.
+        is_completion = (item.kind, relation.kind) == ("Entity", "DERIVED_FROM")
+        (origin,) = view.last_known_items([relation.target]) if is_completion else (item,)
+        assert relation.valid_from == origin.valid_from
     return sorted((relation.kind, str(names[relation.target]), round(relation.weight, 4)) for relation in relations)
 
 

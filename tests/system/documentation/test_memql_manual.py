@@ -6,8 +6,7 @@ How MEMQL.md, WRITING.md, FUNCTIONS.md and TASKS.md are read:
 - A block ```memql is a query. Its first lines may set parameters: `// $name = "Ada"`, with the value in JSON.
 - A plain block directly after it is its output: a table, a plan, or error messages. `…` as the last line stands for all
   further output. A query without such a block must only succeed.
-- After the line `<!-- numbers vary -->`, the numbers in the output and the order of its rows are not compared: they
-  depend on which facts and entities are found. The manual shows those of the parser.
+- The outputs are those with the parser, so the queries are skipped without its model.
 - The text between `<!-- generated: name -->` and `<!-- end -->` is generated from tables of the program.
 - Each part of the manual starts with the demo data as `./run` loads it, so that no part sees the writes of another. The
   embedder of these tests only compares words, so the manual must not show results that depend on the meaning of texts.
@@ -48,6 +47,7 @@ from server.config.setting_descriptions import setting_descriptions
 from server.config.settings import Settings
 from server.http.app import make_app
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT
 
 DOCS = ROOT / "docs"
@@ -55,8 +55,7 @@ MANUAL = DOCS / "MEMQL.md"
 PAGES = ("MEMQL.md", "WRITING.md", "FUNCTIONS.md", "TASKS.md")
 PART = re.compile(r"^##? (?P<title>.+?)\n(?P<body>.*?)(?=^##? |\Z)", re.MULTILINE | re.DOTALL)
 QUERY = re.compile(
-    r"^(?P<varies><!-- numbers vary -->\n)?"
-    r"```memql(?: file=\S+)?\n(?P<query>.*?)^```\n(?:\n?```\n(?P<output>.*?)^```\n)?",
+    r"^```memql(?: file=\S+)?\n(?P<query>.*?)^```\n(?:\n?```\n(?P<output>.*?)^```\n)?",
     re.MULTILINE | re.DOTALL,
 )
 POSITION = re.compile(r"position \d+")
@@ -74,7 +73,6 @@ class Example:
     query: str
     params: dict[str, Any]
     output: str | None
-    has_varying_numbers: bool
 
 
 def find_parts() -> list[Any]:
@@ -89,7 +87,7 @@ def find_parts() -> list[Any]:
 def find_examples(body: str) -> Iterator[Example]:
     for block in QUERY.finditer(body):
         params = {parameter["name"]: json.loads(parameter["value"]) for parameter in PARAMETER.finditer(block["query"])}
-        yield Example(block["query"], params, block["output"], bool(block["varies"]))
+        yield Example(block["query"], params, block["output"])
 
 
 @asynccontextmanager
@@ -129,6 +127,7 @@ def demonstration(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 @pytest.mark.parametrize(("page", "title"), find_parts())
+@needs_parser
 def test_queries_print_the_documented_output(
     page: str,
     title: str,
@@ -154,8 +153,6 @@ def test_queries_print_the_documented_output(
             new_body = new_body.replace(
                 f"{query}{gap}```\n{example.output}```\n", f"{query}{gap}```\n{new_output}```\n"
             )
-        elif example.has_varying_numbers:
-            assert _mask_numbers(output) == _mask_numbers(example.output), example.query
         else:
             assert _truncate(output, example.output) == example.output, example.query
     if new_body != body:
@@ -179,11 +176,6 @@ async def _run_examples(
             screen = capsys.readouterr()
             results.append((example, POSITION.sub("position …", screen.out + screen.err)))
     return results
-
-
-def _mask_numbers(table: str) -> list[list[str]]:
-    """Return the words of each row, with one sign for every number, and the rows sorted."""
-    return sorted(re.sub(r"\d+(?:\.\d+)?", "#", row).split() for row in table.splitlines())
 
 
 def _truncate(output: str, expected: str) -> str:
