@@ -9,24 +9,19 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 
 import numpy as np
-import structlog
 
-from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
-from engine.model.commands import AcceptProposal, Link, Propose, SupersedeItem
+from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.proposal_writer import write_proposal
+from engine.model.commands import Link, Propose, SupersedeItem
 from engine.model.key_scopes import item_scope
-from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import unwrap
 from engine.text.gazetteer import BLOCKED, EntityRef, Gazetteer, fold_for_lookup, is_extracted
 from engine.text.nicknames import addresses, is_other_name, short_forms
 
-log = structlog.get_logger(__name__)
-
 _CATEGORY = "alias"
-_REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", "RETIRED", "NOT_FOUND", *GONE_SOURCE_CODES)
-"""Refusals of a proposal that was made before, or of one that is no longer possible."""
 _MAX_EVIDENCE = 200
 """The last mentions of a name that are read."""
 
@@ -50,17 +45,7 @@ def propose_aliases(context: StepContext, batch: Batch) -> None:
         context.state.update_entities(view)
         aliases = list(_find_aliases(view, context.state.gazetteer, batch))
     for alias in aliases:
-        proposal = context.tenant.write_sync(_create_proposal(alias), WORKER)
-        if isinstance(proposal, Receipt) and alias.is_certain:
-            proposal = context.tenant.write_sync(AcceptProposal(id=proposal.ids[0]), WORKER)
-        if isinstance(proposal, Receipt):
-            context.state.memory_position = max(context.state.memory_position, proposal.position)
-            continue
-        if proposal.problems[0].code in _REPEATED_CODES:
-            continue
-        if proposal.is_temporary:
-            raise RefusedError(proposal)
-        log.warning("alias not proposed", entity=alias.entity.id, problem=str(proposal))
+        write_proposal(context, _create_proposal(alias), accept=alias.is_certain)
 
 
 def _create_proposal(alias: _Alias) -> Propose:

@@ -4,24 +4,18 @@ Until then both are valid."""
 from collections.abc import Iterator
 from itertools import pairwise
 
-import structlog
-
-from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
+from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.proposal_writer import write_proposal
 from engine.model.commands import Link, Propose, SupersedeItem
 from engine.model.item_names import NameQuery, fact_holders, fact_topic
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError
+from engine.refusals import unwrap
 from engine.write.decide.fact_rivals import says_same
-from memql.errors import Refusal
 from memql.types.values import FOREVER
 
-log = structlog.get_logger(__name__)
-
 _CATEGORY = "contradiction"
-_REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", "RETIRED", "NOT_FOUND", *GONE_SOURCE_CODES)
-"""Refusals of a proposal that was made before, perhaps rejected since, or that is no longer possible."""
 _DOUBTFUL = ("uncertain", "holder")
 
 
@@ -42,19 +36,11 @@ def propose_replacements(context: StepContext, batch: Batch) -> None:
             (old.id, new.id): (old, new) for fact in _read_facts(view, events) for old, new in _find_pairs(view, fact)
         }
     for old, new in pairs.values():
-        result = context.tenant.write_sync(_create_proposal(old, new), WORKER)
-        if not isinstance(result, Refusal):
-            context.state.memory_position = max(context.state.memory_position, result.position)
-        elif result.is_temporary:
-            raise RefusedError(result)
-        elif result.problems[0].code not in _REPEATED_CODES:
-            log.warning("replacement not proposed", id=new.id, problem=str(result))
+        write_proposal(context, _create_proposal(old, new))
 
 
 def _read_facts(view: ReadView, events: list[ItemState]) -> list[ItemState]:
-    steps = view.expand(sorted({event.root for event in events}), "in", ["DERIVED_FROM"])
-    if isinstance(steps, Refusal):
-        raise RefusedError(steps)
+    steps = unwrap(view.expand(sorted({event.root for event in events}), "in", ["DERIVED_FROM"]))
     columns = view.scope.columns
     roots = steps.ends[columns.column("kind")[steps.ends] == columns.codes.get("Fact", -1)]
     return [fact for fact in view.last_known_items(sorted(set(roots.tolist()))) if _is_open(fact)]

@@ -8,9 +8,10 @@ from engine.text.facts.fact import Fact
 from engine.text.time_expressions import DAY, TimeExpression
 from memql.catalog.predicates import Predicate
 
-_STATES = ("attribute", "relationship", "preference")
+STATE_CATEGORIES = ("attribute", "relationship", "preference")
 """Categories of facts that are true for a long time."""
-_LASTING = 28 * DAY
+MIN_LASTING = 28 * DAY
+"""A state that holds for a shorter time is a passing one."""
 
 
 def fact_tense(group: VerbGroup, predicate: Predicate) -> Tense | None:
@@ -41,9 +42,9 @@ def read_perfect(group: VerbGroup, words: Sequence[Word], times: Sequence[TimeEx
 
 def is_passing(fact: Fact, times: Sequence[TimeExpression]) -> bool:
     """Return whether something is only true for some days: "I'm working at the harbour today"."""
-    if fact.tense != "present" or fact.is_start or fact.predicate.category not in _STATES:
+    if fact.tense != "present" or fact.is_start or fact.predicate.category not in STATE_CATEGORIES:
         return False
-    return any(time.relation == "during" and time.time_span.end - time.time_span.start < _LASTING for time in times)
+    return any(time.relation == "during" and time.time_span.end - time.time_span.start < MIN_LASTING for time in times)
 
 
 def start_tense(group: VerbGroup) -> Tense | None:

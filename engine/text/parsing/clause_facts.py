@@ -8,6 +8,7 @@ from engine.text.facts.changes import find_endings
 from engine.text.facts.clauses import Tense
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.idioms import has_other_object, is_other_sense
+from engine.text.facts.tenses import MIN_LASTING, STATE_CATEGORIES
 from engine.text.facts.vocabulary import FAMILIAR_THINGS, ROLE_PREDICATES, is_possession
 from engine.text.parsing.catalog_phrases import PhraseMatch, find_conjuncts, match_phrases
 from engine.text.parsing.clauses import Clause
@@ -26,14 +27,11 @@ from engine.text.parsing.vocabulary import (
     WORK_VERBS,
 )
 from engine.text.parsing.wording import Wording, third_person
-from engine.text.time_expressions import DAY, TimeExpression
+from engine.text.time_expressions import TimeExpression
 from memql.catalog.predicates import PREDICATES, Predicate
 
-_STATES = ("attribute", "relationship", "preference")
 _NAMED_KINDS = ("name", "place", "person", "language", "employer", "street")
 _ARTICLES = frozenset(["a", "an", "the", "some", "this", "these"])
-_LASTING = 28 * DAY
-"""A state for a shorter time is a passing one."""
 _OPINIONS = frozenset(
     "amazing awesome beautiful best big cool fantastic good great huge important incredible little lovely nice perfect "
     "real special such true wonderful".split()
@@ -65,7 +63,7 @@ class ClauseReader:
             return list(self._read_plan())
         words = self._tokens if clause.verb.lower == "born" else self._words
         matches = match_phrases(self._wording.sentence, clause, words, self._referents)
-        if matches and matches[0].row.predicate.category in _STATES and self._is_unknown_name():
+        if matches and matches[0].row.predicate.category in STATE_CATEGORIES and self._is_unknown_name():
             self._subject = replace(self._subject, category="person")  # "Isla is allergic to sesame"
         if not matches or self._subject.category not in ("person", "animal", "group", "agent"):
             return list(self._read_open())
@@ -164,7 +162,7 @@ class ClauseReader:
                 "past" if is_done else ("future" if predicate.category == "event" else "past") if is_under_way else None
             )
         if clause.aspect in ("past", "used to"):
-            is_dated = self._time is not None and self._time.time_span.end - self._time.time_span.start >= _LASTING
+            is_dated = self._time is not None and self._time.time_span.end - self._time.time_span.start >= MIN_LASTING
             return "past" if is_dated and predicate.category == "attribute" and predicate.is_functional else None
         if clause.aspect == "perfect" and not clause.is_negated:
             is_always = any(child.lower in ("always", "long") for child in clause.verb.children)
@@ -212,13 +210,13 @@ class ClauseReader:
     def _is_passing(self, predicate: Predicate) -> bool:
         """Return whether a state holds only for some days: "I'm working at the harbour today"."""
         time = self._time
-        is_short = time is not None and time.time_span.end - time.time_span.start < _LASTING
-        return predicate.category in _STATES and is_short and time is not None and time.relation == "during"
+        is_short = time is not None and time.time_span.end - time.time_span.start < MIN_LASTING
+        return predicate.category in STATE_CATEGORIES and is_short and time is not None and time.relation == "during"
 
     def _read_object(self, match: PhraseMatch, head: Token, tokens: Sequence[Token]) -> tuple[Mention, Mention | None]:
         """Return an object in words, and the entity that it is."""
         row = match.row
-        is_whole = row.predicate.category not in _STATES and row.object_kind not in _NAMED_KINDS
+        is_whole = row.predicate.category not in STATE_CATEGORIES and row.object_kind not in _NAMED_KINDS
         phrase = [token for token in tokens if token.index >= match.first and (is_whole or head.covers(token))]
         if not is_whole and row.object_kind != "thing":
             end = next((child.index for child in head.find_children("prep", "acl", "relcl", "appos")), head.last + 1)
@@ -272,7 +270,7 @@ class ClauseReader:
         name = "_".join(words)
         if not name.replace("_", "").isascii() or not name.replace("_", "").isalpha():
             return
-        if name in PREDICATES and PREDICATES[name].category not in _STATES:
+        if name in PREDICATES and PREDICATES[name].category not in STATE_CATEGORIES:
             name = f"usually_{name}"
         predicate = PREDICATES.get(name) or Predicate(name, "event" if is_past else "attribute")
         is_home = name == "lives_in" and noun is not None and not self._referents.find_name(noun)
