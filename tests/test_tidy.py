@@ -40,6 +40,16 @@ IMPORTERS = {
 }
 """The packages that may import a store, a model or the parser."""
 
+CLIENT = ("memql.client", "memql.adapters")
+"""The packages of the client's own distribution. They do I/O, and can import nothing else of the layers."""
+THIRD_PARTIES_OF_CLIENT = {
+    "httpx": ("memql.client",),
+    "pydantic": ("memql.client.core.values",),
+    "pytest": ("memql.client.pytest_plugin",),
+    **dict.fromkeys(("pandas", "polars", "pyarrow"), ("memql.client.table",)),
+}
+"""The modules of the client that may import a library. An adapter may import its framework."""
+
 OUTSIDE_MEMQL = frozenset(
     "asyncio concurrent fcntl ftplib getpass glob http importlib io logging mmap multiprocessing os "
     "pathlib pickle platform queue random resource secrets select selectors shelve shutil signal smtplib socket "
@@ -84,6 +94,11 @@ def module_name(path: Path) -> str:
     return ".".join(path.relative_to(ROOT).with_suffix("").parts).removesuffix(".__init__")
 
 
+def _importer_name(path: Path) -> str:
+    """Return the name from which relative imports start: in `__init__.py`, they name modules of the package itself."""
+    return ".".join(path.relative_to(ROOT).with_suffix("").parts)
+
+
 def imported_names(tree: ast.AST, module: str) -> Iterator[str]:
     """Yield every module or name that a source imports, by statement or by call, also for its type annotations."""
     for node in ast.walk(tree):
@@ -111,7 +126,7 @@ def import_graph() -> Mapping[str, frozenset[str]]:
         return name
 
     return {
-        module: frozenset(map(find_module, imported_names(parse(path), module))) - {"", module}
+        module: frozenset(map(find_module, imported_names(parse(path), _importer_name(path)))) - {"", module}
         for module, path in paths.items()
     }
 
@@ -167,6 +182,10 @@ def folder_graphs(graph: Mapping[str, Iterable[str]]) -> dict[str, dict[str, set
 def refuse_import(module: str, name: str) -> str | None:
     """Return why a module may not import this name, or None if it may."""
     top = name.partition(".")[0]
+    if is_in(module, *CLIENT):
+        return _refuse_import_of_client(module, name)
+    if module.startswith("memql.") and is_in(name, *CLIENT):
+        return f"{module} imports {name}; memql does no I/O"
     if top in LAYERS:
         layer = module.partition(".")[0]
         return None if LAYERS.index(top) <= LAYERS.index(layer) else f"{module} imports {name}; {layer} is below {top}"
@@ -180,6 +199,16 @@ def refuse_import(module: str, name: str) -> str | None:
     if is_in(module, "engine") and top in OUTSIDE_ENGINE:
         return f"{module} imports {top}; the engine has no network interface"
     return None
+
+
+def _refuse_import_of_client(module: str, name: str) -> str | None:
+    top = name.partition(".")[0]
+    if top in LAYERS:
+        return None if is_in(name, *CLIENT) else f"{module} imports {name}; the client is installed without it"
+    is_allowed = top in sys.stdlib_module_names or is_in(
+        module, "memql.adapters", *THIRD_PARTIES_OF_CLIENT.get(top, ())
+    )
+    return None if is_allowed else f"{module} imports {top}; the client needs only httpx and Python"
 
 
 def find_side_effects(tree: ast.AST) -> Iterator[str]:
@@ -232,12 +261,13 @@ def test_modules_import_only_what_they_may() -> None:
     report(
         refuse_import(module_name(path), name)
         for path in python_files(*LAYERS)
-        for name in imported_names(parse(path), module_name(path))
+        for name in imported_names(parse(path), _importer_name(path))
     )
 
 
 def test_the_language_has_no_side_effects() -> None:
-    report(f"{path} {effect}" for path in python_files("memql") for effect in find_side_effects(parse(path)))
+    paths = (path for path in python_files("memql") if not is_in(module_name(path), *CLIENT))
+    report(f"{path} {effect}" for path in paths for effect in find_side_effects(parse(path)))
 
 
 def test_every_module_has_a_docstring() -> None:
@@ -285,6 +315,9 @@ def test_a_recursive_package_counts_as_one_module() -> None:
         ("engine.journal.journal", "from http import client"),
         ("memql.types.values", "import os.path"),
         ("memql.types.values", "import numpy"),
+        ("memql.types.values", "from memql.client import Database"),
+        ("memql.client.user", "from memql.errors import Problem"),
+        ("memql.client.user", "import orjson"),
     ],
 )
 def test_a_forbidden_import_is_found(module: str, source: str) -> None:

@@ -17,6 +17,7 @@ import orjson
 
 from engine.clock import SystemClock
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
+from memql.client.directory_users import USERS_FILE, join_users
 from memql.errors import Problem, Reason, Refusal, invalid, unavailable
 from server.cli.consolidation import show_consolidation
 from server.cluster.member_file import find_member
@@ -192,6 +193,9 @@ async def connect(
     headers = ({"x-memql-tenant": tenant_name} if tenant_name else {}) | dict(request_headers or {})
     async with AsyncExitStack() as stack:
         try:
+            # A server that was started for a program must not end with it in the middle of this command.
+            if url is None and (settings.data / USERS_FILE).exists():
+                stack.enter_context(join_users(settings.data))
             lock = await _lock_directory(settings, command) if url is None else None
         except OSError:
             hint = "check its permissions, or choose another directory with --data"

@@ -1,8 +1,12 @@
 """The command `memql serve`: serve the tenants of a data directory."""
 
+import os
+import signal
 import sys
+import threading
 from contextlib import closing, suppress
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
 import typer
@@ -25,6 +29,12 @@ def serve(
             "--demo/--no-demo", help="Import examples into the tenants `demo` and `demo-chats`, and show what to try."
         ),
     ] = False,
+    until_unused: Annotated[
+        float | None,
+        typer.Option(
+            metavar="SECONDS", min=0, help="End when no program has had the data directory open for this long."
+        ),
+    ] = None,
 ) -> None:
     """Serve GraphQL until Ctrl-C.
 
@@ -56,11 +66,16 @@ def serve(
         exit_with_problems(problems)
     if problem := find_missing_graph_engine(settings.graph_engine):
         exit_with_problems([problem])
+    if until_unused is not None and (settings.processes > 1 or settings.cluster.etcd):
+        raise typer.BadParameter(
+            "it can't be used with several processes, or in a cluster", param_hint="--until-unused"
+        )
     listener = open_listener(settings.host, settings.port)
     if isinstance(listener, Problem):
         exit_with_problems([listener])
     url = local_url(settings, *listener.getsockname()[:2])
-    with closing(listener), lock_directory(settings, "serve", url):
+    command = "serve" if until_unused is None else f"serve --until-unused {until_unused:g}"
+    with closing(listener), lock_directory(settings, command, url):
         from engine.tenant.tenant_source import check_tenant_name
         from server.cluster.member_file import join_cluster
         from server.config import log_format
@@ -109,6 +124,9 @@ def serve(
                 "Ctrl-C stops it."
             )
             sys.stdout.flush()
+            if until_unused is not None:
+                arguments = (settings.data, until_unused)
+                threading.Thread(target=_stop_when_unused, args=arguments, name="users", daemon=True).start()
             if demo:
                 from server.cli.demo import start_demo
 
@@ -128,6 +146,13 @@ def serve(
 
                 finish_maintenance(settings.data)
                 Supervisor(settings, SystemClock(), serve_in_process).run()
+
+
+def _stop_when_unused(directory: Path, seconds: float) -> None:
+    from memql.client.directory_users import wait_until_unused
+
+    wait_until_unused(directory, seconds)
+    os.kill(os.getpid(), signal.SIGTERM)
 
 
 def _describe_access(key_requirement: str | None, key_file: str) -> str:

@@ -1,7 +1,7 @@
 """Generate typed code from statement files and from files of GraphQL operations.
 
-The result depends only on the sources, on the catalog or schema, and on this release. It includes copies of files in
-`templates/`; those with asynchronous code also get a synchronous variant.
+The result depends only on the sources, on the catalog or schema, and on this release. It includes copies of the
+transport that the clients use; Python files with asynchronous code also get a synchronous variant.
 """
 
 import hashlib
@@ -92,7 +92,9 @@ def _find_augmentation_conflicts(operations: AugmentedOperations, schema: GraphQ
 
 
 def _copy_templates(names: Collection[str], language: Language) -> dict[str, str]:
-    folder = files("server.codegen") / "templates" / ("python" if language == "python" else "typescript")
+    folder = (
+        files("memql.client.core") if language == "python" else files("server.codegen") / "templates" / "typescript"
+    )
     header = _header(language, {})
     copies = {"py.typed": ""} if language == "python" else {}
     for name in names:

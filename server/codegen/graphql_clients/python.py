@@ -9,6 +9,7 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 
 from pydantic import BaseModel
 
+from memql.client.core.values import to_graphql_name
 from server.codegen.graphql_clients.model import (
     ClientModel,
     Enum,
@@ -37,7 +38,6 @@ from server.codegen.python_source import (
     string_literal,
     to_sync_module,
 )
-from server.codegen.templates.python.values import to_graphql_name
 
 TEMPLATES = ("__init__.py", "errors.py", "protocol.py", "transport.py", "values.py")
 _SCALARS = {

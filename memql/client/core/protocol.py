@@ -112,7 +112,7 @@ class Resumption:
 class Document:
     """An operation. Without a text, the client sends its ID, which the server knows from `documents.json`."""
 
-    name: str
+    name: str | None
     text: str | None
     id: str = ""
     key_paths: tuple[tuple[str, ...], ...] = ()

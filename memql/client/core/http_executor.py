@@ -6,12 +6,10 @@ import sys
 from collections.abc import AsyncGenerator, Mapping, Sequence
 from typing import Any
 
-from .errors import Problem
 from .protocol import Document, Resumption
-from .runtime import Change, Delta, KeyedRow, Row, Snapshot, StatementError, to_json
+from .runtime import PROBLEMS, Change, Delta, KeyedRow, Row, Snapshot, raise_problems, to_json
 from .transport import Transport
 
-PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }"
 RESULT = f"{{ ... on MemqlResult {{ rows }} {PROBLEMS} }}"
 QUERY = Document(
     "RunQuery",
@@ -61,20 +59,13 @@ def _variables(statement: str, parameters: Mapping[str, object]) -> dict[str, An
     return {"statement": statement, "params": to_json(parameters)}
 
 
-def _parse_result(data: Any) -> Mapping[str, Any]:
-    result: Mapping[str, Any] = data["result"]
-    if problems := result.get("problems"):
-        raise StatementError([Problem(**{name: text or "" for name, text in each.items()}) for each in problems])
-    return result
-
-
 def _parse_rows(data: Any) -> Sequence[Row]:
-    rows: Sequence[Row] = _parse_result(data)["rows"]
+    rows: Sequence[Row] = raise_problems(data["result"])["rows"]
     return rows
 
 
 def _parse_change(data: Any) -> Change[Row]:
-    result = _parse_result(data)
+    result = raise_problems(data["result"])
     if "rows" in result:
         return Snapshot(result["cursor"], _parse_keyed_rows(result["rows"]))
     added, changed = _parse_keyed_rows(result["added"]), _parse_keyed_rows(result["changed"])

@@ -18,6 +18,8 @@ Row: TypeAlias = Sequence[Any]
 """The values of a row in the order of its columns, as JSON."""
 Duration: TypeAlias = str
 """A duration in ISO 8601. Unlike a timedelta, it can have months."""
+PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }"
+"""The selection that `raise_problems` reads."""
 
 
 class StatementError(ClientError):
@@ -26,6 +28,13 @@ class StatementError(ClientError):
     def __init__(self, problems: Sequence[Problem]) -> None:
         super().__init__("\n".join(problem.rendered or str(problem) for problem in problems))
         self.problems = tuple(problems)
+
+
+def raise_problems(result: Mapping[str, Any]) -> Mapping[str, Any]:
+    """Return the result of a statement, or raise its mistakes."""
+    if problems := result.get("problems"):
+        raise StatementError([Problem(**{name: text or "" for name, text in each.items()}) for each in problems])
+    return result
 
 
 # Graph values without a declared kind

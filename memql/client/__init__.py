@@ -1,0 +1,54 @@
+"""The Python client: `memql.open` and `memql.connect`, what they return, and their errors.
+
+It needs only httpx, and nothing else of this package, so that it can be installed alone. The modules whose names end in
+`_sync` are generated from the asynchronous ones.
+"""
+
+from typing import TYPE_CHECKING
+
+from .conversation_sync import Conversation
+from .core.errors import (
+    AuthenticationError,
+    ClientError,
+    ConflictError,
+    ConnectError,
+    DisconnectedError,
+    ForbiddenError,
+    InvalidInputError,
+    InvalidResponseError,
+    LimitExceededError,
+    NotFoundError,
+    OperationError,
+    Problem,
+    ResponseTimeoutError,
+    ServerBusyError,
+    UnavailableError,
+)
+from .core.protocol import Retries
+from .core.runtime import StatementError
+from .database_sync import Database
+from .results import Added, Context, Erased, Hit, Item, Profile
+from .table import LiveTable, Table
+from .user_sync import User
+
+if TYPE_CHECKING:
+    from .conversation import AsyncConversation
+    from .database import AsyncDatabase
+    from .user import AsyncUser
+else:
+    # asyncio takes a third as long to import as all the rest.
+    def __getattr__(name: str) -> object:
+        if name not in ("AsyncConversation", "AsyncDatabase", "AsyncUser"):
+            raise AttributeError(f"module 'memql.client' has no attribute {name!r}")
+        from . import conversation, database, user
+
+        return {**vars(conversation), **vars(database), **vars(user)}[name]
+
+
+__all__ = [
+    "Added", "AsyncConversation", "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError",
+    "ConnectError", "Context", "Conversation", "Database", "DisconnectedError", "Erased", "ForbiddenError", "Hit",
+    "InvalidInputError", "InvalidResponseError", "Item", "LimitExceededError", "LiveTable", "NotFoundError",
+    "OperationError", "Problem", "Profile", "ResponseTimeoutError", "Retries", "ServerBusyError", "StatementError",
+    "Table", "UnavailableError", "User",
+]  # fmt: skip

@@ -1,0 +1,119 @@
+"""Asynchronous requests of a database and its users, whose reads see what any of them has written."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncGenerator, Awaitable, Callable
+from contextlib import aclosing
+from typing import Any, Self
+
+import httpx
+
+from .core.errors import ClientError, ConnectError, OperationError
+from .core.protocol import Document, Retries, RetryState
+from .core.transport import Transport
+from .local_server import LocalServer
+from .shared_state import SharedState
+
+_UNCONSOLIDATED_CODES = ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF")
+
+
+class AsyncConnection(Transport):
+    """A transport to the server at a URL, or to that of a directory, which is started again if it has ended."""
+
+    def __init__(
+        self,
+        server: str | LocalServer,
+        key: str | Callable[[], str | Awaitable[str]] | None = None,
+        tenant: str | None = None,
+        timeout: float = 60.0,
+        retries: Retries | None = None,
+        http: httpx.AsyncClient | None = None,
+    ) -> None:
+        self.state = state = SharedState()
+        self.local_server = server if isinstance(server, LocalServer) else None
+        self.principal: str | None = None
+        url = server if isinstance(server, str) else "http://127.0.0.1"
+        if http is None and all(_is_local(each) for each in url.split(",")):
+            http = httpx.AsyncClient(trust_env=False)  # A proxy can't reach this machine's own addresses.
+        token = (lambda: state.key) if self.local_server else key
+        super().__init__(url, token=token, tenant=tenant, timeout=timeout, retries=retries, http=http)
+
+    @property
+    def position(self) -> int:
+        return self.state.position
+
+    @position.setter
+    def position(self, position: int) -> None:
+        self.state.position = max(self.state.position, position)  # Threads may finish in any order.
+
+    @property
+    def _urls(self) -> list[str]:
+        return self.state.urls
+
+    @_urls.setter
+    def _urls(self, urls: list[str]) -> None:
+        self.state.urls = urls
+
+    @property
+    def url(self) -> str:
+        return self._urls[0].removesuffix("/graphql")
+
+    def acting_for(self, principal: str) -> Self:
+        connection = super().acting_for(principal)
+        connection.principal = principal
+        return connection
+
+    async def start(self) -> None:
+        """Find or start the server of the directory, if that has not been done."""
+        if not self.state.key:
+            await self._find_local_server()
+
+    async def aclose(self) -> None:
+        await super().aclose()
+        if self.local_server:
+            await asyncio.to_thread(self.local_server.close)
+
+    async def execute(self, document: Document, variables: dict[str, Any]) -> Any:
+        """Run an operation, and return its data."""
+        await self.start()
+        return await self._execute(document, variables, lambda data: data)
+
+    async def subscribe(self, document: Document, variables: dict[str, Any]) -> AsyncGenerator[Any, None]:
+        await self.start()
+        async with aclosing(self._subscribe(document, variables, lambda data: data)) as messages:
+            async for data in messages:
+                yield data
+
+    async def read(self, document: Document, variables: dict[str, Any]) -> Any:
+        """Run a query, and return its `result`. It includes the memories and facts of the events that were added."""
+        position = self.state.unread_events.get(self.principal)
+        if position is None:
+            return (await self.execute(document, variables))["result"]
+        wait = {"waitForMemories": True}
+        waiting = {**variables, "input": variables["input"] | wait} if "input" in variables else variables | wait
+        try:
+            data = await self.execute(document, waiting)
+        except OperationError as error:
+            if error.code not in _UNCONSOLIDATED_CODES:
+                raise
+            self.state.report([f"{error.problems[0].message}: the result covers the memories made so far"])
+            data = await self.execute(document, variables)
+        self.state.note_read(self.principal, position)
+        return data["result"]
+
+    async def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:
+        # A read that has waited for memories in vain would wait as long again with each retry.
+        is_waiting = isinstance(error, OperationError) and error.code in _UNCONSOLIDATED_CODES
+        await super()._wait_before_retry(state, error, is_repeatable and not is_waiting, url)
+        if isinstance(error, ConnectError):
+            await self._find_local_server()
+
+    async def _find_local_server(self) -> None:
+        if self.local_server:
+            address = await asyncio.to_thread(self.local_server.find)
+            self._urls, self.state.key, self._token = [f"{address.url}/graphql"], address.key, None
+
+
+def _is_local(url: str) -> bool:
+    return url.strip().startswith("http://") and httpx.URL(url.strip()).host in ("localhost", "127.0.0.1", "::1")

@@ -1,0 +1,118 @@
+# Generated from connection.py by tests/client/test_sync_modules.py. Do not edit.
+"""Synchronous requests of a database and its users, whose reads see what any of them has written."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Generator
+from contextlib import closing
+from typing import Any, Self
+
+import httpx
+
+from .core.errors import ClientError, ConnectError, OperationError
+from .core.protocol import Document, Retries, RetryState
+from .core.transport_sync import SyncTransport
+from .local_server import LocalServer
+from .shared_state import SharedState
+
+_UNCONSOLIDATED_CODES = ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF")
+
+
+class Connection(SyncTransport):
+    """A transport to the server at a URL, or to that of a directory, which is started again if it has ended."""
+
+    def __init__(
+        self,
+        server: str | LocalServer,
+        key: str | Callable[[], str] | None = None,
+        tenant: str | None = None,
+        timeout: float = 60.0,
+        retries: Retries | None = None,
+        http: httpx.Client | None = None,
+    ) -> None:
+        self.state = state = SharedState()
+        self.local_server = server if isinstance(server, LocalServer) else None
+        self.principal: str | None = None
+        url = server if isinstance(server, str) else "http://127.0.0.1"
+        if http is None and all(_is_local(each) for each in url.split(",")):
+            http = httpx.Client(trust_env=False)  # A proxy can't reach this machine's own addresses.
+        token = (lambda: state.key) if self.local_server else key
+        super().__init__(url, token=token, tenant=tenant, timeout=timeout, retries=retries, http=http)
+
+    @property
+    def position(self) -> int:
+        return self.state.position
+
+    @position.setter
+    def position(self, position: int) -> None:
+        self.state.position = max(self.state.position, position)  # Threads may finish in any order.
+
+    @property
+    def _urls(self) -> list[str]:
+        return self.state.urls
+
+    @_urls.setter
+    def _urls(self, urls: list[str]) -> None:
+        self.state.urls = urls
+
+    @property
+    def url(self) -> str:
+        return self._urls[0].removesuffix("/graphql")
+
+    def acting_for(self, principal: str) -> Self:
+        connection = super().acting_for(principal)
+        connection.principal = principal
+        return connection
+
+    def start(self) -> None:
+        """Find or start the server of the directory, if that has not been done."""
+        if not self.state.key:
+            self._find_local_server()
+
+    def close(self) -> None:
+        super().close()
+        if self.local_server:
+            self.local_server.close()
+
+    def execute(self, document: Document, variables: dict[str, Any]) -> Any:
+        """Run an operation, and return its data."""
+        self.start()
+        return self._execute(document, variables, lambda data: data)
+
+    def subscribe(self, document: Document, variables: dict[str, Any]) -> Generator[Any, None, None]:
+        self.start()
+        with closing(self._subscribe(document, variables, lambda data: data)) as messages:
+            yield from messages
+
+    def read(self, document: Document, variables: dict[str, Any]) -> Any:
+        """Run a query, and return its `result`. It includes the memories and facts of the events that were added."""
+        position = self.state.unread_events.get(self.principal)
+        if position is None:
+            return (self.execute(document, variables))["result"]
+        wait = {"waitForMemories": True}
+        waiting = {**variables, "input": variables["input"] | wait} if "input" in variables else variables | wait
+        try:
+            data = self.execute(document, waiting)
+        except OperationError as error:
+            if error.code not in _UNCONSOLIDATED_CODES:
+                raise
+            self.state.report([f"{error.problems[0].message}: the result covers the memories made so far"])
+            data = self.execute(document, variables)
+        self.state.note_read(self.principal, position)
+        return data["result"]
+
+    def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:
+        # A read that has waited for memories in vain would wait as long again with each retry.
+        is_waiting = isinstance(error, OperationError) and error.code in _UNCONSOLIDATED_CODES
+        super()._wait_before_retry(state, error, is_repeatable and not is_waiting, url)
+        if isinstance(error, ConnectError):
+            self._find_local_server()
+
+    def _find_local_server(self) -> None:
+        if self.local_server:
+            address = self.local_server.find()
+            self._urls, self.state.key, self._token = [f"{address.url}/graphql"], address.key, None
+
+
+def _is_local(url: str) -> bool:
+    return url.strip().startswith("http://") and httpx.URL(url.strip()).host in ("localhost", "127.0.0.1", "::1")

@@ -1,0 +1,125 @@
+# Generated from conversation.py by tests/client/test_sync_modules.py. Do not edit.
+"""Synchronous access to the messages of one conversation."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from . import operations
+from .connection_sync import Connection
+from .core.errors import ConflictError, NotFoundError
+from .event_batches import split_batches, without_recorded
+from .event_keys import assign_keys
+from .messages import Messages, read_messages
+from .results import Added, Item
+from .variables import Lifetime, to_expiry, without_none
+
+PAGE_SIZE = 200
+COMPARED_EVENTS = 999
+"""The last events with which added messages are compared."""
+
+
+class Conversation:
+    """The messages that a user has exchanged under one key, in their order. `User.conversation` returns it."""
+
+    def __init__(self, connection: Connection, key: str, user_name: str | None) -> None:
+        self.key = key
+        self._connection = connection
+        self._user_name = user_name
+
+    def __repr__(self) -> str:
+        return f"<conversation {self.key!r} of {self._connection.principal!r}>"
+
+    def add(
+        self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
+    ) -> Added:
+        """Record those of the messages that are new, without the system's. `User.add` has the details."""
+        given = read_messages(messages)
+        spoken = [message for message in given if message.role != "system"]
+        if not spoken:
+            return Added((), 0, len(given))
+        first_key, last_keys = self._read_keys(min(len(spoken), COMPARED_EVENTS))
+        common = without_none(metadata=metadata, validTo=to_expiry(expires))
+        recorded = set(last_keys)
+        events = [
+            {**message.to_event(self._user_name), **common, "externalKey": key}
+            for message, key in zip(spoken, assign_keys(spoken, first_key, last_keys), strict=True)
+            if key not in recorded
+        ]
+        ids = self._record(events)
+        return Added(ids, len(spoken) - len(ids), len(given) - len(spoken))
+
+    def append(
+        self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
+    ) -> tuple[str, ...]:
+        """Record all of the messages, even if they repeat earlier ones, for an exact transcript. Return their IDs."""
+        common = without_none(metadata=metadata, validTo=to_expiry(expires))
+        return self._record([message.to_event(self._user_name) | common for message in read_messages(messages)])
+
+    def events(self, last: int | None = None) -> list[Item]:
+        """Return all events, or the last ones, the oldest first. A conversation that does not exist has none."""
+        events: list[Item] = []
+        cursor = None
+        while last is None or len(events) < last:
+            count = PAGE_SIZE if last is None else min(PAGE_SIZE, last - len(events))
+            variables = {"stream": {"key": self.key}, "last": count, "before": cursor}
+            try:
+                page = (self._connection.execute(operations.EVENTS, variables))["result"]
+            except NotFoundError:
+                return []
+            events[:0] = map(Item.parse, page["nodes"])
+            if not page["pageInfo"]["hasPreviousPage"]:
+                break
+            cursor = page["pageInfo"]["startCursor"]
+        return events
+
+    def messages(self, last: int | None = None) -> list[dict[str, Any]]:
+        """Return all messages, or the last ones, as they were added; objects of SDKs as dicts."""
+        return [event.message for event in self.events(last)]
+
+    def pop(self) -> dict[str, Any] | None:
+        """Forget the last message, with what was derived from it. Return it, or None if there is none."""
+        while events := self.events(last=1):
+            try:
+                self._connection.execute(operations.FORGET, {"input": {"id": events[0].id}})
+            except ConflictError as error:
+                if error.code != "RETIRED":  # Else somebody has been faster.
+                    raise
+            else:
+                return events[0].message
+        return None
+
+    def clear(self) -> None:
+        """Forget all messages, with what was derived from them. The key can then be used again."""
+        try:
+            self._connection.execute(operations.FORGET, {"input": {"kind": "Stream", "key": self.key}})
+        except (NotFoundError, ConflictError) as error:
+            if error.code not in ("NOT_FOUND", "RETIRED"):
+                raise
+
+    def _read_keys(self, count: int) -> tuple[str | None, list[str | None]]:
+        """Return the external keys of the first event and of the last ones."""
+        try:
+            data = self._connection.execute(operations.EVENT_KEYS, {"stream": {"key": self.key}, "last": count})
+        except NotFoundError:
+            return None, []
+        first, last = ([node["externalKey"] for node in data[name]["nodes"]] for name in ("first", "last"))
+        return next(iter(first), None), last
+
+    def _record(self, events: Sequence[Mapping[str, Any]]) -> tuple[str, ...]:
+        """Record events, and return the IDs of those that are new."""
+        return tuple([id_ for batch in split_batches(events) for id_ in self._record_batch(batch)])
+
+    def _record_batch(self, events: Sequence[Mapping[str, Any]]) -> list[str]:
+        while events:
+            variables = {"input": {"stream": {"key": self.key}, "events": events}}
+            try:
+                receipt = (self._connection.execute(operations.RECORD_EVENTS, variables))["result"]
+            except ConflictError as error:
+                events = without_recorded(events, error)
+            else:
+                self._connection.state.note_events(self._connection.principal, receipt["position"])
+                unchanged = set(receipt["unchangedIds"])
+                return [id_ for id_ in dict.fromkeys(receipt["ids"]) if id_ not in unchanged]
+        return []

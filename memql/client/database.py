@@ -1,0 +1,91 @@
+"""Asynchronous access to a tenant: where a program begins."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Self
+
+import httpx
+
+from .connection import AsyncConnection
+from .core.protocol import Retries
+from .local_server import LocalServer
+from .queries import AsyncQueries
+from .user import AsyncUser
+
+
+class AsyncDatabase(AsyncQueries):
+    """One tenant of a server, with the rights of a key. Close it at the end, or use it in a `with` statement."""
+
+    @classmethod
+    def open(
+        cls,
+        path: str | os.PathLike[str] | None = None,
+        *,
+        tenant: str | None = None,
+        settings: Mapping[str, object] | None = None,
+        program: Sequence[str] | None = None,
+        timeout: float = 60.0,
+    ) -> Self:
+        """Use the data directory at `path`, or a temporary one. If it has no server, one is started, which ends with
+        the last program that uses it.
+
+        That server gets `settings`, such as `{"embedder": "none"}`. `program` is the command that starts `memql`; by
+        default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
+        """
+        connection = AsyncConnection(LocalServer(path, settings, program=program), tenant=tenant, timeout=timeout)
+        # sync only: connection.start()
+        return cls(connection)
+
+    @classmethod
+    def connect(
+        cls,
+        url: str,
+        *,
+        key: str | Callable[[], str | Awaitable[str]] | None = None,
+        tenant: str | None = None,
+        timeout: float = 60.0,
+        retries: Retries | None = None,
+        http: httpx.AsyncClient | None = None,
+    ) -> Self:
+        """Use the server at `url`, or the nodes of a cluster, separated by commas. Nothing is sent yet.
+
+        `key` is an API key or a token, or a function that returns one; by default the variable MEMQL_KEY. `timeout` is
+        in seconds. An `http` client of your own can have further headers, certificates or a proxy.
+        """
+        key = os.environ.get("MEMQL_KEY", "").strip() or None if key is None else key
+        return cls(AsyncConnection(url, key, tenant, timeout, retries, http))
+
+    def user(self, id: str, name: str | None = None) -> AsyncUser:
+        """Return the memory of a user or an agent, who needs no registration. `name` is what facts call them: "Ann is
+        allergic to peanuts" instead of "The user is …". This sends no request."""
+        if not id or id != id.strip() or not id.isprintable():
+            raise ValueError(f"{id!r} can't be the ID of a user: use printable characters, without spaces at the ends")
+        return AsyncUser(self._connection, id, name)
+
+    @property
+    def url(self) -> str:
+        """The address of the server, and of its web console."""
+        return self._connection.url
+
+    @property
+    def path(self) -> Path | None:
+        """The data directory, if it was opened."""
+        server = self._connection.local_server
+        return server.directory if server else None
+
+    async def aclose(self) -> None:
+        """Close the connections. If this was the last user of a server that was started for it, wait for its end."""
+        await self._connection.aclose()
+
+    async def __aenter__(self) -> Self:
+        await self._connection.start()
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.aclose()
+
+    def __repr__(self) -> str:
+        return f"<MemQL at {self.path or self.url}>"

@@ -1,0 +1,234 @@
+"""Use the server of a data directory, or start one that ends with its last user.
+
+Each user holds a shared lock on the file `users.lock`, which the operating system releases however the user ends. The
+server takes the exclusive lock as soon as it can, and keeps it until it has ended. So a new user either keeps the
+server running, or waits until it is gone and starts the next one.
+"""
+
+from __future__ import annotations
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import weakref
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import BinaryIO
+
+import httpx
+
+from .core.errors import GraphqlError, UnavailableError
+from .directory_users import has_users, join_users, try_lock
+
+START_SECONDS = 120.0
+"""Time for a server to start, the first time on a busy machine."""
+STOP_SECONDS = 60.0
+"""Time for which the last user waits until the server has ended."""
+BUSY_SECONDS = 10.0
+"""Time to wait for a command that has opened the directory for itself, such as `memql search` without a server."""
+LOG_FILE, LOG_CHARACTERS = "server.log", 2_000
+_POLL_SECONDS = 0.02
+_STOPPING_COMMAND = "memql serve --until-unused 0"
+"""How the lock of the directory names a server that ends with its last user."""
+_SETTINGS = {
+    "host": "127.0.0.1",
+    "port": 0,
+    "processes": 1,
+    "log_level": "warning",
+    # Nobody sees this server start, so nobody would expect that other accounts of the machine can read its data.
+    "auth.local": False,
+    "requests.cost_per_minute": 0,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Address:
+    url: str
+    key: str = field(repr=False)
+    """The administrator's key."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Holder:
+    """The process that has locked a data directory. Only a server has a URL."""
+
+    pid: int = 0
+    command: str = "just started"
+    url: str = ""
+
+
+class LocalServer:
+    """This program's use of the server of a directory; of a temporary one if `directory` is None. Thread-safe.
+
+    If it has to start the server, that gets `settings`, and stays for `linger` seconds after its last user. `program`
+    is the command that starts `memql`.
+    """
+
+    def __init__(
+        self,
+        directory: str | os.PathLike[str] | None = None,
+        settings: Mapping[str, object] | None = None,
+        *,
+        program: Sequence[str] | None = None,
+        linger: float = 0,
+    ) -> None:
+        if sys.platform == "win32":
+            hint = "run this program in WSL 2, or start a server there and use memql.connect(url)"
+            raise _refuse("PLATFORM_UNSUPPORTED", "the server does not run on Windows", hint)
+        self.directory = Path(directory or tempfile.mkdtemp(prefix="memql-")).expanduser().absolute()
+        self._settings = {**_SETTINGS, **(settings or {})}
+        self._program = program
+        self._linger = linger
+        self._mutex = threading.Lock()
+        self._user_locks: list[BinaryIO] = []
+        self._finalizer = weakref.finalize(self, _leave, self.directory, self._user_locks, os.getpid(), not directory)
+
+    def find(self, *, start: bool = True) -> Address:
+        """Return the address of the server, once it responds. Start one if none is running, unless `start` is false.
+        Raise `UnavailableError` if that fails."""
+        with self._mutex:
+            if not self._finalizer.alive:
+                raise RuntimeError(f"{self.directory} has been closed; open it again")
+            try:
+                if not self._user_locks:
+                    self.directory.mkdir(0o700, parents=True, exist_ok=True)
+                    self._user_locks.append(join_users(self.directory))
+                if not start:
+                    return self._read_address(_find_holder(self.directory) or _Holder())
+                with _one_starter(self.directory):
+                    return self._find_or_start()
+            except OSError as error:
+                message = f"{error.filename or self.directory} can't be used: {error.strerror}"
+                raise _refuse("DATA_UNUSABLE", message, "check the path and its permissions") from None
+
+    def close(self) -> None:
+        """Stop using the server. The last user waits until it has ended, so that the files can be copied or deleted."""
+        self._finalizer()
+
+    def _find_or_start(self) -> Address:
+        deadline = time.monotonic() + BUSY_SECONDS
+        while (holder := _find_holder(self.directory)) and not holder.url and time.monotonic() < deadline:
+            time.sleep(_POLL_SECONDS)
+        if holder and not holder.url:
+            message = f"{self.directory} is in use by process {holder.pid} ({holder.command})"
+            raise _refuse("DATA_LOCKED", message, "wait until it ends; only a server shares the directory")
+        if holder and _responds(holder.url):
+            return self._read_address(holder)
+        # A server that doesn't respond is about to end.
+        deadline = time.monotonic() + STOP_SECONDS
+        while holder and _find_holder(self.directory) == holder and time.monotonic() < deadline:
+            time.sleep(_POLL_SECONDS)
+        return self._read_address(self._start())
+
+    def _start(self) -> _Holder:
+        settings = (f"--set={name}={_format_setting(value)}" for name, value in self._settings.items())
+        command = [*(self._program or find_program()), "serve", f"--data={self.directory}", *settings]
+        previous = _read_holder(self.directory)
+        with (self.directory / LOG_FILE).open("a+", errors="replace") as log:
+            log_start = log.tell()
+            # In a session of its own, it doesn't get the signals for this program, such as that of Ctrl-C.
+            process = subprocess.Popen(
+                [*command, f"--until-unused={self._linger}"],
+                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=log, start_new_session=True,
+            )  # fmt: skip
+            threading.Thread(target=process.wait, name="memql server", daemon=True).start()
+            deadline = time.monotonic() + START_SECONDS
+            while process.returncode is None and time.monotonic() < deadline:
+                # To test the lock now could make the server find it taken.
+                holder = _read_holder(self.directory)
+                if holder != previous and holder.url and _responds(holder.url):
+                    return holder
+                time.sleep(_POLL_SECONDS)
+            process.kill()
+            # Somebody may have started one at the same time, in another way.
+            if (other := _find_holder(self.directory)) and other.url and _responds(other.url):
+                return other
+            log.seek(log_start)
+            output = log.read()[-LOG_CHARACTERS:].strip() or "it printed nothing"
+        raise _refuse("SERVER_NOT_STARTED", f"the server did not start: {output}", f"its log is {log.name}")
+
+    def _read_address(self, holder: _Holder) -> Address:
+        if not holder.url:
+            raise _refuse("UNREACHABLE", f"no server is running for {self.directory}", "start one with `memql serve`")
+        return Address(holder.url, (self.directory / "admin.key").read_text("utf-8-sig").strip())
+
+
+def find_program() -> list[str]:
+    """Return the command that starts `memql`: that of this installation, or else the one on PATH."""
+    if (Path(__file__).parents[2] / "server" / "cli" / "serve.py").exists():
+        return [sys.executable, "-P", "-m", "server.cli"]
+    if program := shutil.which("memql"):
+        return [program]
+    hint = "install the full package beside it, with pipx or `uv tool`, or use memql.connect(url)"
+    raise _refuse("SERVER_MISSING", "only the client is installed, and there is no `memql` on PATH", hint)
+
+
+def _format_setting(value: object) -> str:
+    return str(value).lower() if isinstance(value, bool) else str(value)
+
+
+def _responds(url: str) -> bool:
+    """Wait for a response of a server. It accepts connections before it is ready."""
+    try:
+        # Nothing is sent that needs protection, and loading certificates takes longer than the request.
+        httpx.get(f"{url}/livez", timeout=START_SECONDS, trust_env=False, verify=False)
+    except httpx.HTTPError:
+        return False
+    return True
+
+
+@contextmanager
+def _one_starter(directory: Path) -> Iterator[None]:
+    """Let one program at a time look for the server, so that two don't both start one."""
+    handle = os.open(directory, os.O_RDONLY)
+    try:
+        while not try_lock(handle, is_exclusive=True):
+            time.sleep(_POLL_SECONDS)
+        yield
+    finally:
+        os.close(handle)
+
+
+def _find_holder(directory: Path) -> _Holder | None:
+    """Return the process that has locked the directory. The text of the lock file is valid only while one has."""
+    with suppress(FileNotFoundError), (directory / "lock").open("rb") as file:
+        if not try_lock(file.fileno(), is_exclusive=False):
+            return _read_holder(directory)
+    return None
+
+
+def _read_holder(directory: Path) -> _Holder:
+    try:
+        holder = json.loads((directory / "lock").read_bytes())
+        return _Holder(holder["pid"], holder["command"], holder["url"])
+    except (FileNotFoundError, ValueError, KeyError, TypeError):
+        return _Holder()
+
+
+def _leave(directory: Path, user_locks: Sequence[BinaryIO], pid: int, is_temporary: bool) -> None:
+    for lock in user_locks:
+        lock.close()
+    if os.getpid() != pid:  # A forked process shares the lock, and the directory is not its own.
+        return
+    deadline = time.monotonic() + STOP_SECONDS
+    while user_locks and _is_stopping(directory) and time.monotonic() < deadline:
+        time.sleep(_POLL_SECONDS)
+    if is_temporary and not _find_holder(directory):
+        shutil.rmtree(directory, ignore_errors=True)
+
+
+def _is_stopping(directory: Path) -> bool:
+    holder = _find_holder(directory)
+    return holder is not None and holder.command == _STOPPING_COMMAND and not has_users(directory)
+
+
+def _refuse(code: str, message: str, hint: str) -> UnavailableError:
+    problem = {"code": code, "message": message, "hint": hint}
+    return UnavailableError([GraphqlError(message, code, extensions={"problems": [problem]})], 503)

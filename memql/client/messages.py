@@ -1,0 +1,169 @@
+"""Read messages as OpenAI, Anthropic, LangChain and Gemini have them, and convert them to events."""
+
+from __future__ import annotations
+
+import base64
+import dataclasses
+import hashlib
+import json
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import date, datetime, time
+from typing import Any, TypeAlias
+
+from .variables import to_variable
+
+Messages: TypeAlias = str | Mapping[str, Any] | Iterable[Any] | object
+"""A text, a message, or a list of them. A message is a dict, a pair of role and text, or an object of an SDK."""
+
+_ROLES = {
+    "human": "user", "ai": "assistant", "model": "assistant", "function": "tool", "developer": "system",
+    "AIMessageChunk": "assistant", "HumanMessageChunk": "user",
+}  # fmt: skip
+_TEXT_PARTS = (None, "text", "input_text", "output_text", "refusal")
+_CALL_IDS = ("id", "call_id", "tool_call_id", "tool_use_id")
+_UNPRINTABLE = re.compile(r"\x1b\[[0-?]*[ -/]*[@-~]|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
+"""Colour codes and control characters, which texts may not have. The payload keeps them."""
+
+
+@dataclass(frozen=True, slots=True)
+class Message:
+    """What MemQL needs to know of a message. `original` is all of it."""
+
+    role: str
+    text: str
+    author: str | None
+    id: str | None
+    time: str | None
+    call_ids: tuple[str, ...]
+    """The IDs of the tool calls that it makes or answers."""
+    original: Mapping[str, Any]
+
+    @property
+    def digest(self) -> str:
+        """Identifies the message in each of its forms, such as the object of a response and a dict made from it."""
+        return hash_values(self.role, self.text, self.author, self.id, self.time, self.call_ids)
+
+    def to_event(self, user_name: str | None) -> dict[str, Any]:
+        """Return an `EventInput`. Only what people and assistants say becomes a memory."""
+        event: dict[str, Any] = {"content": self.text, "role": self.role}
+        if author := self.author or (user_name if self.role == "user" else None):
+            event["author"] = author
+        if self.time:
+            event["occurredAt"] = self.time
+        if not self.text or self.role in ("tool", "system"):
+            event["consolidate"] = False
+        if not self.text or self.original != {"role": self.role, "content": self.text}:
+            event["payload"] = to_payload(self.original)
+        return event
+
+
+def read_messages(messages: Messages) -> list[Message]:
+    """Raise `TypeError` or `ValueError`, with the number of the message, if one can't be read."""
+    is_single = isinstance(messages, str | bytes | Mapping) or hasattr(messages, "model_dump") or _is_pair(messages)
+    entries = messages if isinstance(messages, Iterable) and not is_single else [messages]
+    return [_read_message(_to_fields(entry, index), index) for index, entry in enumerate(entries)]
+
+
+def hash_values(*values: object) -> str:
+    return hashlib.sha256(json.dumps(values, separators=(",", ":")).encode()).hexdigest()[:20]
+
+
+def to_payload(value: object) -> str:
+    """Return JSON in ASCII, in which any character and any number is valid text."""
+    return json.dumps(value, separators=(",", ":"), default=_to_plain)
+
+
+def _is_pair(value: object) -> bool:
+    """Return whether this is LangChain's short form of a message, such as `("human", "Hello")`."""
+    roles = ("user", "assistant", "tool", "system", *_ROLES)
+    return isinstance(value, tuple) and len(value) == 2 and value[0] in roles
+
+
+def _to_fields(entry: Any, index: int) -> Mapping[str, Any]:
+    if isinstance(entry, str):
+        return {"role": "user", "content": entry}
+    if _is_pair(entry):
+        return {"role": entry[0], "content": entry[1]}
+    if isinstance(entry, Mapping) or hasattr(entry, "model_dump") or dataclasses.is_dataclass(entry):
+        fields: Mapping[str, Any] = json.loads(to_payload(entry))
+        return fields
+    example = '{"role": "user", "content": "Hello"}'
+    raise TypeError(f"messages[{index}] is a {type(entry).__name__}; pass a text, or a message such as {example}")
+
+
+def _to_plain(value: Any) -> Any:
+    if hasattr(value, "model_dump"):
+        return value.model_dump(exclude_none=True)
+    if dataclasses.is_dataclass(value):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(value)}
+    if isinstance(value, Mapping):
+        return dict(value)
+    if isinstance(value, bytes):
+        return base64.b64encode(value).decode()
+    if isinstance(value, date | time):
+        return value.isoformat()
+    if isinstance(value, Iterable):
+        return list(value)
+    return str(value)  # Such as the URL of an image, or a UUID.
+
+
+def _read_message(original: Mapping[str, Any], index: int) -> Message:
+    # LangChain's `messages_to_dict` nests the fields.
+    fields = {**original, **original["data"]} if isinstance(original.get("data"), dict) else original
+    content = fields.get("content", fields.get("parts", fields.get("output")))
+    parts: list[Any] = content if isinstance(content, list) else [content]
+    role = _read_role(fields, parts, index)
+    results = [part.get("content") for part in parts if _is_tool_result(part)] if role == "tool" else []
+    text = _UNPRINTABLE.sub("", _read_text([*parts, *results, fields.get("refusal")]))
+    calls = [*(fields.get("tool_calls") or ()), *parts, {**fields, "id": None}]
+    call_ids = {str(call[name]) for call in calls if isinstance(call, dict) for name in _CALL_IDS if call.get(name)}
+    author = None if role == "tool" else fields.get("author") or fields.get("name")
+    return Message(
+        role,
+        text if text.strip() else "",
+        author if isinstance(author, str) else None,
+        str(fields["id"]) if fields.get("id") else None,
+        _read_time(fields.get("time"), index),
+        tuple(sorted(call_ids)),
+        original,
+    )
+
+
+def _read_role(fields: Mapping[str, Any], parts: Sequence[Any], index: int) -> str:
+    role, kind = fields.get("role"), fields.get("type")
+    # Anthropic and Gemini send the results of tools in the name of the user.
+    if parts and all(_is_tool_result(part) for part in parts):
+        return "tool"
+    if isinstance(role, str) and role.strip():
+        return _ROLES.get(role, role)
+    if isinstance(kind, str):
+        # Any other type is an item of OpenAI's Responses API, such as `function_call` or `reasoning`.
+        return _ROLES.get(kind, kind) if kind in (*_ROLES, "system") else "tool"
+    raise ValueError(f"messages[{index}] has no `role`; add one, such as `user` or `assistant`")
+
+
+def _is_tool_result(part: Any) -> bool:
+    return isinstance(part, dict) and (part.get("type") == "tool_result" or bool(part.get("function_response")))
+
+
+def _read_text(part: Any) -> str:
+    """Return the words of a content part; nothing for an image, a tool call or a model's reasoning."""
+    if isinstance(part, str):
+        return part
+    if isinstance(part, list):
+        return "\n".join(filter(None, map(_read_text, part)))
+    if not isinstance(part, dict) or part.get("thought"):
+        return ""
+    return _read_text(part.get("text") or part.get("refusal")) if part.get("type") in _TEXT_PARTS else ""
+
+
+def _read_time(value: Any, index: int) -> str | None:
+    if value is None:
+        return None
+    try:
+        return str(to_variable(datetime.fromisoformat(value)))
+    except (TypeError, ValueError):
+        problem = f"messages[{index}].time is {value!r}"
+        raise ValueError(f"{problem}; pass a time with its zone, such as 2026-05-02T09:00:00+02:00") from None

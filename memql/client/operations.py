@@ -1,0 +1,100 @@
+"""The GraphQL operations of the client. The only field of each is called `result`.
+
+No mutation selects its errors, so the transport raises them.
+"""
+
+from __future__ import annotations
+
+from .core.protocol import Document, Resumption
+from .core.runtime import PROBLEMS
+
+_VERSION = "id kind version validFrom validTo recordedAt retiredAt properties"
+_ITEM = f"{_VERSION} ... on Event {{ stream {{ externalKey }} }}"
+_SOURCED = f"{_ITEM} sources {{ {_ITEM} }}"
+_HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} sources {{ {_ITEM} }} facts {{ {_VERSION} }}"
+_PROFILE = f"text sections {{ title lines {{ fact {{ {_VERSION} }} }} }}"
+_PAGE = "pageInfo { hasNextPage endCursor }"
+_TABLE = "columns { name type } rows notices"
+_WAIT = "$waitForMemories: Boolean! = false"
+
+
+def _query(name: str, variables: str, field: str) -> Document:
+    return Document(name, f"query {name}({variables}) {{ result: {field} }}")
+
+
+def _mutation(field: str, selection: str) -> Document:
+    name = field[0].upper() + field[1:]
+    text = f"mutation {name}($input: {name}Input!) {{ result: {field}(input: $input) {{ {selection} }} }}"
+    return Document(name, text, key_paths=(("input", "idempotencyKey"),))
+
+
+def _list(field: str, selection: str) -> Document:
+    return _query(
+        field.capitalize(),
+        f"$where: ItemFilter, $first: Int!, $after: String, $orderBy: [ItemOrder!], {_WAIT}",
+        f"{field}(where: $where, first: $first, after: $after, orderBy: $orderBy, waitForMemories: $waitForMemories) "
+        f"{{ nodes {{ {selection} }} {_PAGE} }}",
+    )
+
+
+MEMORIES = _list("memories", _SOURCED)
+FACTS = _list("facts", _SOURCED)
+STREAMS = _list("streams", _VERSION)
+EVENTS = _query(
+    "Events",
+    "$stream: ItemReference!, $last: Int!, $before: String",
+    "events(stream: $stream, last: $last, before: $before) "
+    f"{{ nodes {{ {_ITEM} }} pageInfo {{ hasPreviousPage startCursor }} }}",
+)
+EVENT_KEYS = Document(
+    "EventKeys",
+    """query EventKeys($stream: ItemReference!, $last: Int!) {
+    first: events(stream: $stream, first: 1) { nodes { externalKey } }
+    last: events(stream: $stream, last: $last) { nodes { externalKey } }
+}""",
+)
+ITEM = _query("Item", "$id: ID, $key: String, $kind: String", f"item(id: $id, key: $key, kind: $kind) {{ {_SOURCED} }}")
+HISTORY = _query(
+    "History",
+    "$id: ID!",
+    f"node(id: $id) {{ ... on Item {{ history {{ {_VERSION} provenance {{ actor reason }} }} }} }}",
+)
+SEARCH = _query(
+    "Search",
+    "$input: SearchInput!, $first: Int!",
+    f"search(input: $input, first: $first) {{ notices edges {{ {_HIT} }} }}",
+)
+CONTEXT = _query(
+    "Context",
+    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
+    "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) "
+    f"{{ text tokens omittedCount notices hits {{ {_HIT} }} profile {{ {_PROFILE} }} }}",
+)
+PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
+QUERY = _query(
+    "Query",
+    f"$query: String!, $params: JSON, {_WAIT}",
+    "memql(query: $query, params: $params, waitForMemories: $waitForMemories) "
+    f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}",
+)
+
+RECORD_EVENTS = _mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }")
+REMEMBER = _mutation("remember", f"... on RememberPayload {{ memory {{ {_VERSION} }} }}")
+CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
+FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
+ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }")
+WRITE = _mutation("memqlWrite", f"... on MemqlResult {{ {_TABLE} }} {PROBLEMS}")
+
+LIVE = Document(
+    "Live",
+    f"""subscription Live($query: String!, $params: JSON, $after: String) {{
+    result: memqlLive(query: $query, params: $params, after: $after) {{
+        __typename
+        ... on LiveSnapshot {{ cursor columns {{ name type }} notices rows {{ key row place }} }}
+        ... on LiveDelta {{ cursor added {{ key row place }} changed {{ key row place }} removed }}
+        ... on ResumeAfter {{ after }}
+        {PROBLEMS}
+    }}
+}}""",
+    resumption=Resumption("after", "result", "ResumeAfter"),
+)

@@ -1,0 +1,64 @@
+"""Asynchronous statements in MemQL and operations in GraphQL, with the rights of a key or of one of its users."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import AsyncGenerator, Mapping
+from contextlib import aclosing
+from typing import Any
+
+from . import operations
+from .connection import AsyncConnection
+from .core.protocol import Document
+from .core.runtime import raise_problems, to_json
+from .table import LiveTable, Table
+from .variables import to_variable
+
+_LIVE = re.compile(r"(?:\s|//[^\n]*\n|/\*.*?\*/)*+LIVE\b", re.IGNORECASE | re.DOTALL)
+
+
+class AsyncQueries:
+    """What a database and its users have in common. Pass users' text as parameters, never as part of a statement."""
+
+    def __init__(self, connection: AsyncConnection) -> None:
+        self._connection = connection
+
+    async def query(self, text: str, /, **parameters: object) -> Table:
+        """Run a MemQL query. Raise `StatementError`, which shows the place, if it has a mistake.
+
+        >>> db.query("MATCH (f:Fact {predicate: $name}) RETURN f.text", name="works_at").to_pandas()
+        """
+        result = await self._connection.read(operations.QUERY, {"query": text, "params": to_json(parameters)})
+        return Table.parse(raise_problems(result))
+
+    async def execute(self, text: str, /, **parameters: object) -> Table:
+        """Run a MemQL statement that writes, such as REMEMBER, LINK or FORGET. It takes effect once."""
+        variables = {"input": {"statement": text, "params": to_json(parameters)}}
+        return Table.parse(raise_problems(await self._connection.read(operations.WRITE, variables)))
+
+    async def live(self, text: str, /, **parameters: object) -> AsyncGenerator[LiveTable, None]:
+        """Yield the rows of a MemQL query, and again whenever they change. It resumes after a lost connection.
+
+        >>> for table in db.live("MATCH (f:Fact) RETURN f.text AS text"):
+        ...     print(table.added)
+        """
+        variables = {"query": text if _LIVE.match(text) else f"LIVE {text}", "params": to_json(parameters)}
+        table = LiveTable({}, {}, {}, ())
+        async with aclosing(self._connection.subscribe(operations.LIVE, variables)) as messages:
+            async for data in messages:
+                table = table.apply(raise_problems(data["result"]))
+                yield table
+
+    async def graphql(self, text: str, variables: Mapping[str, Any] | None = None) -> dict[str, Any]:
+        """Run a GraphQL query or mutation, and return its data. A mutation is not repeated if its response is lost.
+
+        >>> db.graphql("{ tasks { nodes { title status } } }")["tasks"]["nodes"]
+        """
+        document = Document(None, text, is_repeatable="mutation" not in text)
+        data: dict[str, Any] = await self._connection.execute(document, to_variable(variables or {}))
+        return data
+
+    def subscribe(self, text: str, variables: Mapping[str, Any] | None = None) -> AsyncGenerator[dict[str, Any], None]:
+        """Yield the data of each message of a GraphQL subscription. Raise `DisconnectedError` if the connection is
+        lost; pass the last cursor as `after` to go on."""
+        return self._connection.subscribe(Document(None, text), to_variable(variables or {}))

@@ -1,0 +1,193 @@
+"""What the client returns: items, hits, contexts and profiles."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any
+
+_TEXT_PROPERTIES = ("text", "content", "title", "name")
+
+
+@dataclass(frozen=True, slots=True)
+class Item:
+    """One version of a memory, fact, event or any other item. `str(item)` is its text."""
+
+    id: str
+    kind: str
+    """Such as Memory, Fact or Event."""
+    text: str
+    version: int = field(repr=False)
+    valid_from: datetime = field(repr=False)
+    """From when it is true; for an event, when it happened."""
+    valid_to: datetime | None = field(repr=False)
+    recorded_at: datetime = field(repr=False)
+    retired_at: datetime | None = field(repr=False)
+    """When this version was replaced or forgotten."""
+    properties: Mapping[str, Any] = field(repr=False, hash=False)
+    """All properties, by their names in MemQL, such as `predicate` of a fact."""
+    conversation: str | None = field(default=None, repr=False)
+    """The key of an event's conversation."""
+    sources: tuple[Item, ...] = field(default=(), repr=False)
+    """The events that it was derived from. Only `memories`, `facts` and `get` load them."""
+    actor: str | None = field(default=None, repr=False)
+    """Who wrote this version. Only `history` loads it, and the reason."""
+    reason: str | None = field(default=None, repr=False)
+
+    @classmethod
+    def parse(cls, node: Mapping[str, Any]) -> Item:
+        properties, provenance = node["properties"], node.get("provenance") or {}
+        return cls(
+            node["id"],
+            node["kind"],
+            next((str(properties[name]) for name in _TEXT_PROPERTIES if properties.get(name)), ""),
+            node["version"],
+            datetime.fromisoformat(node["validFrom"]),
+            node["validTo"] and datetime.fromisoformat(node["validTo"]),
+            datetime.fromisoformat(node["recordedAt"]),
+            node["retiredAt"] and datetime.fromisoformat(node["retiredAt"]),
+            properties,
+            (node.get("stream") or {}).get("externalKey"),
+            tuple(map(cls.parse, node.get("sources", ()))),
+            provenance.get("actor"),
+            provenance.get("reason"),
+        )
+
+    @property
+    def key(self) -> str | None:
+        return self.properties.get("external_key")
+
+    @property
+    def author(self) -> str | None:
+        return self.properties.get("author")
+
+    @property
+    def role(self) -> str | None:
+        return self.properties.get("role")
+
+    @property
+    def metadata(self) -> Mapping[str, Any]:
+        return self.properties.get("metadata") or {}
+
+    @property
+    def payload(self) -> Any:
+        """The value that was stored with it, or None. A text that is not JSON is returned as it is."""
+        text = self.properties.get("payload")
+        try:
+            return None if text is None else json.loads(text)
+        except ValueError:
+            return text
+
+    @property
+    def message(self) -> dict[str, Any]:
+        """An event as the message that was added."""
+        payload = self.payload
+        return payload if isinstance(payload, dict) else {"role": self.role or "user", "content": self.text}
+
+    def __str__(self) -> str:
+        return self.text
+
+
+@dataclass(frozen=True, slots=True)
+class Hit:
+    """An item that a search has found."""
+
+    id: str
+    text: str
+    """The passage that matches best; the whole text if it is short."""
+    score: float
+    """Comparable only within one search."""
+    relevance: float = field(repr=False)
+    """From 0 to 1, comparable between searches."""
+    item: Item = field(repr=False)
+    sources: tuple[Item, ...] = field(repr=False)
+    """The events that it was derived from."""
+    facts: tuple[Item, ...] = field(repr=False)
+    """The facts that these events tell. One with `valid_to` may be no longer true."""
+
+    @classmethod
+    def parse(cls, edge: Mapping[str, Any]) -> Hit:
+        item = Item.parse(edge["node"])
+        text = edge["passage"]["text"] if edge["passage"] else item.text
+        sources, facts = tuple(map(Item.parse, edge["sources"])), tuple(map(Item.parse, edge["facts"]))
+        return cls(item.id, text, edge["score"], edge["relevance"], item, sources, facts)
+
+    def __str__(self) -> str:
+        return self.text
+
+
+@dataclass(frozen=True, slots=True)
+class Profile:
+    """The few facts that say most about a user. `str(profile)` is text for a prompt. It is false if it has none."""
+
+    text: str
+    sections: Mapping[str, tuple[Item, ...]] = field(repr=False, hash=False)
+    """The facts under each heading of the text."""
+
+    @classmethod
+    def parse(cls, profile: Mapping[str, Any] | None) -> Profile:
+        if profile is None:
+            return cls("", {})
+        sections = {
+            section["title"]: tuple(Item.parse(line["fact"]) for line in section["lines"])
+            for section in profile["sections"]
+        }
+        return cls(profile["text"], sections)
+
+    @property
+    def facts(self) -> tuple[Item, ...]:
+        """All facts. The first has the number `[P1]` in the text."""
+        return tuple(fact for facts in self.sections.values() for fact in facts)
+
+    def __str__(self) -> str:
+        return self.text
+
+    def __bool__(self) -> bool:
+        return bool(self.text)
+
+
+@dataclass(frozen=True, slots=True)
+class Context:
+    """What a language model should know for its next answer. `str(context)` is the text for its prompt; it is false
+    if nothing is known."""
+
+    text: str
+    tokens: int
+    """An estimate, which is usually more than a language model counts."""
+    hits: tuple[Hit, ...] = field(repr=False)
+    """The first has the number `[1]` in the text."""
+    profile: Profile = field(repr=False)
+    omitted_count: int = field(repr=False)
+    """Number of hits for which there was no space."""
+
+    @classmethod
+    def parse(cls, context: Mapping[str, Any]) -> Context:
+        hits, profile = tuple(map(Hit.parse, context["hits"])), Profile.parse(context["profile"])
+        return cls(context["text"], context["tokens"], hits, profile, context["omittedCount"])
+
+    def __str__(self) -> str:
+        return self.text
+
+    def __bool__(self) -> bool:
+        return bool(self.text)
+
+
+@dataclass(frozen=True, slots=True)
+class Added:
+    """What became of the messages that were passed to `add`."""
+
+    ids: tuple[str, ...]
+    """The IDs of the new events."""
+    known_count: int
+    """Messages that the conversation had already."""
+    system_count: int
+    """System messages. They are left out, since they may contain a context: what is forgotten would stay in them."""
+
+
+@dataclass(frozen=True, slots=True)
+class Erased:
+    ids: tuple[str, ...]
+    is_purged: bool
+    """Whether no file holds the content any more. If not, the server continues by itself."""

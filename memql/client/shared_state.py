@@ -1,0 +1,46 @@
+"""What the connections of a database and of its users have in common. Threads may use it at the same time."""
+
+from __future__ import annotations
+
+import logging
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+REMEMBERED_WRITERS = 10_000
+"""Users whose last events may not be memories yet. Those of earlier ones have long been consolidated."""
+REMEMBERED_NOTICES = 100
+
+log = logging.getLogger("memql")
+
+
+@dataclass(slots=True)
+class SharedState:
+    urls: list[str] = field(default_factory=list)
+    key: str = field(default="", repr=False)
+    """The key for the server of a directory, once that has been found."""
+    position: int = 0
+    unread_events: dict[str | None, int] = field(default_factory=dict)
+    """The position of the last events that no read has waited for: by user, and under None for all of them."""
+    _notices: set[str] = field(default_factory=set)
+
+    def note_events(self, principal: str | None, position: int) -> None:
+        """Let the next read wait for the memories of the events up to this position."""
+        for name in (principal, None):
+            self.unread_events[name] = max(position, self.unread_events.pop(name, 0))
+        if len(self.unread_events) > REMEMBERED_WRITERS:
+            for name in list(self.unread_events)[: REMEMBERED_WRITERS // 2]:
+                self.unread_events.pop(name, None)
+
+    def note_read(self, principal: str | None, position: int) -> None:
+        """Let further reads wait no more, unless events were added after this position."""
+        if self.unread_events.get(principal) == position:
+            self.unread_events.pop(principal, None)
+
+    def report(self, notices: Iterable[str]) -> None:
+        """Log the notices of the server, each once: most of them come with every response."""
+        if len(self._notices) >= REMEMBERED_NOTICES:
+            self._notices.clear()
+        for notice in notices:
+            if notice not in self._notices:
+                self._notices.add(notice)
+                log.warning("MemQL: %s", notice)

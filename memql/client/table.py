@@ -1,0 +1,175 @@
+"""The rows of a query, for programs, data frames and notebooks."""
+
+from __future__ import annotations
+
+import html
+import json
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import UTC, datetime
+from typing import Any, overload
+
+from .core.runtime import to_date, to_datetime, to_time
+
+Row = dict[str, Any]
+
+SHOWN_ROWS, SHOWN_CHARACTERS = 20, 80
+"""How much of a table, and of each of its values, a notebook or a terminal shows."""
+_PARSERS: Mapping[str, Callable[[Any], Any]] = {
+    "datetime": to_datetime, "localdatetime": to_datetime, "date": to_date, "time": to_time, "localtime": to_time,
+    "float": float,
+}  # fmt: skip
+
+
+class Table(Sequence[Row]):
+    """The result of a query: a sequence of dicts. Times are `datetime`s, nodes and relations are dicts.
+
+    >>> for row in db.query("MATCH (f:Fact) RETURN f.text AS text"):
+    ...     print(row["text"])
+    """
+
+    def __init__(self, types: Mapping[str, str], rows: Iterable[Row], notices: Iterable[str] = ()) -> None:
+        self.types = dict(types)
+        """The MemQL type of each column."""
+        self.notices = tuple(notices)
+        """Notes of the server, such as why a pattern can't match."""
+        self._rows = list(rows)
+
+    @classmethod
+    def parse(cls, result: Mapping[str, Any]) -> Table:
+        types = _read_types(result)
+        return cls(types, (_parse_row(types, values) for values in result["rows"]), result["notices"])
+
+    @property
+    def columns(self) -> list[str]:
+        return list(self.types)
+
+    def __len__(self) -> int:
+        return len(self._rows)
+
+    @overload
+    def __getitem__(self, index: int) -> Row: ...
+    @overload
+    def __getitem__(self, index: slice) -> list[Row]: ...
+    def __getitem__(self, index: int | slice) -> Row | list[Row]:
+        return self._rows[index]
+
+    def to_pandas(self) -> Any:
+        """Return a `pandas.DataFrame`. As in the other data frames, times are in UTC."""
+        import pandas
+
+        return pandas.DataFrame(self._to_columns())
+
+    def to_arrow(self) -> Any:
+        """Return a `pyarrow.Table`. A column whose values have no common type has them as JSON."""
+        import pyarrow
+
+        arrays = {}
+        for name, values in self._to_columns().items():
+            try:
+                arrays[name] = pyarrow.array(_with_all_keys(values))
+            except (pyarrow.ArrowException, OverflowError):
+                arrays[name] = pyarrow.array(_to_json(values))
+        return pyarrow.table(arrays)
+
+    def to_polars(self) -> Any:
+        """Return a `polars.DataFrame`. A column whose values have no common type has them as JSON."""
+        import polars
+
+        series = []
+        for name, values in self._to_columns().items():
+            try:
+                series.append(polars.Series(name, _with_all_keys(values)))
+            except (TypeError, OverflowError, polars.exceptions.PolarsError):
+                series.append(polars.Series(name, _to_json(values)))
+        return polars.DataFrame(series)
+
+    def _to_columns(self) -> dict[str, list[Any]]:
+        return {name: [_to_utc(row[name]) for row in self._rows] for name in self.types}
+
+    def _to_cells(self) -> list[list[str]]:
+        rows = (row.values() for row in self._rows[:SHOWN_ROWS])
+        return [[_to_cell(value) for value in values] for values in (self.types, *rows)]
+
+    def _describe(self) -> list[str]:
+        count = f"{SHOWN_ROWS} of {len(self):,} rows" if len(self) > SHOWN_ROWS else f"{len(self)} rows"
+        return ["1 row" if len(self) == 1 else count, *map(_to_printable, self.notices)]
+
+    def __repr__(self) -> str:
+        cells = self._to_cells()
+        widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
+        lines = ("  ".join(map(str.ljust, row, widths)).rstrip() for row in cells)
+        return "\n".join([*lines, *self._describe()])
+
+    def _repr_html_(self) -> str:
+        # Notebooks would read what stands between dollar signs as a formula, unless it has this class.
+        head, *rows = ([html.escape(cell) for cell in row] for row in self._to_cells())
+        header = "".join(f"<th>{cell}</th>" for cell in head)
+        body = "".join("<tr>" + "".join(f"<td>{cell}</td>" for cell in row) + "</tr>" for row in rows)
+        notes = "".join(f"<p>{html.escape(line)}</p>" for line in self._describe())
+        table = f"<table><thead><tr>{header}</tr></thead><tbody>{body}</tbody></table>"
+        return f'<div class="tex2jax_ignore mathjax_ignore">{table}{notes}</div>'
+
+
+class LiveTable(Table):
+    """The current rows of a live query, and how they differ from those before. At first, all rows are `added`."""
+
+    def __init__(
+        self, types: Mapping[str, str], rows: Mapping[str, Row], previous: Mapping[str, Row], notices: Iterable[str]
+    ) -> None:
+        super().__init__(types, rows.values(), notices)
+        self._by_key = rows
+        self.added = [row for key, row in rows.items() if key not in previous]
+        self.changed = [row for key, row in rows.items() if previous.get(key, row) != row]
+        self.removed = [row for key, row in previous.items() if key not in rows]
+
+    def apply(self, message: Mapping[str, Any]) -> LiveTable:
+        """Return the table after a `LiveSnapshot` or a `LiveDelta`."""
+        if "rows" in message:
+            types = _read_types(message)
+            rows = {each["key"]: _parse_row(types, each["row"]) for each in message["rows"]}
+            return LiveTable(types, rows, self._by_key, message["notices"])
+        entries = [*message["added"], *message["changed"]]
+        placed = sorted((each["place"], each["key"]) for each in entries if each["place"] is not None)
+        rows = {**self._by_key, **{each["key"]: _parse_row(self.types, each["row"]) for each in entries}}
+        left_out = {*message["removed"], *(key for _, key in placed)}
+        keys = [key for key in rows if key not in left_out]
+        for place, key in placed:
+            keys.insert(place, key)
+        return LiveTable(self.types, {key: rows[key] for key in keys}, self._by_key, self.notices)
+
+
+def _read_types(result: Mapping[str, Any]) -> dict[str, str]:
+    return {column["name"]: column["type"] for column in result["columns"]}
+
+
+def _parse_row(types: Mapping[str, str], values: Sequence[Any]) -> Row:
+    return {name: _parse_value(types[name], value) for name, value in zip(types, values, strict=True)}
+
+
+def _parse_value(type_name: str, value: Any) -> Any:
+    if type_name.endswith("[]") and isinstance(value, list):
+        return [_parse_value(type_name.removesuffix("[]"), each) for each in value]
+    return _PARSERS[type_name](value) if type_name in _PARSERS and value is not None else value
+
+
+def _to_utc(value: Any) -> Any:
+    return value.astimezone(UTC) if isinstance(value, datetime) and value.tzinfo else value
+
+
+def _with_all_keys(values: list[Any]) -> list[Any]:
+    """Give all dicts the same keys: a library that takes them from the first one would drop the others."""
+    keys = dict.fromkeys(key for value in values if isinstance(value, dict) for key in value)
+    return [keys | value if isinstance(value, dict) else value for value in values]
+
+
+def _to_json(values: Iterable[Any]) -> list[str | None]:
+    return [None if value is None else json.dumps(value, ensure_ascii=False, default=str) for value in values]
+
+
+def _to_cell(value: Any) -> str:
+    text = _to_printable("" if value is None else str(value))
+    return text if len(text) <= SHOWN_CHARACTERS else text[: SHOWN_CHARACTERS - 1] + "…"
+
+
+def _to_printable(text: str) -> str:
+    return "".join(character if character.isprintable() else " " for character in text)

@@ -1,0 +1,208 @@
+# Generated from user.py by tests/client/test_sync_modules.py. Do not edit.
+"""Synchronous access to the memory of one user."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from . import operations
+from .connection_sync import Connection
+from .conversation_sync import PAGE_SIZE, Conversation
+from .core.protocol import Document
+from .messages import Messages, to_payload
+from .queries_sync import Queries
+from .results import Added, Context, Erased, Hit, Item, Profile
+from .variables import Lifetime, Where, to_expiry, to_filter, to_reference, without_none
+
+DEFAULT_CONVERSATION = "default"
+_NEWEST_FIRST = [{"field": "RECORDED_AT", "direction": "DESC"}]
+
+
+class User(Queries):
+    """The memory of one user or agent. It shows their own items and the organization's, and changes only their own.
+    `Database.user` returns it."""
+
+    def __init__(self, connection: Connection, id: str, name: str | None) -> None:
+        super().__init__(connection.acting_for(id))
+        self.id = id
+        self.name = name
+
+    def __repr__(self) -> str:
+        return f"<user {self.id!r} at {self._connection.url}>"
+
+    # Writing
+
+    def add(
+        self,
+        messages: Messages,
+        *,
+        conversation: str = DEFAULT_CONVERSATION,
+        metadata: Mapping[str, Any] | None = None,
+        expires: Lifetime | None = None,
+    ) -> Added:
+        """Record what was said. The server derives memories and facts from it, and the next read includes them.
+
+        >>> ann.add("I am allergic to peanuts.")
+        >>> ann.add([{"role": "user", "content": "Hi"}, completion.choices[0].message], conversation="c1")
+
+        Pass the whole conversation, or its last messages: only what is new is recorded. Tool calls and their results
+        are kept, but become no memories. System messages are left out. `metadata` is for `where`; after `expires`, the
+        messages and what was derived from them are hidden.
+        """
+        return self.conversation(conversation).add(messages, metadata=metadata, expires=expires)
+
+    def conversation(self, key: str = DEFAULT_CONVERSATION) -> Conversation:
+        """Return the conversation with this key. Its first message creates it."""
+        return Conversation(self._connection, key, self.name)
+
+    def remember(
+        self,
+        text: str,
+        *,
+        key: str | None = None,
+        metadata: Mapping[str, Any] | None = None,
+        tags: Sequence[str] | None = None,
+        importance: float | None = None,
+        expires: Lifetime | None = None,
+        payload: object = None,
+        sources: Sequence[str] = (),
+        embedding: Mapping[str, Any] | None = None,
+    ) -> Item:
+        """Store a memory as it is. With the `key` of an earlier one, it becomes the next version of that.
+
+        >>> ann.remember("Prefers aisle seats", key="seat")
+
+        `payload` is any JSON, which is returned with it but not searched. `sources` are the IDs of the items that it
+        follows from. `embedding` is a vector of your own: `{"model": name, "vector": numbers}`.
+        """
+        fields = without_none(
+            text=text,
+            externalKey=key,
+            onExistingKey=None if key is None else "REPLACE",
+            metadata=metadata,
+            tags=tags,
+            importance=importance,
+            validTo=to_expiry(expires),
+            payload=None if payload is None else to_payload(payload),
+            links=[{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources],
+            embedding=embedding,
+        )
+        return Item.parse((self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])
+
+    def update(
+        self,
+        id: str,
+        text: str | None = None,
+        *,
+        metadata: Mapping[str, Any] | None = None,
+        expires: Lifetime | None = None,
+        reason: str | None = None,
+    ) -> Item:
+        """Correct a memory or a fact, and return its new version. The earlier one stays in its `history`."""
+        properties = without_none(text=text, metadata=metadata) or None
+        fields = without_none(id=id, set=properties, validTo=to_expiry(expires), reason=reason)
+        return Item.parse((self._connection.execute(operations.CORRECT, {"input": fields}))["result"]["item"])
+
+    def forget(self, id: str | None = None, *, key: str | None = None, reason: str | None = None) -> None:
+        """Forget an item, or the memory with a key. No read finds it any more; it stays in the history, and can be
+        undone. Raise `NotFoundError` if there is none."""
+        fields = to_reference(id, key) | without_none(reason=reason)
+        self._connection.execute(operations.FORGET, {"input": fields})
+
+    def erase(self, ids: str | Sequence[str] | None = None, *, reason: str | None = None) -> Erased:
+        """Erase everything of this user, or some items, with their history and all that was derived from them. This
+        can't be undone."""
+        selection = {"owner": self.id} if ids is None else {"ids": [ids] if isinstance(ids, str) else list(ids)}
+        erased: dict[str, None] = {}
+        while True:  # One request erases a limited number of items.
+            fields = without_none(selection=selection, reason=reason)
+            receipt = (self._connection.execute(operations.ERASE, {"input": fields}))["result"]
+            count = len(erased)
+            erased |= dict.fromkeys(receipt["ids"])
+            if receipt["remaining"]["isEmpty"] or len(erased) == count:
+                return Erased(tuple(erased), receipt["purged"])
+
+    # Reading
+
+    def context(
+        self, question: str, *, max_tokens: int = 1_000, where: Where | None = None, profile: bool = True
+    ) -> Context:
+        """Return what a language model should know to answer: the user's profile, then the best hits.
+
+        >>> prompt = f"What you know:\\n{ann.context('What should I cook?', max_tokens=500)}"
+
+        The profile does not depend on `where`; leave it out if a prompt must have nothing from outside the filter.
+        """
+        fields = without_none(text=question, where=to_filter(where) if where else None)
+        variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
+        result = self._connection.read(operations.CONTEXT, variables)
+        self._connection.state.report(result["notices"])
+        return Context.parse(result)
+
+    def search(
+        self,
+        text: str = "",
+        *,
+        where: Where | None = None,
+        limit: int = 10,
+        kinds: Sequence[str] | None = None,
+        min_relevance: float | None = None,
+        embedding: Mapping[str, Any] | None = None,
+    ) -> list[Hit]:
+        """Return the memories, insights, goals and tasks that match a question or keywords, the best first.
+
+        >>> hits = ann.search("allergy", where={"metadata.project": "kiln"})
+
+        `embedding` is a vector of your own to search by: `{"model": name, "vector": numbers}`.
+        """
+        item_filter = to_filter(where) if where else None
+        fields = without_none(
+            text=text, where=item_filter, kinds=kinds, minRelevance=min_relevance, embedding=embedding
+        )
+        result = self._connection.read(operations.SEARCH, {"input": fields, "first": limit})
+        self._connection.state.report(result["notices"])
+        return [Hit.parse(edge) for edge in result["edges"]]
+
+    def profile(self) -> Profile:
+        """Return the few facts that say most about the user: who they are, their constraints and instructions."""
+        return Profile.parse(self._connection.read(operations.PROFILE, {}))
+
+    def memories(
+        self, *, where: Where | None = None, limit: int | None = None, newest_first: bool = False
+    ) -> list[Item]:
+        """Return the current memories with their sources, in the order in which they were recorded."""
+        return self._list(operations.MEMORIES, where, limit, newest_first)
+
+    def facts(self, *, where: Where | None = None, limit: int | None = None, newest_first: bool = False) -> list[Item]:
+        """Return the facts that are true now with their sources, in the order in which they were recorded."""
+        return self._list(operations.FACTS, where, limit, newest_first)
+
+    def conversations(self, *, limit: int | None = None, newest_first: bool = False) -> list[Conversation]:
+        """Return the user's conversations, in the order in which they began."""
+        streams = self._list(operations.STREAMS, {"owner": self.id}, limit, newest_first)
+        return [self.conversation(stream.key or stream.text) for stream in streams]
+
+    def get(self, id: str | None = None, *, key: str | None = None) -> Item | None:
+        """Return the current version of an item, or of the memory with a key; None if there is none."""
+        node = (self._connection.execute(operations.ITEM, to_reference(id, key)))["result"]
+        return Item.parse(node) if node else None
+
+    def history(self, id: str) -> list[Item]:
+        """Return all versions of an item, the oldest first, with who wrote each and why; none if there is no item."""
+        node = (self._connection.execute(operations.HISTORY, {"id": id}))["result"]
+        return [Item.parse(version) for version in (node or {}).get("history", ())]
+
+    def _list(self, document: Document, where: Where | None, limit: int | None, newest_first: bool) -> list[Item]:
+        items: list[Item] = []
+        variables = without_none(
+            where=to_filter(where) if where else None, orderBy=_NEWEST_FIRST if newest_first else None
+        )
+        while limit is None or len(items) < limit:
+            variables["first"] = PAGE_SIZE if limit is None else min(PAGE_SIZE, limit - len(items))
+            page = self._connection.read(document, variables)
+            items += map(Item.parse, page["nodes"])
+            if not page["pageInfo"]["hasNextPage"]:
+                break
+            variables["after"] = page["pageInfo"]["endCursor"]
+        return items
