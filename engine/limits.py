@@ -11,6 +11,8 @@ class Limits(BaseModel):
     # Commands
     text_characters: int = Field(1_000_000, ge=1)
     """Longest text of one property: a thick book. To embed one takes a processor about two minutes."""
+    payload_characters: int = Field(2_000_000, ge=1)
+    """Longest payload of an event or memory: a message with a picture. Every read of the item loads it."""
     name_characters: int = Field(200, ge=1)
     """Longest name, key, role, tag or label: they are shown in lists and stored in indexes."""
     properties_bytes: int = Field(4_194_304, ge=1)

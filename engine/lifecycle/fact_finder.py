@@ -3,6 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from itertools import filterfalse, islice
 
 import numpy as np
 
@@ -13,6 +14,7 @@ from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
+from engine.model.transcript import is_transcript_only
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
@@ -22,6 +24,8 @@ from engine.text.speakers import find_speaker
 
 _FIRST_CHUNK = 256
 """Versions that are searched first for the events before one, and then four times as many."""
+_MAX_PRECEDING_EVENTS = 1_000
+"""Events before a batch among which its context is searched: an agent may call many tools between two messages."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -69,7 +73,7 @@ def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> It
 
     The output of a tool tells none, nor does a system prompt or an assistant without a name."""
     streams: dict[int, tuple[list[ItemState], list[EventPlan]]] = {}
-    for event in batch.events:
+    for event in filterfalse(is_transcript_only, batch.events):
         if event.stream not in streams:
             streams[event.stream] = _preceding_events(view, event), []
         streams[event.stream][0].append(event)
@@ -95,17 +99,24 @@ def _split_by_owner(
 
 
 def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:
-    """Return the last events before `event` in its stream, in their order."""
-    columns, dense_ids = view.scope.columns, np.empty(0, np.int64)
+    """Return the last events before `event` in its stream, in their order, without those of the transcript only."""
+    recent_events = islice(_read_backwards(view, event), _MAX_PRECEDING_EVENTS)
+    return list(islice(filterfalse(is_transcript_only, recent_events), CONTEXT_EVENTS))[::-1]
+
+
+def _read_backwards(view: ReadView, event: ItemState) -> Iterator[ItemState]:
+    """Yield the events before `event` in its stream, the last one first."""
+    columns = view.scope.columns
     end, size = event.dense, _FIRST_CHUNK
-    while end > event.stream and len(dense_ids) < CONTEXT_EVENTS:
+    while end > event.stream:
         start = max(end - size, event.stream)
         is_event = columns.column("stream")[start:end] == event.stream
         is_event &= columns.column("kind")[start:end] == columns.codes["Event"]
         is_event &= columns.column("died")[start:end] > view.position
-        dense_ids = np.concatenate([np.flatnonzero(is_event) + start, dense_ids])
+        dense_ids = (np.flatnonzero(is_event) + start)[::-1].tolist()
+        for offset in range(0, len(dense_ids), CONTEXT_EVENTS):
+            yield from view.items(dense_ids[offset : offset + CONTEXT_EVENTS])
         end, size = start, size * 4
-    return view.items(dense_ids[-CONTEXT_EVENTS:].tolist())
 
 
 def _find_recorded_facts(view: ReadView, events: Sequence[ItemState]) -> dict[str, list[RecordedFact]]:

@@ -33,6 +33,7 @@ from engine.lifecycle.task_proposals import propose_tasks
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.model.transcript import is_transcript_only
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap
 from engine.text.fact_conversion import read_content
@@ -74,7 +75,7 @@ def flag_noise(context: StepContext, batch: Batch) -> None:
     """Leave out events that are not worth a memory. A bare yes or no is worth one if it answers a question."""
     previous_events: dict[int, ItemState] = {}
     for event in (pending.event for pending in batch.pending):
-        flag = detect_noise(read_content(event))
+        flag = Noise.TRANSCRIPT_ONLY if is_transcript_only(event) else detect_noise(read_content(event))
         if flag is Noise.PLEASANTRY and is_yes_or_no(read_content(event)):
             previous = previous_events.get(event.stream) or _read_last_quoted_event(context, event.stream)
             if previous and _asks_somebody_else(previous, event):

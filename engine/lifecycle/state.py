@@ -11,6 +11,7 @@ import numpy as np
 from engine.journal.provenance import read_creations
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
+from engine.model.transcript import is_transcript_only
 from engine.projections.columns.visibility import Numbers, Scope
 from engine.read.read_view import ReadView
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
@@ -105,7 +106,11 @@ class ConsolidationState:
     def find_remembered(self, view: ReadView, events: Sequence[ItemState]) -> set[str]:
         """Return the ids of events that already have a memory, since the process ended before the progress was
         recorded."""
-        return {event.id for event in events if view.index.root_by_key(item_scope("Memory", event.owner), event.id)}
+        return {
+            event.id
+            for event in events
+            if not is_transcript_only(event) and view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+        }
 
     # Names
 
@@ -208,8 +213,8 @@ def _last_memory(view: ReadView, stream: int) -> str:
 
 
 def _content_length(event: ItemState) -> int:
-    content = event.properties.get("content")
-    return len(content) if isinstance(content, str) else 0
+    texts = event.properties.get("content"), event.properties.get("payload")
+    return sum(len(text) for text in texts if isinstance(text, str))
 
 
 def _batch_size(events: Sequence[ItemState], max_characters: int) -> int:

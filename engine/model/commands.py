@@ -110,6 +110,8 @@ class EventInput(FrozenModel):
     importance: float | None = None
     metadata: Values | None = None
     reply_to: Reference | None = Field(None, strict=False)
+    payload: str | None = None
+    consolidate: bool = True
 
 
 class RecordEvents(Command):
@@ -156,6 +158,7 @@ class Remember(NewItem):
     confidence: float | None = None
     happened_from: Time | None = None
     happened_to: Time | None = None
+    payload: str | None = None
 
 
 class EndedFact(FrozenModel):

@@ -25,6 +25,8 @@ class Noise(IntEnum):
     """It has only greetings, thanks, farewells, agreement or laughter."""
     EMPTY_WORDS = 4
     """It has only words that mean nothing without others."""
+    TRANSCRIPT_ONLY = 5
+    """It isn't noise: it was recorded only as a part of the transcript."""
     REFUSED = 9
     """It isn't noise: its memory was refused for a permanent reason, which was logged."""
 

@@ -25,16 +25,20 @@ RESERVED = frozenset(
 """Properties that every item has. A kind cannot declare a property with one of these names."""
 
 
-_NO_GRAPH_COLUMNS = ("utc_offset", "tense", "exclusivity")
+_NO_GRAPH_COLUMNS = ("utc_offset", "tense", "exclusivity", "payload", "consolidate")
 """Properties for which graphs of earlier releases have no column."""
 
 ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Event", "utc_offset"): "integer", ("Memory", "utc_offset"): "integer", ("Insight", "title"): "string",
     ("Fact", "tense"): "string", ("Fact", "exclusivity"): "string", ("Fact", "ends"): "string[]",
     ("DERIVED_FROM", "asserted_at"): "datetime",
+    ("Event", "payload"): "string", ("Event", "consolidate"): "boolean", ("Memory", "payload"): "string",
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
 another type, as it could then."""
+
+PAYLOAD_KINDS = ("Event", "Memory")
+"""The kinds with a `payload`: a text of the application, which is stored and returned, and used for nothing else."""
 
 SEARCHABLE_TYPES = ("string", "string[]", "any")
 """Types of properties that a text search can use."""
@@ -134,6 +138,8 @@ KINDS = (
             author="string",
             importance="float",
             reply_to="string",
+            payload="string",
+            consolidate="boolean",
             utc_offset="integer",
             **_SOURCE_PROPERTIES,
         ),
@@ -151,6 +157,7 @@ KINDS = (
             tags="string[]",
             importance="float",
             confidence="float",
+            payload="string",
             utc_offset="integer",
             **_TIME_PROPERTIES,
             **_SOURCE_PROPERTIES,

@@ -83,6 +83,7 @@ class ColumnWriter(Worker):
         kinds = self._get_catalog().kinds.values()
         properties = (each for kind in kinds for each in kind.properties.values())
         names = frozenset({LABELS, *(each.name for each in properties if each.type in (*SCALARS, "string[]"))})
+        names -= {"payload"}  # Payloads are large, and filters rarely read them.
         content = self._file.read_all()
         if content is None or content.names != names:
             # Earlier versions may have a property that was declared later.

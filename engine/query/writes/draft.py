@@ -41,9 +41,9 @@ _COMMAND_TYPES: Mapping[str, type[NewItem]] = {
     for command_type in (Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity)
 }
 _ITEM_FIELDS = frozenset({"owner", "domain", "external_key", "metadata"})
-_PROPERTY_FIELDS = frozenset({"due_at", "remind_at", "happened_from", "happened_to", "ends"})
-"""Fields of commands that are passed as properties, because the checks of properties accept every type of time. `ends`
-isn't available in statements."""
+_PROPERTY_FIELDS = frozenset({"due_at", "remind_at", "happened_from", "happened_to", "payload", "ends"})
+"""Fields of commands that are passed as properties, because the checks of properties accept every type of time, and
+the type that a tenant has declared for `payload`. `ends` isn't available in statements."""
 
 
 @dataclass(slots=True)

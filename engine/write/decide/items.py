@@ -157,7 +157,9 @@ def _property_fields(command: type[NewItem]) -> Sequence[str]:
 def _check_values(validator: Validator, kind: str, text: str, properties: Mapping[str, Value]) -> None:
     """Check the rules that every version of an item must satisfy, beside the types of its properties."""
     main_text = properties.get(text) if text else None
-    if isinstance(main_text, str) or (
+    if kind == "Memory" and main_text == "" and "payload" in properties:
+        pass  # It is read by its key or a filter, and no search finds it.
+    elif isinstance(main_text, str) or (
         text and kind in ("Memory", "Fact", "Insight", "Goal", "Task", "Entity", "Proposal", "SavedQuery", RULE_KIND)
     ):
         validator.check_text(main_text if isinstance(main_text, str) else "", text)

@@ -160,7 +160,10 @@ def _find_stream(
 
 def _check_event(view: DecisionView, validator: Validator, entry: EventInput) -> dict[str, Value]:
     """Check an event and return its properties."""
-    validator.check_text(entry.content, "content")
+    if entry.payload is None or entry.content.strip():
+        validator.check_text(entry.content, "content")
+    else:
+        validator.check_limit("text_characters", len(entry.content), "content")
     validator.check_name(entry.role, "role")
     validator.check_name(entry.author, "author")
     validator.check_name(entry.external_key, "external_key")
@@ -171,10 +174,13 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
             properties[name] = value
     if entry.occurred_at and (offset := entry.occurred_at.utcoffset()):
         properties["utc_offset"] = int(offset.total_seconds())
-    if entry.metadata:
-        declared_properties = view.catalog.kinds["Event"].properties
-        properties |= validator.check_properties("Event", declared_properties, {"metadata": entry.metadata}, "")
-        validator.check_size(properties, "metadata")
+    if not entry.consolidate:
+        properties["consolidate"] = False
+    if entry.metadata or entry.payload is not None:
+        values = {"metadata": entry.metadata or None, "payload": entry.payload}
+        values = validator.check_properties("Event", view.catalog.kinds["Event"].properties, values, "")
+        properties |= {name: value for name, value in values.items() if value is not None}
+        validator.check_size(properties, "metadata" if entry.payload is None else "payload")
     return properties
 
 
@@ -184,5 +190,6 @@ def _find_event_by_key(view: DecisionView, stream: int, key: str) -> ItemState |
 
 
 def _has_other_content(event: ItemRecorded | ItemState, properties: dict[str, Value]) -> bool:
-    """Return whether an existing event has another content, role or author."""
-    return any(event.properties.get(name) != properties.get(name) for name in ("content", "role", "author"))
+    """Return whether an existing event has another content, payload, role or author."""
+    names = ("content", "payload", "role", "author")
+    return any(event.properties.get(name) != properties.get(name) for name in names)

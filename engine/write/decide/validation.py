@@ -15,7 +15,7 @@ from engine.limits import Limits
 from engine.model.commands import Embedding, Values
 from engine.model.events import Vector
 from engine.refusals import RefusedError
-from memql.catalog.catalog import PROPERTY_NAME, RESERVED, Catalog, Property
+from memql.catalog.catalog import ADDED_PROPERTIES, PAYLOAD_KINDS, PROPERTY_NAME, RESERVED, Catalog, Property
 from memql.errors import Problem, Reason, Refusal, over_limit, suggest_name
 from memql.types.values import (
     FOREVER,
@@ -130,7 +130,9 @@ class Validator:
             if name in RESERVED:
                 self.add_problem("RESERVED_NAME", f"`{name}` is not a property that can be set", property_place)
             elif name in declared_properties:
-                properties[name] = self._convert_value(value, declared_properties[name].type, property_place)
+                type_name = self._choose_type(kind, declared_properties[name], value)
+                limit = "payload_characters" if name == "payload" and kind in PAYLOAD_KINDS else "text_characters"
+                properties[name] = self._convert_value(value, type_name, property_place, limit)
             elif not self.catalog.open:
                 hint = suggest_name(name, declared_properties) or f"declare it for {kind} with `declareProperty`"
                 self.add_problem("UNKNOWN_PROPERTY", f"`{kind}` has no property `{name[:80]}`", property_place, hint)
@@ -140,13 +142,20 @@ class Validator:
                 properties[name] = self._convert_value(value, "any", property_place)
         return properties
 
-    def _convert_value(self, value: object, type_name: str, place: str) -> Value:
+    def _choose_type(self, kind: str, declaration: Property, value: object) -> str:
+        """Return the type that a value must have. Before a property was built in, an open catalog took any value under
+        its name, and still does."""
+        was_undeclared = self.catalog.open and ADDED_PROPERTIES.get((kind, declaration.name)) == declaration.type
+        is_other_type = was_undeclared and isinstance(convert_value(value, declaration.type), ValueMismatch)
+        return "any" if is_other_type else declaration.type
+
+    def _convert_value(self, value: object, type_name: str, place: str, text_limit: str = "text_characters") -> Value:
         converted_value = convert_value(value, type_name)
         if isinstance(converted_value, ValueMismatch):
             self.add_problem("INVALID_TYPE", converted_value.message, place + converted_value.place)
             return None
         if isinstance(converted_value, str):
-            self.check_limit("text_characters", len(converted_value), place)
+            self.check_limit(text_limit, len(converted_value), place)
         elif isinstance(converted_value, list):
             self.check_limit("list_members", len(converted_value), place)
         return converted_value

@@ -57,7 +57,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "by": "The item that replaces it.",
     "category": "Category, as free text.",
     "confidence": "Confidence that it is true, from 0 to 1.",
-    "content": "What was said or done.",
+    "consolidate": "Whether it may become a memory, facts and tasks. If false, it is only part of the transcript.",
+    "content": "What was said or done. It may be empty if there is a `payload`; nothing is derived from it then.",
     "depends_on": "The tasks and goals that have to be finished first.",
     "description": "A longer description.",
     "domain": "Who it is for: `USER` and `AGENT` items are visible to their owner, `ORGANIZATION` items to the tenant.",
@@ -90,6 +91,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "open": "Whether the tenant accepts names that were not declared.",
     "owner": "Principal that owns it. Default: you.",
     "part_of": "The goal or task that it contributes to.",
+    "payload": "Any text, such as a whole message as JSON, at most `limits.payload_characters`. It is returned "
+    "unchanged, and never searched, embedded or put into a prompt.",
     "predicate": "What is said about the subject, such as `lives_in`.",
     "prefix": "Prefix of the IDs of this kind. Default: derived from the name.",
     "priority": "Priority: higher numbers come first.",
@@ -132,7 +135,7 @@ _INPUT_TEXTS: Mapping[type[BaseModel], _InputText] = {
     EventInput: _InputText(
         "EventInput",
         "An event: something that was said or done.",
-        {"external_key": "Its key in another system. The same content under the same key is recorded once."},
+        {"external_key": "Its key in another system. The same content and payload under it are recorded once."},
     ),
     Link: _InputText(
         "ItemLinkInput",

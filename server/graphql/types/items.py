@@ -17,17 +17,13 @@ from server.graphql.types.nodes import ConsolidationRun, Event, Item, Stream
 from server.graphql.types.paging import After, Before, First, Last
 from server.graphql.types.profiles import PROFILE_COST, Profile
 from server.graphql.types.scalars import Decision, Status, Timestamp
-from server.graphql.types.version_fields import property_field, to_response
+from server.graphql.types.version_fields import property_field, to_response, to_text
 
 # Converters of the properties whose fields do not hold plain values
 
 
 def _to_list(value: Any) -> Any:
     return value or []
-
-
-def _to_text(value: Any) -> str | None:
-    return value if isinstance(value, str) else None
 
 
 def _to_status(value: Any) -> Status | None:
@@ -98,6 +94,7 @@ class Memory(Item):
     confidence: float | None = property_field("Confidence that it is true, from 0 to 1; null if not set.")
     happened_from: Timestamp | None = property_field(_HAPPENED_FROM, to_response)
     happened_to: Timestamp | None = property_field(_HAPPENED_TO, to_response)
+    payload: str | None = property_field("The payload that it was remembered with; null if it has none.", to_text)
     stream: Stream | None = strawberry.field(
         resolver=resolve_loaded,
         description="The stream of the event that the memory quotes; null if it quotes none.",
@@ -144,7 +141,7 @@ class MonthlyCount:
 class Insight(Item):
     text: str | None = property_field("The theme or conclusion; null if erased.")
     title: str | None = property_field(
-        "For a theme, a few words that its memories share, such as `Brass key`; null if it has no title.", _to_text
+        "For a theme, a few words that its memories share, such as `Brass key`; null if it has no title.", to_text
     )
     category: str | None = property_field(
         "`theme`, `pattern`, `change`, `contradiction` or `question` if the server derived it; else free text, or null."

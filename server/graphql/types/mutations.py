@@ -102,7 +102,10 @@ MUTATIONS: Sequence[MutationEntry] = (
         PayloadField("events", list[Event], "The events, in the order of the input."),
         cost=Cost(weight=10, multipliers=["input.events"]),
     ),
-    MutationEntry("remember", Remember, "Creates a memory.", _new_item(Memory)),
+    MutationEntry(
+        "remember", Remember, "Creates a memory.", _new_item(Memory),
+        {"text": "What to remember. It may be empty if there is a `payload`; no search finds the memory then."},
+    ),
     MutationEntry(
         "rememberFact", RememberFact,
         "Records what is known about an entity. A known fact only gets the new sources. If the predicate has one "

@@ -28,6 +28,7 @@ from server.graphql.types.version_fields import (
     read_valid_to,
     state_field,
     to_response,
+    to_text,
 )
 
 _DOMAINS = {domain.value: domain for domain in Domain}
@@ -289,6 +290,10 @@ class Event(Item):
     role: str | None = property_field("Role of the author: user, assistant, tool and so on; null if unknown.")
     author: str | None = property_field("Who said or did it; null if unknown.")
     importance: float | None = property_field("Importance, from 0 to 1; null if not set.")
+    payload: str | None = property_field("The payload that it was recorded with; null if it has none.", to_text)
+    consolidate: bool = property_field(
+        "False if it was recorded only as a part of the transcript.", lambda value: value is not False
+    )
     utc_offset: int | None = property_field(
         "Seconds by which the local time of its `occurredAt` was ahead of UTC; null if it was written in UTC."
     )

@@ -47,6 +47,11 @@ def to_response(value: Value) -> Any:
     return micros(value) if isinstance(value, datetime) else to_plain_json(value)
 
 
+def to_text(value: Value) -> str | None:
+    """Return the value of a field of text, for a property that a tenant may have declared with another type."""
+    return value if isinstance(value, str) else None
+
+
 def computed_field(description: str, read: Callable[[Any], Any]) -> Any:
     """Declare a field that `read` computes from the object."""
     return _declare(description, lambda path, name: read, lambda root, name: read(root))

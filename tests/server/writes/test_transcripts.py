@@ -1,0 +1,86 @@
+"""A stream as the exact transcript of an agent: whole messages, and taking back the last one or all of them."""
+
+import json
+
+import pytest
+
+from engine.limits import Limits
+from engine.model.commands import Principal
+from server.auth.identity import Scope
+
+EVENTS = """
+    query ($last: Int!) { events(stream: {key: "chat"}, last: $last) { nodes { content payload consolidate } } }
+"""
+DERIVED = """{
+    memories(waitForMemories: true) { nodes { text payload } }
+    facts { nodes { text } }
+    proposals: items(kinds: ["Proposal"]) { totalCount }
+}"""
+SEARCH = """
+    query ($text: String!, $kinds: [String!]) {
+        search(input: {text: $text, kinds: $kinds, waitForMemories: true}) { totalCount }
+    }
+"""
+
+
+@pytest.fixture
+async def ann(open_server):
+    async with open_server(consolidate=True, limits=Limits(payload_characters=200, text_characters=100)) as caller:
+        yield caller.acting_as(Principal("ann", is_end_user=True), frozenset({Scope.READ, Scope.WRITE}))
+
+
+async def record(caller, *events):
+    return (await caller.do("recordEvents", stream={"key": "chat"}, events=list(events)))["ids"]
+
+
+async def read_events(caller, last=10):
+    return (await caller.ask(EVENTS, None, last=last))["events"]["nodes"]
+
+
+async def count_hits(caller, text, kinds=None):
+    return (await caller.ask(SEARCH, None, text=text, kinds=kinds))["search"]["totalCount"]
+
+
+async def test_payload_is_returned_unchanged_and_used_for_nothing_else(ann):
+    payload = json.dumps({"output": "\x1b[1mzebra\x00" * 6, "id": 2**80}) + "\x00"
+    await record(ann, {"content": "", "payload": payload}, {"content": "The kiln is hot.", "payload": "zebra"})
+    assert [event["payload"] for event in await read_events(ann)] == [payload, "zebra"]
+    assert (await ann.ask(DERIVED))["memories"]["nodes"] == [{"text": "The kiln is hot.", "payload": None}]
+    await ann.do("remember", text="", payload=payload)
+    assert (await ann.ask(DERIVED))["memories"]["nodes"][1] == {"text": "", "payload": payload}
+    assert await count_hits(ann, "zebra", ["Event", "Memory"]) == 0
+
+
+async def test_payload_has_a_limit_and_counts_as_content(ann):
+    event = {"content": "", "payload": "a", "externalKey": "1"}
+    assert await record(ann, event) == await record(ann, event)
+    for changes, code in [({"payload": "b"}, "EXTERNAL_KEY_TAKEN"), ({"payload": None}, "EMPTY")]:
+        error = await ann.refused("recordEvents", stream={"key": "chat"}, events=[event | changes])
+        assert error["problems"][0]["code"] == code
+    error = await ann.refused("recordEvents", stream={"key": "chat"}, events=[event | {"payload": "a" * 201}])
+    assert "payload_characters" in error["message"]
+    assert "payload_characters" in (await ann.refused("remember", text="a", payload="a" * 201))["message"]
+
+
+async def test_nothing_is_derived_from_an_event_of_the_transcript_only(ann):
+    """The answer after it is still the answer to the question before it."""
+    text = "I live in Tartu. I will send the report by tomorrow."
+    await record(
+        ann,
+        {"role": "assistant", "content": "Is the kiln hot?"},
+        {"author": "Rook", "content": text, "consolidate": False},
+        {"role": "user", "content": "Yes."},
+    )
+    derived = await ann.ask(DERIVED)
+    assert [memory["text"] for memory in derived["memories"]["nodes"]] == ["Is the kiln hot?", "Yes."]
+    assert (derived["facts"]["nodes"], derived["proposals"]["totalCount"]) == ([], 0)
+    assert [event["consolidate"] for event in await read_events(ann)] == [True, False, True]
+    follows = '{ memories(where: {relations: {kinds: ["FOLLOWS"], some: {}}}) { totalCount } }'
+    assert (await ann.ask(follows))["memories"]["totalCount"] == 2
+
+
+async def test_open_catalog_still_takes_any_value_as_payload(caller):
+    await caller.do("setCatalog", open=True)
+    await caller.do("remember", text="tea", properties={"payload": {"cups": 2}})
+    (memory,) = (await caller.ask("{ memories { nodes { payload properties } } }"))["memories"]["nodes"]
+    assert (memory["payload"], memory["properties"]["payload"]) == (None, {"cups": 2})
