@@ -38,7 +38,7 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.item_names import NameQuery
-from engine.model.key_scopes import scoped_key
+from engine.model.key_scopes import holder_rank, scoped_key
 from engine.model.record_format import Record, StoredRecord, content_json, encode_content, split_frames
 from engine.model.state import NEVER, ItemState, RelationState
 from memql.catalog.catalog import LASTING
@@ -48,6 +48,7 @@ _ITEM = ", ".join(f"i.{name}" for name in ITEM_COLUMNS)
 _RELATION = ", ".join(f"r.{name}" for name in RELATION_COLUMNS)
 _INSERT_ITEM = f"INSERT INTO items VALUES ({', '.join('?' * (len(ITEM_COLUMNS) + 3))})"
 _INSERT_RELATION = f"INSERT INTO relations VALUES ({', '.join('?' * (len(RELATION_COLUMNS) + 3))})"
+_SET_KEY_HOLDER = "INSERT OR REPLACE INTO externals VALUES (?, ?)"
 
 
 class ItemIndex:
@@ -123,6 +124,9 @@ class ItemIndex:
                     self._apply_state(event)
                 case _:
                     has_declarations = has_declarations or isinstance(event, DECLARATION_EVENTS)
+        for event in record.events:
+            if isinstance(event, ItemRecorded) and event.version > 1 and (key := scoped_key(event)):
+                self._reclaim_key(key, event)
         for code in erased_authors:
             self._erase_name(code)
         if has_declarations:
@@ -144,12 +148,31 @@ class ItemIndex:
         self.db.executemany("INSERT INTO ids VALUES (?, ?, ?)", [(e.id, e.root, e.dense) for e in new_items])
         external_keys = [(_key_digest(*key), event.root) for event in new_items if (key := scoped_key(event))]
         if external_keys:
-            self.db.executemany("INSERT INTO externals VALUES (?, ?)", external_keys)
+            self.db.executemany(_SET_KEY_HOLDER, external_keys)
         insert_names(self.db, [event for event, _ in versions], self.code_of)
         for event, _ in versions if len(new_items) < len(versions) else ():
             if event.version > 1:
                 self._end_version("items", "dense", event.previous, record)
                 self.db.execute("UPDATE ids SET current = ? WHERE id = ?", (event.dense, event.id))
+
+    def _reclaim_key(self, key: tuple[str, str], event: ItemRecorded) -> None:
+        """Let a key that another item took over lead to this one again, if it lasts longer than the other."""
+        row = self.db.execute("SELECT root FROM externals WHERE key = ?", (_key_digest(*key),)).fetchone()
+        if row is not None and row[0] != event.root:
+            self._choose_key_holder(key, (row[0], event.root))
+
+    def _choose_key_holder(self, key: tuple[str, str], roots: Iterable[int]) -> None:
+        """Let a key lead to the one of these items that lasts longest, of those that were created with it."""
+        holders = [root for root, first_version in self.items(roots).items() if scoped_key(first_version) == key]
+        if holder := max(self.items(map(self.newest_version, holders)).values(), key=holder_rank, default=None):
+            self.db.execute(_SET_KEY_HOLDER, (_key_digest(*key), holder.root))
+
+    def _release_key(self, key: tuple[str, str], item: ItemState) -> None:
+        """Remove the key of an item that is erased, after its names. An earlier item with that key gets it back."""
+        deletion = self.db.execute("DELETE FROM externals WHERE key = ? AND root = ?", (_key_digest(*key), item.root))
+        if deletion.rowcount and item.kind != "Event":
+            query = NameQuery(key[1], (item.kind,), frozenset([item.owner]))
+            self._choose_key_holder(key, set(find_roots(self.db, query, self.find_code)) - {item.root})
 
     def _item_numbers(self, event: ItemRecorded, body: bytes | None, record: Record) -> tuple[int, ...]:
         author = author_of(event)
@@ -206,9 +229,9 @@ class ItemIndex:
     def _erase_versions(self, event: ItemErased | VersionsErased, versions: Sequence[int]) -> set[int]:
         """Remove the content of these versions. Return the codes of their authors."""
         states = self.items(self.versions(event.root))
-        if event.root in versions and (key := scoped_key(states[event.root])):
-            self.db.execute("DELETE FROM externals WHERE key = ?", (_key_digest(*key),))
         delete_names(self.db, states.values(), versions, self.code_of)
+        if event.root in versions and (key := scoped_key(states[event.root])):
+            self._release_key(key, states[event.root])
         crc, authors = content_checksum(event.id, None), set()
         for dense in versions:
             authors |= set(self.db.execute("SELECT author FROM items WHERE dense = ?", (dense,)).fetchone())
@@ -338,7 +361,8 @@ class ItemIndex:
         return {state.row: state for state in decode_relations(index_rows, self.name_of)}
 
     def root_by_key(self, scope: str, key: str) -> int:
-        """Return the root of the item with that external key in `scope`, or 0."""
+        """Return the root of the item with that external key in `scope`, or 0. If several have had it, that is the
+        only one that can be true now or later."""
         row = self.db.execute("SELECT root FROM externals WHERE key = ?", (_key_digest(scope, key),)).fetchone()
         if row is None:
             return 0

@@ -16,6 +16,7 @@ from engine.model.events import ItemRecorded
 from engine.model.item_names import NameQuery, item_names, normalize_name
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
+from memql.types.values import FOREVER
 
 DOMAIN_NUMBERS: Mapping[str, int] = {domain: number for number, domain in enumerate(DOMAINS)}
 
@@ -67,19 +68,25 @@ def _digest_name(name: str) -> bytes:
     return hashlib.sha256(normalize_name(name).encode()).digest()[:16]
 
 
-def find_roots(db: sqlite3.Connection, query: NameQuery, code_of: CodeLookup) -> list[int]:
-    """Return the roots of the items that have or had this name."""
+def find_roots(db: sqlite3.Connection, query: NameQuery, code_of: CodeLookup, last_root: int = FOREVER) -> list[int]:
+    """Return the roots, up to `last_root`, of the items that have or had this name. The limit of the query keeps the
+    newest of the owners and of the organization: a key that was used again and again names the last of its items."""
     parts: list[tuple[str, tuple[object, ...]]] = [("", ())]
     if query.owners is not None:
         owners = orjson.dumps([code_of(owner) for owner in query.owners]).decode()
         parts = [(" AND domain IN (0, 1, 2) AND owner IN (SELECT value FROM json_each(?))", (owners,))]
-        if query.includes_organization:
-            parts.append((f" AND domain = {DOMAIN_NUMBERS['organization']}", ()))
+    if query.includes_organization:
+        parts.append((f" AND domain = {DOMAIN_NUMBERS['organization']}", ()))
     kinds = [code_of(kind) for kind in query.kinds]
     kind_condition = f" AND kind IN ({', '.join('?' * len(kinds))})" if kinds else ""
-    # Each part uses the primary key, however many items have the name.
-    sql = " UNION ALL ".join(f"SELECT root FROM names WHERE name = ?{part}{kind_condition}" for part, _ in parts)
-    name = _digest_name(query.name)
-    values = [value for _, arguments in parts for value in (name, *arguments, *kinds)]
-    rows = db.execute(f"{sql} LIMIT {-1 if query.limit is None else query.limit}", values)
-    return list(dict.fromkeys(root for (root,) in rows))
+    name, limit = _digest_name(query.name), -1 if query.limit is None else query.limit
+    roots: list[int] = []
+    for condition, arguments in parts:
+        # Each part uses the primary key, however many items have the name. Those of all owners are too many to sort.
+        sql = f"SELECT root FROM names WHERE name = ?{condition}{kind_condition} AND root <= ?"
+        values = (name, *arguments, *kinds, last_root, limit)
+        rows = db.execute(f"{sql} LIMIT ?", values).fetchall()
+        if condition and len(rows) == limit:
+            rows = db.execute(f"{sql} ORDER BY root DESC LIMIT ?", values).fetchall()
+        roots += (root for (root,) in rows)
+    return list(dict.fromkeys(roots))

@@ -36,7 +36,7 @@ from engine.model.record_format import (
     decode_record,
     mark_missing_content,
 )
-from engine.model.state import ItemState, RelationState
+from engine.model.state import NEVER, ItemState, RelationState
 
 JOURNAL_FILE, WITNESS_FILE = "journal.db", "journal.head"
 _BATCH_BYTES = 2_000_000
@@ -213,8 +213,15 @@ def _matches_item(index: ItemIndex, event: ItemRecorded, item: ItemState, erased
     if item.erased or event.root in erased_roots:
         return item.erased
     key = scoped_key(event) if event.version == 1 else None
-    has_key = key is None or index.root_by_key(*key) == event.root
+    holder = index.root_by_key(*key) if key else event.root
+    has_key = holder == event.root or (holder != 0 and _may_have_ended(index, event.root))
     return has_key and has_names(index.db, event, index.find_code) and item.properties == event.properties
+
+
+def _may_have_ended(index: ItemIndex, root: int) -> bool:
+    """Return whether an item was forgotten or has an end, so that another one may have taken its key."""
+    (newest,) = index.items([index.newest_version(root)]).values()
+    return newest.retired or newest.valid_to != NEVER
 
 
 def _matches_event(index: ItemIndex, event: Event, record: Record) -> bool:

@@ -43,6 +43,7 @@ Time = Annotated[datetime, BeforeValidator(_parse_time)]
 LocalTime = Annotated[datetime, BeforeValidator(_parse_local_time), PlainSerializer(_to_utc)]
 """A time that keeps its offset. Digests of requests have it in UTC, as those of earlier releases do."""
 Values = Mapping[str, Any]
+OnExistingKey = Literal["fail", "replace"]
 
 
 class Embedding(FrozenModel):
@@ -159,6 +160,7 @@ class Remember(NewItem):
     happened_from: Time | None = None
     happened_to: Time | None = None
     payload: str | None = None
+    on_existing_key: OnExistingKey = "fail"
 
 
 class EndedFact(FrozenModel):
@@ -255,6 +257,12 @@ class AddItem(NewItem):
     """Create an item of a user-defined kind."""
 
     kind: str
+    on_existing_key: OnExistingKey = "fail"
+
+
+def replaces_by_key(command: Command) -> bool:
+    """Return whether the command makes a new version of the item with its external key, if there is one."""
+    return isinstance(command, Remember | AddItem) and command.on_existing_key == "replace"
 
 
 class ItemCommand(ItemReference, Command):

@@ -20,3 +20,8 @@ def scoped_key(item: ItemRecorded | ItemState) -> tuple[str, str] | None:
     if not isinstance(key, str):
         return None
     return (event_scope(item.stream) if item.kind == "Event" else item_scope(item.kind, item.owner)), key
+
+
+def holder_rank(item: ItemState) -> tuple[bool, int, int]:
+    """Return the rank of an item among those that have had the same key in turn. The key names the highest one."""
+    return not item.retired, 0 if item.retired else item.valid_to, item.root

@@ -11,6 +11,7 @@ from typing import NamedTuple, Protocol
 
 from engine.model.commands import Principal
 from engine.model.item_names import NameQuery, normalize_name
+from engine.model.key_scopes import holder_rank, scoped_key
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
@@ -91,12 +92,23 @@ def resolve_reference(
             message = f"`{reference.text}` is not an item of `{owner}`, but of another owner"
             hint = _choice_hint("its owner, even if it is you", foreign_items)
             raise RefusedError(conflict("OTHER_OWNER", message, context.place, hint))
-    matches = _best_matches(matches, reference.key, context)
+    matches = _best_matches(_without_former_holders(matches, reference.key), reference.key, context)
     if len(matches) > 1:
         message = f"`{reference.text}` is the name of several items"
         hint = _choice_hint("an owner, domain or kind", matches)
         raise RefusedError(conflict("AMBIGUOUS", message, context.place, hint))
     return matches[0] if matches else None
+
+
+def _without_former_holders(items: Sequence[ItemState], key: str) -> list[ItemState]:
+    """Return the items without those whose external key has passed to another one of them."""
+    if len(items) < 2:
+        return list(items)
+    holders = {
+        scoped_key(item) if item.properties.get("external_key") == key else item.root: item
+        for item in sorted(items, key=holder_rank)
+    }
+    return sorted(holders.values(), key=lambda item: item.root)
 
 
 def _best_matches(items: Sequence[ItemState], name: str, context: ReferenceContext) -> list[ItemState]:

@@ -104,7 +104,9 @@ class _LastKnownItems:
         return next(iter(self.view.last_known_items([root])), None) if root else None
 
     def items_named(self, query: NameQuery) -> list[ItemState]:
-        return self.view.last_known_items(find_roots(self.view.index.db, query, _code_lookup(self.view)))
+        view = self.view
+        last_root = int(view.scope.columns.column("born")[1 : view.scope.count].searchsorted(view.position, "right"))
+        return view.last_known_items(find_roots(view.index.db, query, _code_lookup(view), last_root))
 
 
 def find_item(view: ReadView, reference: ItemReference, context: ReferenceContext) -> ItemState | None:

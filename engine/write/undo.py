@@ -27,6 +27,7 @@ from engine.refusals import RefusedError
 from engine.write.decide import facts, tasks
 from engine.write.decide.cycles import check_cycle
 from engine.write.decide.decision import Decision, DecisionView, create_version
+from engine.write.decide.external_keys import check_restored_keys
 from engine.write.decide.items import check_reason
 from engine.write.decide.own_items import check_own_items
 from engine.write.decide.staged_view import StagedView
@@ -229,7 +230,7 @@ def _restore(view: StagedView, change: _Change, reason: str) -> Event:
 
 def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, _Change], principal: Principal) -> None:
     """Refuse a result that breaks a rule because of what was written since: contradictory facts, relations to retired
-    items or in a cycle, and tasks that are done before what they depend on."""
+    items or in a cycle, keys that others have taken, and tasks that are done before what they depend on."""
     for event in result.events:
         if isinstance(event, ItemRecorded) and event.kind == "Fact":
             facts.check_contradictions(result, event)
@@ -243,6 +244,7 @@ def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, 
                 raise RefusedError(conflict("RETIRED", message, "position", f"undo position {end.died} first"))
             if kind and kind.acyclic:
                 check_cycle(result, event.kind, source, target)
+    check_restored_keys(view, result.events, "position")
     if refusal := check_own_items(view, result.events, principal):
         raise RefusedError(refusal)
     if violation := tasks.find_violation(view, result.events, principal):

@@ -41,9 +41,11 @@ _COMMAND_TYPES: Mapping[str, type[NewItem]] = {
     for command_type in (Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity)
 }
 _ITEM_FIELDS = frozenset({"owner", "domain", "external_key", "metadata"})
-_PROPERTY_FIELDS = frozenset({"due_at", "remind_at", "happened_from", "happened_to", "payload", "ends"})
+_PROPERTY_FIELDS = frozenset(
+    {"due_at", "remind_at", "happened_from", "happened_to", "payload", "ends", "on_existing_key"}
+)
 """Fields of commands that are passed as properties, because the checks of properties accept every type of time, and
-the type that a tenant has declared for `payload`. `ends` isn't available in statements."""
+the type that a tenant has declared for `payload`. The last two aren't available in statements."""
 
 
 @dataclass(slots=True)

@@ -19,6 +19,7 @@ from engine.model.commands import (
     RetireItem,
     ReviseItem,
     SupersedeItem,
+    replaces_by_key,
 )
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.key_scopes import item_scope
@@ -41,6 +42,9 @@ WITHDRAWN_CODE = "SOURCE_WITHDRAWN"
 
 def find_changed_source(command: Command, decision: Decision) -> int | None:
     """Return the root of the item whose dependents may have to follow a decided command."""
+    if replaces_by_key(command):
+        versions = (event for event in decision.events if isinstance(event, ItemRecorded) and event.version > 1)
+        return next((version.root for version in versions), None)
     if not isinstance(command, RetireItem | ReviseItem | SupersedeItem) or not decision.events:
         return None
     if not isinstance(command, SupersedeItem) and command.keep_derived:

@@ -47,6 +47,7 @@ from engine.write.decide import (
     tasks,
 )
 from engine.write.decide.decision import Decision, DecisionView
+from engine.write.decide.external_keys import check_restored_keys
 from engine.write.decide.own_items import check_own_items
 from memql.errors import Refusal
 
@@ -71,6 +72,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         if sources and principal.id != CONSOLIDATION_ID:
             changes = dependents.follow_sources(view, decision.events, sources, principal)
             decision = replace(decision, events=(*decision.events, *changes))
+        check_restored_keys(view, decision.events, "valid_to")
     except RefusedError as error:
         return error.refusal
     if refusal := check_own_items(view, decision.events, principal):

@@ -21,27 +21,31 @@ from engine.model.commands import (
     SetGoal,
     SupersedeItem,
     Values,
+    replaces_by_key,
 )
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded
-from engine.model.key_scopes import item_scope
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, create_version, find_owner, neighbours
+from engine.write.decide.external_keys import find_key_holder
+from engine.write.decide.replacement import replace_item
 from engine.write.decide.retention_rules import check_rule
 from engine.write.decide.staged_view import StagedView
 from engine.write.decide.tasks import inherited_relations
 from engine.write.decide.validation import Validator
 from memql.catalog.catalog import NAME, RULE_KIND, RUN_KIND, STATUSES, WORK_KINDS, Property, RelationKind
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
-from memql.types.values import Value, check_printable
+from memql.types.values import Value, check_printable, check_text
 
 ENTITY_RELATIONS = ("MENTIONS", "ABOUT")
 """Relations that lead from an item to the entities that it concerns."""
 FRACTION_PROPERTIES = ("importance", "confidence", "progress")
 """Properties whose value is a number from 0 to 1."""
-_COMMON_FIELDS = frozenset(NewItem.model_fields) | {"kind", "part_of", "depends_on", "subject", "object_entity"}
+_COMMON_FIELDS = frozenset(NewItem.model_fields) | {
+    "kind", "part_of", "depends_on", "subject", "object_entity", "on_existing_key",
+}  # fmt: skip
 _OWN_COMMANDS = {
     "Event": "recordEvents", "Stream": "createStream", "Fact": "rememberFact", "Proposal": "propose",
 }  # fmt: skip
@@ -116,29 +120,40 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     if name == RULE_KIND:
         check_rule(validator, properties, owner, principal)
     labels = validator.check_labels(command.labels, "labels")
-    valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, view.recorded_at, "")
+    replaced_item = _find_replaced_item(view, command, name, owner, principal)
+    default_start = min(replaced_item.valid_from, view.recorded_at) if replaced_item else view.recorded_at
+    valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, default_start, "")
     vector = validator.check_embedding(command.embedding, view.catalog.text_of(name, properties), "embedding")
     if command.reason is not None:
         validator.check_text(command.reason, "reason")
+    if replaces_by_key(command) and command.external_key is None:
+        validator.add_problem("MISSING", "an item is replaced by its external key", "external_key", "give one")
     validator.raise_problems()
-    if command.external_key and view.root_by_key(item_scope(name, owner), command.external_key):
-        raise RefusedError(
-            conflict(
-                "EXTERNAL_KEY_TAKEN",
-                f"another `{name}` has the external key `{command.external_key}`",
-                "external_key",
-                "correct that one, or use another key",
-            )
-        )
+    if replaced_item and (replaced_item.retired or not replaces_by_key(command)):
+        message = f"another `{name}` has the external key `{command.external_key}`"
+        hint = "correct that one, or use another key"
+        raise RefusedError(conflict("EXTERNAL_KEY_TAKEN", message, "external_key", hint))
     dense = view.next_dense
     item = ItemRecorded(
         view.generate_id(kind.prefix if kind else "item"), dense, dense, 1, 0, name, owner, command.domain,
         valid_from, valid_to, labels=labels, properties=properties, vector=vector, reason=command.reason or "",
     )  # fmt: skip
     relations, sources = create_relations(view, item, _collect_links(command), principal)
+    if replaced_item:
+        return replace_item(view, replaced_item, item, relations)
     if name == "Memory" and len(streams := {source.stream for source in sources if source.kind == "Event"}) == 1:
         item.stream = streams.pop()
     return Decision((item, *relations), (item.id,))
+
+
+def _find_replaced_item(
+    view: DecisionView, command: NewItem, kind: str, owner: str, principal: Principal
+) -> ItemState | None:
+    """Return the item that holds the external key of a command, if any. Invalid values are reported by the caller."""
+    if not command.external_key or check_text(command.external_key):
+        return None
+    start = Validator(view.catalog, view.limits).resolve_time(command.valid_from, view.recorded_at, "valid_from")
+    return find_key_holder(view, kind, owner, command.external_key, start, principal)
 
 
 def _writable_values(view: DecisionView, kind: str, values: Values, principal: Principal) -> Values:

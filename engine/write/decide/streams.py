@@ -5,12 +5,13 @@ from dataclasses import dataclass, field, replace
 
 from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents
 from engine.model.events import ItemRecorded
-from engine.model.key_scopes import event_scope, item_scope
+from engine.model.key_scopes import event_scope
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, find_owner
+from engine.write.decide.external_keys import find_key_holder
 from engine.write.decide.validation import MAX_PROBLEMS, Validator
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
 from memql.types.values import Value
@@ -26,17 +27,17 @@ def open_stream(view: DecisionView, command: OpenStream, principal: Principal) -
     validator.check_size(properties, "metadata")
     validator.raise_problems()
     place = "external_key" if command.external_key else "name"
-    stream = _create_stream(view, owner, command.domain, properties, place)
+    stream = _create_stream(view, owner, command.domain, properties, place, principal)
     return Decision((stream,), (stream.id,))
 
 
 def _create_stream(
-    view: DecisionView, owner: str, domain: str, properties: Mapping[str, Value], place: str
+    view: DecisionView, owner: str, domain: str, properties: Mapping[str, Value], place: str, principal: Principal
 ) -> ItemRecorded:
-    """Return the event that creates a stream. Its external key must be new among the streams of the owner."""
+    """Return the event that creates a stream. Its external key must be free among the streams of the owner."""
     key = properties["external_key"]
-    if root := view.root_by_key(item_scope("Stream", owner), str(key)):
-        message = f"`{owner}` has a stream `{key}` already, in the domain `{view.item_by_root(root).domain}`"
+    if holder := find_key_holder(view, "Stream", owner, str(key), view.recorded_at, principal):
+        message = f"`{owner}` has a stream `{key}` already, in the domain `{holder.domain}`"
         raise RefusedError(conflict("STREAM_EXISTS", message, place, "record into it"))
     dense = view.next_dense
     return ItemRecorded(
@@ -145,6 +146,8 @@ def _find_stream(
 ) -> _TargetStream:
     reference = command.stream
     stream = resolve_reference(view, reference, principal, ReferenceContext("stream", ("Stream",)))
+    if stream and reference.key is not None and (stream.retired or stream.valid_to <= view.recorded_at):
+        stream = None  # Its key is free for a new stream.
     if stream is not None:
         if stream.retired:
             raise RefusedError(conflict("RETIRED", "this stream was retired", "stream", "record into another one"))
@@ -154,7 +157,7 @@ def _find_stream(
     validator.check_name(reference.key, "stream.key")
     owner, domain = find_owner(reference.owner, principal, "stream.owner"), reference.domain or command.domain
     properties = {"external_key": reference.key, "name": reference.key}
-    creation = _create_stream(view, owner, domain, properties, "stream")
+    creation = _create_stream(view, owner, domain, properties, "stream", principal)
     return _TargetStream(creation.root, owner, domain, creation)
 
 

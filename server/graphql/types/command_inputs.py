@@ -35,7 +35,16 @@ from memql.types.values import instant
 from server.graphql.execution.input_conversion import use_fast_conversion
 from server.graphql.types.mutations import MUTATIONS, convert_field_names, journal_command_name
 from server.graphql.types.references import REFERENCE_FIELDS, ItemReferenceInput
-from server.graphql.types.scalars import Domain, LocalTimestamp, OnError, Position, PropertyType, Status, Timestamp
+from server.graphql.types.scalars import (
+    Domain,
+    LocalTimestamp,
+    OnError,
+    OnExistingKey,
+    Position,
+    PropertyType,
+    Status,
+    Timestamp,
+)
 
 HIDDEN_FIELDS: Mapping[type[BaseModel], frozenset[str]] = {
     RecordEvents: frozenset({"domain"}),
@@ -46,7 +55,7 @@ HIDDEN_FIELDS: Mapping[type[BaseModel], frozenset[str]] = {
 passages, and clients end a fact by correcting it."""
 
 ENUM_FIELDS: Mapping[str, type[Enum]] = {
-    "domain": Domain, "on_error": OnError, "status": Status, "type": PropertyType,
+    "domain": Domain, "on_error": OnError, "on_existing_key": OnExistingKey, "status": Status, "type": PropertyType,
 }  # fmt: skip
 
 FIELD_DESCRIPTIONS: Mapping[str, str] = {
@@ -65,7 +74,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "due_at": "When it is due.",
     "embedding": "Embedding of the text; by default the server computes it if it has an embedding model.",
     "events": "The events in their order, at most `limits.events_per_command`. All of them are recorded, or none.",
-    "external_key": "Its key in another system; unique among the owner's items of this kind.",
+    "external_key": "Its key in another system; unique among the owner's items of this kind. It is free again "
+    "when the item is forgotten, or its `validTo` has passed.",
     "functional": "Whether there is one object at a time, so that a new fact ends the validity of the one before it.",
     "happened_from": "When what it tells of began to happen.",
     "happened_to": "When what it tells of had happened, exclusive.",
@@ -88,6 +98,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "occurred_at": "When it happened. Default: now. Write it with the speaker's offset from UTC, such as `-07:00`: "
     'that decides which day "yesterday" is.',
     "on_error": "What to do if an event has an error. If the whole command has one, nothing is recorded either way.",
+    "on_existing_key": "What to do if `externalKey` is in use. REPLACE keeps the ID, the history, the relations and, "
+    "unless it is given, `validFrom`; other fields that are not given are cleared.",
     "open": "Whether the tenant accepts names that were not declared.",
     "owner": "Principal that owns it. Default: you.",
     "part_of": "The goal or task that it contributes to.",

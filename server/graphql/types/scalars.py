@@ -94,6 +94,12 @@ class OnError(Enum):
     SKIP = member("skip", "The valid events are recorded; the response has the others, with their errors.")
 
 
+@strawberry.enum(description="What happens if the owner has an item of this kind with the same external key.")
+class OnExistingKey(Enum):
+    FAIL = member("fail", "Nothing is written, and the mutation fails with `Conflict`.")
+    REPLACE = member("replace", "That item gets a new version with exactly the given values, unless it has them.")
+
+
 @strawberry.enum(description="The type of a declared property.")
 class PropertyType(Enum):
     BOOLEAN = member("boolean", "True or false.")

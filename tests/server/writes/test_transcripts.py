@@ -79,6 +79,23 @@ async def test_nothing_is_derived_from_an_event_of_the_transcript_only(ann):
     assert (await ann.ask(follows))["memories"]["totalCount"] == 2
 
 
+@pytest.mark.parametrize("is_consolidated", [True, False])
+async def test_last_event_and_whole_stream_are_taken_back(ann, is_consolidated):
+    ids = await record(ann, {"content": "The kiln is hot."}, {"author": "Rook", "content": "I live in Tartu."})
+    if is_consolidated:
+        assert await count_hits(ann, "Tartu", ["Fact"]) == 1
+    await ann.do("forgetItem", id=ids[1])
+    await record(ann, {"content": "The glaze is blue."})
+    assert await count_hits(ann, "Tartu", ["Event", "Memory", "Fact"]) == 0
+    assert [event["content"] for event in await read_events(ann, 2)] == ["The kiln is hot.", "The glaze is blue."]
+
+    await ann.do("forgetItem", key="chat", kind="Stream")
+    assert await read_events(ann) == []
+    await record(ann, {"content": "The loom is new."})
+    assert [event["content"] for event in await read_events(ann)] == ["The loom is new."]
+    assert (await ann.ask(DERIVED))["memories"]["nodes"] == [{"text": "The loom is new.", "payload": None}]
+
+
 async def test_open_catalog_still_takes_any_value_as_payload(caller):
     await caller.do("setCatalog", open=True)
     await caller.do("remember", text="tea", properties={"payload": {"cups": 2}})
