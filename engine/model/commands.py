@@ -43,6 +43,7 @@ Time = Annotated[datetime, BeforeValidator(_parse_time)]
 LocalTime = Annotated[datetime, BeforeValidator(_parse_local_time), PlainSerializer(_to_utc)]
 """A time that keeps its offset. Digests of requests have it in UTC, as those of earlier releases do."""
 Values = Mapping[str, Any]
+OnExistingKey = Literal["fail", "replace"]
 
 
 class Embedding(FrozenModel):
@@ -110,6 +111,8 @@ class EventInput(FrozenModel):
     importance: float | None = None
     metadata: Values | None = None
     reply_to: Reference | None = Field(None, strict=False)
+    payload: str | None = None
+    consolidate: bool = True
 
 
 class RecordEvents(Command):
@@ -156,6 +159,8 @@ class Remember(NewItem):
     confidence: float | None = None
     happened_from: Time | None = None
     happened_to: Time | None = None
+    payload: str | None = None
+    on_existing_key: OnExistingKey = "fail"
 
 
 class EndedFact(FrozenModel):
@@ -252,6 +257,12 @@ class AddItem(NewItem):
     """Create an item of a user-defined kind."""
 
     kind: str
+    on_existing_key: OnExistingKey = "fail"
+
+
+def replaces_by_key(command: Command) -> bool:
+    """Return whether the command makes a new version of the item with its external key, if there is one."""
+    return isinstance(command, Remember | AddItem) and command.on_existing_key == "replace"
 
 
 class ItemCommand(ItemReference, Command):

@@ -5,12 +5,13 @@ from dataclasses import dataclass, field, replace
 
 from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents
 from engine.model.events import ItemRecorded
-from engine.model.key_scopes import event_scope, item_scope
+from engine.model.key_scopes import event_scope
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, find_owner
+from engine.write.decide.external_keys import find_key_holder
 from engine.write.decide.validation import MAX_PROBLEMS, Validator
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
 from memql.types.values import Value
@@ -26,17 +27,17 @@ def open_stream(view: DecisionView, command: OpenStream, principal: Principal) -
     validator.check_size(properties, "metadata")
     validator.raise_problems()
     place = "external_key" if command.external_key else "name"
-    stream = _create_stream(view, owner, command.domain, properties, place)
+    stream = _create_stream(view, owner, command.domain, properties, place, principal)
     return Decision((stream,), (stream.id,))
 
 
 def _create_stream(
-    view: DecisionView, owner: str, domain: str, properties: Mapping[str, Value], place: str
+    view: DecisionView, owner: str, domain: str, properties: Mapping[str, Value], place: str, principal: Principal
 ) -> ItemRecorded:
-    """Return the event that creates a stream. Its external key must be new among the streams of the owner."""
+    """Return the event that creates a stream. Its external key must be free among the streams of the owner."""
     key = properties["external_key"]
-    if root := view.root_by_key(item_scope("Stream", owner), str(key)):
-        message = f"`{owner}` has a stream `{key}` already, in the domain `{view.item_by_root(root).domain}`"
+    if holder := find_key_holder(view, "Stream", owner, str(key), view.recorded_at, principal):
+        message = f"`{owner}` has a stream `{key}` already, in the domain `{holder.domain}`"
         raise RefusedError(conflict("STREAM_EXISTS", message, place, "record into it"))
     dense = view.next_dense
     return ItemRecorded(
@@ -145,6 +146,8 @@ def _find_stream(
 ) -> _TargetStream:
     reference = command.stream
     stream = resolve_reference(view, reference, principal, ReferenceContext("stream", ("Stream",)))
+    if stream and reference.key is not None and (stream.retired or stream.valid_to <= view.recorded_at):
+        stream = None  # Its key is free for a new stream.
     if stream is not None:
         if stream.retired:
             raise RefusedError(conflict("RETIRED", "this stream was retired", "stream", "record into another one"))
@@ -154,13 +157,16 @@ def _find_stream(
     validator.check_name(reference.key, "stream.key")
     owner, domain = find_owner(reference.owner, principal, "stream.owner"), reference.domain or command.domain
     properties = {"external_key": reference.key, "name": reference.key}
-    creation = _create_stream(view, owner, domain, properties, "stream")
+    creation = _create_stream(view, owner, domain, properties, "stream", principal)
     return _TargetStream(creation.root, owner, domain, creation)
 
 
 def _check_event(view: DecisionView, validator: Validator, entry: EventInput) -> dict[str, Value]:
     """Check an event and return its properties."""
-    validator.check_text(entry.content, "content")
+    if entry.payload is None or entry.content.strip():
+        validator.check_text(entry.content, "content")
+    else:
+        validator.check_limit("text_characters", len(entry.content), "content")
     validator.check_name(entry.role, "role")
     validator.check_name(entry.author, "author")
     validator.check_name(entry.external_key, "external_key")
@@ -171,10 +177,13 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
             properties[name] = value
     if entry.occurred_at and (offset := entry.occurred_at.utcoffset()):
         properties["utc_offset"] = int(offset.total_seconds())
-    if entry.metadata:
-        declared_properties = view.catalog.kinds["Event"].properties
-        properties |= validator.check_properties("Event", declared_properties, {"metadata": entry.metadata}, "")
-        validator.check_size(properties, "metadata")
+    if not entry.consolidate:
+        properties["consolidate"] = False
+    if entry.metadata or entry.payload is not None:
+        values = {"metadata": entry.metadata or None, "payload": entry.payload}
+        values = validator.check_properties("Event", view.catalog.kinds["Event"].properties, values, "")
+        properties |= {name: value for name, value in values.items() if value is not None}
+        validator.check_size(properties, "metadata" if entry.payload is None else "payload")
     return properties
 
 
@@ -184,5 +193,6 @@ def _find_event_by_key(view: DecisionView, stream: int, key: str) -> ItemState |
 
 
 def _has_other_content(event: ItemRecorded | ItemState, properties: dict[str, Value]) -> bool:
-    """Return whether an existing event has another content, role or author."""
-    return any(event.properties.get(name) != properties.get(name) for name in ("content", "role", "author"))
+    """Return whether an existing event has another content, payload, role or author."""
+    names = ("content", "payload", "role", "author")
+    return any(event.properties.get(name) != properties.get(name) for name in names)
