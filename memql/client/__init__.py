@@ -27,7 +27,7 @@ from .core.errors import (
 from .core.protocol import Retries
 from .core.runtime import StatementError
 from .database_sync import Database
-from .results import Added, Context, Erased, Hit, Item, Profile
+from .results import Added, Context, Erased, Hit, Hits, Item, Profile
 from .table import LiveTable, Table
 from .user_sync import User
 
@@ -48,7 +48,7 @@ else:
 __all__ = [
     "Added", "AsyncConversation", "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError",
     "ConnectError", "Context", "Conversation", "Database", "DisconnectedError", "Erased", "ForbiddenError", "Hit",
-    "InvalidInputError", "InvalidResponseError", "Item", "LimitExceededError", "LiveTable", "NotFoundError",
+    "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LimitExceededError", "LiveTable", "NotFoundError",
     "OperationError", "Problem", "Profile", "ResponseTimeoutError", "Retries", "ServerBusyError", "StatementError",
     "Table", "UnavailableError", "User",
 ]  # fmt: skip

@@ -88,19 +88,23 @@ class AsyncConnection(Transport):
     async def read(self, document: Document, variables: dict[str, Any]) -> Any:
         """Run a query, and return its `result`. It includes the memories and facts of the events that were added."""
         position = self.state.unread_events.get(self.principal)
-        if position is None:
-            return (await self.execute(document, variables))["result"]
-        wait = {"waitForMemories": True}
-        waiting = {**variables, "input": variables["input"] | wait} if "input" in variables else variables | wait
-        try:
-            data = await self.execute(document, waiting)
-        except OperationError as error:
-            if error.code not in _UNCONSOLIDATED_CODES:
-                raise
-            self.state.report([f"{error.problems[0].message}: the result covers the memories made so far"])
-            data = await self.execute(document, variables)
-        self.state.note_read(self.principal, position)
-        return data["result"]
+        data = None
+        if position is not None:
+            wait = {"waitForMemories": True}
+            waiting = {**variables, "input": variables["input"] | wait} if "input" in variables else variables | wait
+            try:
+                data = await self.execute(document, waiting)
+            except OperationError as error:
+                if error.code not in _UNCONSOLIDATED_CODES:
+                    raise
+                self.state.warn_once(f"not all messages are memories yet, so results may lack some ({error.code})")
+            self.state.note_read(self.principal, position)
+        result = (data or await self.execute(document, variables))["result"]
+        if result and result.get("embedder") == "none":
+            self.state.warn_once(
+                "the server has no embedding model and searches by words alone: `memql embedder install`"
+            )
+        return result
 
     async def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:
         # A read that has waited for memories in vain would wait as long again with each retry.

@@ -10,8 +10,8 @@ from .core.runtime import PROBLEMS
 
 _VERSION = "id kind version validFrom validTo recordedAt retiredAt properties"
 _ITEM = f"{_VERSION} ... on Event {{ stream {{ externalKey }} }}"
-_SOURCED = f"{_ITEM} sources {{ {_ITEM} }}"
-_HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} sources {{ {_ITEM} }} facts {{ {_VERSION} }}"
+_SOURCES = f"sources {{ {_ITEM} }}"
+_HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} {_SOURCES} facts {{ {_VERSION} }}"
 _PROFILE = f"text sections {{ title lines {{ fact {{ {_VERSION} }} }} }}"
 _PAGE = "pageInfo { hasNextPage endCursor }"
 _TABLE = "columns { name type } rows notices"
@@ -37,8 +37,8 @@ def _list(field: str, selection: str) -> Document:
     )
 
 
-MEMORIES = _list("memories", _SOURCED)
-FACTS = _list("facts", _SOURCED)
+MEMORIES = _list("memories", f"{_VERSION} {_SOURCES}")
+FACTS = _list("facts", f"{_VERSION} {_SOURCES}")
 STREAMS = _list("streams", _VERSION)
 EVENTS = _query(
     "Events",
@@ -53,7 +53,9 @@ EVENT_KEYS = Document(
     last: events(stream: $stream, last: $last) { nodes { externalKey } }
 }""",
 )
-ITEM = _query("Item", "$id: ID, $key: String, $kind: String", f"item(id: $id, key: $key, kind: $kind) {{ {_SOURCED} }}")
+ITEM = _query(
+    "Item", "$id: ID, $key: String, $kind: String", f"item(id: $id, key: $key, kind: $kind) {{ {_ITEM} {_SOURCES} }}"
+)
 HISTORY = _query(
     "History",
     "$id: ID!",
@@ -62,13 +64,13 @@ HISTORY = _query(
 SEARCH = _query(
     "Search",
     "$input: SearchInput!, $first: Int!",
-    f"search(input: $input, first: $first) {{ notices edges {{ {_HIT} }} }}",
+    f"search(input: $input, first: $first) {{ embedder notices edges {{ {_HIT} }} }}",
 )
 CONTEXT = _query(
     "Context",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
     "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) "
-    f"{{ text tokens omittedCount notices hits {{ {_HIT} }} profile {{ {_PROFILE} }} }}",
+    f"{{ text tokens embedder omittedCount notices hits {{ {_HIT} }} profile {{ {_PROFILE} }} }}",
 )
 PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
 QUERY = _query(

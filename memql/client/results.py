@@ -118,6 +118,14 @@ class Hit:
         return self.text
 
 
+class Hits(list[Hit]):
+    """The hits of a search, the best first. `notices` are notes of the server, such as why there are none."""
+
+    def __init__(self, search: Mapping[str, Any]) -> None:
+        super().__init__(map(Hit.parse, search["edges"]))
+        self.notices: tuple[str, ...] = tuple(search["notices"])
+
+
 @dataclass(frozen=True, slots=True)
 class Profile:
     """The few facts that say most about a user. `str(profile)` is text for a prompt. It is false if it has none."""
@@ -161,11 +169,15 @@ class Context:
     profile: Profile = field(repr=False)
     omitted_count: int = field(repr=False)
     """Number of hits for which there was no space."""
+    notices: tuple[str, ...] = field(repr=False)
+    """Notes of the server, such as why there are no hits."""
 
     @classmethod
     def parse(cls, context: Mapping[str, Any]) -> Context:
         hits, profile = tuple(map(Hit.parse, context["hits"])), Profile.parse(context["profile"])
-        return cls(context["text"], context["tokens"], hits, profile, context["omittedCount"])
+        return cls(
+            context["text"], context["tokens"], hits, profile, context["omittedCount"], tuple(context["notices"])
+        )
 
     def __str__(self) -> str:
         return self.text

@@ -3,14 +3,10 @@
 from __future__ import annotations
 
 import logging
-from collections.abc import Iterable
 from dataclasses import dataclass, field
 
 REMEMBERED_WRITERS = 10_000
 """Users whose last events may not be memories yet. Those of earlier ones have long been consolidated."""
-REMEMBERED_NOTICES = 100
-
-log = logging.getLogger("memql")
 
 
 @dataclass(slots=True)
@@ -21,7 +17,7 @@ class SharedState:
     position: int = 0
     unread_events: dict[str | None, int] = field(default_factory=dict)
     """The position of the last events that no read has waited for: by user, and under None for all of them."""
-    _notices: set[str] = field(default_factory=set)
+    _warnings: set[str] = field(default_factory=set)
 
     def note_events(self, principal: str | None, position: int) -> None:
         """Let the next read wait for the memories of the events up to this position."""
@@ -36,11 +32,7 @@ class SharedState:
         if self.unread_events.get(principal) == position:
             self.unread_events.pop(principal, None)
 
-    def report(self, notices: Iterable[str]) -> None:
-        """Log the notices of the server, each once: most of them come with every response."""
-        if len(self._notices) >= REMEMBERED_NOTICES:
-            self._notices.clear()
-        for notice in notices:
-            if notice not in self._notices:
-                self._notices.add(notice)
-                log.warning("MemQL: %s", notice)
+    def warn_once(self, message: str) -> None:
+        if message not in self._warnings:
+            self._warnings.add(message)
+            logging.getLogger("memql").warning("MemQL: %s", message)

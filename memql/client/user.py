@@ -11,7 +11,7 @@ from .conversation import PAGE_SIZE, AsyncConversation
 from .core.protocol import Document
 from .messages import Messages, to_payload
 from .queries import AsyncQueries
-from .results import Added, Context, Erased, Hit, Item, Profile
+from .results import Added, Context, Erased, Hits, Item, Profile
 from .variables import Lifetime, Where, to_expiry, to_filter, to_reference, without_none
 
 DEFAULT_CONVERSATION = "default"
@@ -135,9 +135,7 @@ class AsyncUser(AsyncQueries):
         """
         fields = without_none(text=question, where=to_filter(where) if where else None)
         variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
-        result = await self._connection.read(operations.CONTEXT, variables)
-        self._connection.state.report(result["notices"])
-        return Context.parse(result)
+        return Context.parse(await self._connection.read(operations.CONTEXT, variables))
 
     async def search(
         self,
@@ -148,7 +146,7 @@ class AsyncUser(AsyncQueries):
         kinds: Sequence[str] | None = None,
         min_relevance: float | None = None,
         embedding: Mapping[str, Any] | None = None,
-    ) -> list[Hit]:
+    ) -> Hits:
         """Return the memories, insights, goals and tasks that match a question or keywords, the best first.
 
         >>> hits = ann.search("allergy", where={"metadata.project": "kiln"})
@@ -159,9 +157,7 @@ class AsyncUser(AsyncQueries):
         fields = without_none(
             text=text, where=item_filter, kinds=kinds, minRelevance=min_relevance, embedding=embedding
         )
-        result = await self._connection.read(operations.SEARCH, {"input": fields, "first": limit})
-        self._connection.state.report(result["notices"])
-        return [Hit.parse(edge) for edge in result["edges"]]
+        return Hits(await self._connection.read(operations.SEARCH, {"input": fields, "first": limit}))
 
     async def profile(self) -> Profile:
         """Return the few facts that say most about the user: who they are, their constraints and instructions."""

@@ -12,7 +12,7 @@ from .conversation_sync import PAGE_SIZE, Conversation
 from .core.protocol import Document
 from .messages import Messages, to_payload
 from .queries_sync import Queries
-from .results import Added, Context, Erased, Hit, Item, Profile
+from .results import Added, Context, Erased, Hits, Item, Profile
 from .variables import Lifetime, Where, to_expiry, to_filter, to_reference, without_none
 
 DEFAULT_CONVERSATION = "default"
@@ -136,9 +136,7 @@ class User(Queries):
         """
         fields = without_none(text=question, where=to_filter(where) if where else None)
         variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
-        result = self._connection.read(operations.CONTEXT, variables)
-        self._connection.state.report(result["notices"])
-        return Context.parse(result)
+        return Context.parse(self._connection.read(operations.CONTEXT, variables))
 
     def search(
         self,
@@ -149,7 +147,7 @@ class User(Queries):
         kinds: Sequence[str] | None = None,
         min_relevance: float | None = None,
         embedding: Mapping[str, Any] | None = None,
-    ) -> list[Hit]:
+    ) -> Hits:
         """Return the memories, insights, goals and tasks that match a question or keywords, the best first.
 
         >>> hits = ann.search("allergy", where={"metadata.project": "kiln"})
@@ -160,9 +158,7 @@ class User(Queries):
         fields = without_none(
             text=text, where=item_filter, kinds=kinds, minRelevance=min_relevance, embedding=embedding
         )
-        result = self._connection.read(operations.SEARCH, {"input": fields, "first": limit})
-        self._connection.state.report(result["notices"])
-        return [Hit.parse(edge) for edge in result["edges"]]
+        return Hits(self._connection.read(operations.SEARCH, {"input": fields, "first": limit}))
 
     def profile(self) -> Profile:
         """Return the few facts that say most about the user: who they are, their constraints and instructions."""

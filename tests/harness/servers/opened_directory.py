@@ -1,0 +1,26 @@
+"""Open data directories with the client. Their servers are forked, which saves the time for their imports."""
+
+import sys
+from collections.abc import Iterator
+
+import pytest
+
+import memql
+from memql.client import Database
+from memql.client.pytest_plugin import memql_db
+from tests.harness.servers import forked_process
+
+__all__ = ["SETTINGS", "forked_program", "memql_db", "memql_server"]
+
+SETTINGS = {"embedder": "none"}
+
+
+def forked_program() -> list[str]:
+    """Return a command that works like `memql`."""
+    return [sys.executable, "-IS", forked_process.__file__, forked_process.shared_fork_server().socket, "server.cli"]
+
+
+@pytest.fixture(scope="module")
+def memql_server() -> Iterator[Database]:
+    with memql.open(settings=SETTINGS, program=forked_program()) as database:
+        yield database

@@ -1,0 +1,146 @@
+"""Programs that open one directory share its server, which ends with the last of them."""
+
+import json
+import os
+import signal
+import subprocess
+import sys
+from contextlib import ExitStack
+from pathlib import Path
+
+import pytest
+
+import memql
+from engine.journal.directory_lock import DirectoryLock
+from memql.client import UnavailableError
+from memql.client.local_server import LocalServer
+from tests.harness.repository import ROOT
+from tests.harness.servers.opened_directory import SETTINGS, forked_program
+from tests.harness.servers.serve_command import run_server
+from tests.harness.waiting import wait_until
+
+PROGRAM = """
+import sys, memql
+with memql.open(sys.argv[1], settings={"embedder": "none"}) as db:
+    for line in sys.stdin:
+        db.user("ann").remember(line.strip())
+        print(db.url, len(db.user("ann").memories()), flush=True)
+"""
+
+
+def open_directory(path=None, **settings):
+    return memql.open(path, settings=SETTINGS | settings, program=forked_program())
+
+
+def find_processes(directory):
+    """Return the processes that have the directory among their arguments."""
+    pids = []
+    for path in Path("/proc").glob("[0-9]*/cmdline"):
+        try:
+            pids += [int(path.parent.name)] if str(directory).encode() in path.read_bytes() else []
+        except OSError:  # It has ended.
+            continue
+    return pids
+
+
+def read_server_pid(directory):
+    return json.loads((directory / "lock").read_text())["pid"]
+
+
+def is_free(directory):
+    lock = DirectoryLock.acquire(directory, "test")
+    return isinstance(lock, DirectoryLock) and not lock.close()
+
+
+def remember(program, text):
+    print(text, file=program.stdin, flush=True)
+    url, count = program.stdout.readline().split()
+    return url, int(count)
+
+
+def test_programs_go_on_when_others_end_or_are_killed(tmp_path):
+    """They start at the same time, so any may be the parent of the server. The last one is killed too."""
+    with ExitStack() as stack:
+        options = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE, "text": True, "start_new_session": True}
+        command = [sys.executable, "-c", PROGRAM, str(tmp_path)]
+        programs = [stack.enter_context(subprocess.Popen(command, cwd=ROOT, **options)) for _ in range(3)]
+        answers = [remember(program, f"note {number}") for number, program in enumerate(programs)]
+        url = answers[0][0]
+        assert answers == [(url, 1), (url, 2), (url, 3)]
+        assert len(find_processes(tmp_path)) == 4
+
+        parent = int(Path(f"/proc/{read_server_pid(tmp_path)}/stat").read_text().rpartition(")")[2].split()[1])
+        starter, second, last = sorted(programs, key=lambda program: program.pid != parent)
+        os.killpg(starter.pid, signal.SIGKILL)
+        starter.wait()
+        assert remember(second, "after the kill") == (url, 4)
+        second.stdin.close()
+        assert second.wait() == 0
+        assert remember(last, "after the end") == (url, 5)
+        last.kill()
+    wait_until(lambda: not find_processes(tmp_path))
+
+
+def test_closing_ends_the_server_and_keeps_the_data(tmp_path):
+    with open_directory(tmp_path / "new" / "memory") as db:
+        db.user("ann", "Ann").add("I live in Porto.")
+    assert is_free(db.path)
+    with open_directory(db.path) as again:
+        assert "Ann lives in Porto" in str(again.user("ann").profile())
+
+
+def test_temporary_directory_is_removed():
+    with open_directory() as db:
+        db.user("ann").remember("tea")
+        assert (db.path / "tenants").is_dir()
+    assert not db.path.exists()
+
+
+def test_a_killed_server_is_replaced(tmp_path):
+    with open_directory(tmp_path) as db:
+        ann = db.user("ann")
+        ann.remember("before")
+        os.kill(read_server_pid(tmp_path), signal.SIGKILL)
+        ann.remember("after")
+        assert [row["m.text"] for row in db.query("MATCH (m:Memory) RETURN m.text ORDER BY m.text")] == [
+            "after",
+            "before",
+        ]
+
+
+def test_commands_see_the_same_data(tmp_path):
+    with open_directory(tmp_path) as db:
+        db.user("ann").add("The gate code is 4711.")
+        command = [*forked_program(), "search", "gate code", "--data", str(tmp_path)]
+        assert "4711" in subprocess.run(command, capture_output=True, text=True, check=True).stdout
+
+
+def test_a_server_that_was_started_by_hand_is_used_and_stays(tmp_path):
+    with run_server(tmp_path / "data") as url:
+        with memql.open(tmp_path / "data", program=["false"]) as db:
+            assert f"{db.url}/graphql" == url
+            db.user("ann").remember("tea")
+        with memql.connect(url) as db:
+            assert len(db.user("ann").memories()) == 1
+
+
+def test_a_server_may_linger(tmp_path):
+    first, second = (LocalServer(tmp_path, SETTINGS, program=forked_program(), linger=3) for _ in range(2))
+    address = first.find()
+    first.close()
+    assert second.find(start=False) == address
+    second.close()
+    wait_until(lambda: is_free(tmp_path))
+
+
+def test_failures_name_their_cause(tmp_path, monkeypatch):
+    with pytest.raises(UnavailableError, match=r"(?s)did not start.*embeder.*SERVER_NOT_STARTED"):
+        open_directory(tmp_path, embeder="none")
+    (tmp_path / "file").touch()
+    with pytest.raises(UnavailableError, match=r"file.* can't be used.*DATA_UNUSABLE"):
+        open_directory(tmp_path / "file")
+    monkeypatch.setattr("memql.client.local_server.BUSY_SECONDS", 0.1)
+    lock = DirectoryLock.acquire(tmp_path, "memql rebuild")
+    with pytest.raises(UnavailableError, match=r"in use by process \d+ \(memql rebuild\)"):
+        open_directory(tmp_path)
+    lock.close()
