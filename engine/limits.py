@@ -18,6 +18,9 @@ class Limits(BaseModel):
     properties_bytes: int = Field(4_194_304, ge=1)
     """Size of all properties of an item as JSON: a text of maximum length in any script. Every read of the item loads
     them completely."""
+    inherited_metadata_bytes: int = Field(4_096, ge=0)
+    """Metadata, as JSON, that an event takes from its stream and a memory from its event: each stores a copy. Beyond
+    this, the longest entries are left out."""
     list_members: int = Field(1_000, ge=1)
     """Longest list in a property: lists are read and compared as a whole."""
     events_per_command: int = Field(1_000, ge=1)

@@ -6,7 +6,9 @@ from collections import Counter
 from engine.lifecycle.batch import Batch, EventPlan, PendingEvent, StepContext
 from engine.lifecycle.entity_linker import BatchNames, EntityLinker
 from engine.lifecycle.fact_planner import FactPlanner
+from engine.limits import Limits
 from engine.model.commands import Link, Remember, Time
+from engine.model.inherited_metadata import inherit_metadata
 from engine.model.local_time import known_from, local_time, utc_offset
 from engine.model.references import ItemReference
 from engine.text.control_characters import remove_control_characters
@@ -32,7 +34,7 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
         if event.id in pending:
             mentioned = [*entities.values()][: limits.mentions_per_memory]
             links = _create_links(pending[event.id], last_memories.get(event.stream), mentioned)
-            memory = _remember_command(pending[event.id], links, instant(known_from(event)))
+            memory = _remember_command(pending[event.id], links, instant(known_from(event)), limits)
             last_memories[event.stream] = event.id
         facts = planner.create_commands()
         plans.append(EventPlan(event, tuple(linker.commands), memory, linker.names, facts))
@@ -56,10 +58,11 @@ def _create_links(pending: PendingEvent, previous_memory: str | None, entities: 
     return tuple(links)
 
 
-def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from: Time) -> Remember:
+def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from: Time, limits: Limits) -> Remember:
     event = pending.event
     happened = _find_time(remove_control_characters(read_content(event)), local_time(event))
     author, importance = event.properties.get("author"), event.properties.get("importance")
+    properties = {"role": event.properties.get("role"), "utc_offset": utc_offset(event)}
     return Remember(
         text=read_content(event),
         author=author if isinstance(author, str) else None,
@@ -70,7 +73,8 @@ def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from
         happened_from=instant(happened.start) if happened else None,
         happened_to=instant(happened.end) if happened else None,
         external_key=event.id,
-        properties={"utc_offset": offset} if (offset := utc_offset(event)) else {},
+        metadata=inherit_metadata(event.properties.get("metadata"), limits.inherited_metadata_bytes) or None,
+        properties={name: value for name, value in properties.items() if value},
         links=links,
         embedding=pending.embedding,
     )

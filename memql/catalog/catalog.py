@@ -33,6 +33,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Fact", "tense"): "string", ("Fact", "exclusivity"): "string", ("Fact", "ends"): "string[]",
     ("DERIVED_FROM", "asserted_at"): "datetime",
     ("Event", "payload"): "string", ("Event", "consolidate"): "boolean", ("Memory", "payload"): "string",
+    ("Memory", "role"): "string",
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
 another type, as it could then."""
@@ -72,8 +73,8 @@ class Kind:
 
     def graph_properties(self) -> list[Property]:
         """Return the declared scalar properties that the graph store holds. The long text is only in the text index,
-        and graphs of earlier releases lack the titles of insights."""
-        omitted = (self.text, *_NO_GRAPH_COLUMNS, "title" if self.name == "Insight" else "")
+        and graphs of earlier releases lack the titles of insights and the roles of memories."""
+        omitted = (self.text, *_NO_GRAPH_COLUMNS, {"Insight": "title", "Memory": "role"}.get(self.name))
         return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
 
@@ -153,6 +154,7 @@ KINDS = (
         _create_properties(
             text="string",
             author="string",
+            role="string",
             category="string",
             tags="string[]",
             importance="float",

@@ -19,7 +19,7 @@ from engine.journal.item_index import ItemIndex
 from engine.journal.journal import JournalError
 from engine.projections.columns.visibility import Numbers
 from memql.types.graph_values import Datum
-from memql.types.values import from_json, instant, micros
+from memql.types.values import from_json, instant, micros, to_json
 
 ABSENT: Final = 0
 FLOAT: Final = 1
@@ -36,6 +36,8 @@ column's texts, for a short list of strings the index of its JSON, for a datetim
 
 LABELS: Final = "labels"
 """The column with the labels of each version, if it has any. No property can have this name."""
+_METADATA_PREFIX = "\0metadata"
+"""The start of the name of a column with one value of the metadata. No query can name such a property."""
 MAX_EXACT_INTEGER: Final = 2**53
 """Up to this limit a float represents every integer exactly."""
 _MAX_LIST_CHARACTERS = 400
@@ -205,6 +207,26 @@ _DECODERS: dict[int, Callable[[float], Datum]] = {
     DATETIME: lambda us: instant(int(us)),
     DATE: lambda day: date.fromordinal(int(day)),
 }
+
+
+def metadata_column_name(path: Sequence[str]) -> str:
+    """Return the name of the column with the value at this path in the metadata of each version."""
+    return _METADATA_PREFIX + orjson.dumps(path).decode()
+
+
+def find_entry(value: Datum, path: Sequence[str]) -> Datum:
+    """Return the value at a path of keys in nested maps; None if there is none."""
+    for key in path:
+        value = value.get(key) if isinstance(value, dict) else None
+    return value
+
+
+def select_values(versions: Sequence[dict[str, Any]], name: str) -> list[Any]:
+    """Return the values of the column with that name, as JSON values, from the result of `read_properties`."""
+    if not name.startswith(_METADATA_PREFIX):
+        return [version.get(name) for version in versions]
+    path = orjson.loads(name.removeprefix(_METADATA_PREFIX))
+    return [to_json(find_entry(from_json(version.get("metadata")), path)) for version in versions]
 
 
 def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, Any]]:

@@ -15,7 +15,7 @@ from cachetools import LRUCache
 from engine.journal.item_index import ItemIndex
 from engine.limits import Limits
 from engine.projections.columns.column_file import ColumnFile
-from engine.projections.columns.properties import PropertyColumn, read_properties
+from engine.projections.columns.properties import PropertyColumn, read_properties, select_values
 from engine.projections.columns.visibility import Columns
 
 _ROWS_PER_READ = 1_000
@@ -25,6 +25,8 @@ ITEM_READ_COST: Final = 4
 """Cost of reading one item, relative to building one row of a column."""
 _FILE_SPEEDUP = 16
 """How many times faster a column is read from disk than built from the items."""
+_MAX_COUNTED_NAMES = 1_000
+"""Columns whose requested rows are counted. Clients choose the paths in metadata, so there may be any number."""
 
 
 class PropertyColumns:
@@ -34,7 +36,7 @@ class PropertyColumns:
         self._columns = columns
         self._file = file
         self._cache: LRUCache[str, PropertyColumn] = LRUCache(limits.property_memory, attrgetter("size_bytes"))
-        self._requested_rows: dict[str, int] = {}
+        self._requested_rows: LRUCache[str, int] = LRUCache(_MAX_COUNTED_NAMES)
         self._too_large: set[str] = set()
         self._erased_count = len(columns.erased_dense_ids)
         self._lock = threading.Lock()
@@ -65,7 +67,7 @@ class PropertyColumns:
             while column.next_dense < count:
                 check()
                 properties = read_properties(index, column.next_dense, min(_ROWS_PER_READ, count - column.next_dense))
-                column.append_values([each.get(name) for each in properties])
+                column.append_values(select_values(properties, name))
                 if not self._store(column):
                     return None
             return column

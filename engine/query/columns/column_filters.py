@@ -6,7 +6,7 @@ rows are read. So a condition that uses columns only in part still saves reading
 """
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime
 from typing import Any, TypeAlias
 
@@ -14,7 +14,15 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.model.references import DOMAINS
-from engine.projections.columns.properties import FLOAT, INTEGER, MAX_EXACT_INTEGER, NOT_STORED, STRING, PropertyColumn
+from engine.projections.columns.properties import (
+    FLOAT,
+    INTEGER,
+    MAX_EXACT_INTEGER,
+    NOT_STORED,
+    STRING,
+    PropertyColumn,
+    metadata_column_name,
+)
 from engine.projections.columns.visibility import Columns, Mask, Numbers
 from engine.query.columns.substrings import find_substring
 from memql import ir
@@ -170,6 +178,7 @@ def _combine_conditions(operator: str, parts: Sequence[ColumnarCondition]) -> Co
 def property_condition(expression: Expression, context: ConditionContext) -> ColumnarCondition | None:
     """Compile a condition on a single property. Numbers are compared as an array; other values are evaluated once
     each."""
+    expression = visitor.rewrite_expression(expression, _to_metadata_column)
     name = _only_property(expression)
     if not name:
         return None
@@ -205,6 +214,21 @@ def property_condition(expression: Expression, context: ConditionContext) -> Col
     return decide
 
 
+def _to_metadata_column(expression: Expression) -> Expression | None:
+    """Return `item.metadata.key` as a property with a column of its own. Longer paths stay: they can be an error."""
+    match expression:
+        case ir.Property(operand=ir.Property(operand=ir.Local() as item, name="metadata"), name=key):
+            return replace(expression, operand=item, name=metadata_column_name([key]))
+    return None
+
+
+def evaluate_column(
+    column: PropertyColumn, dense_ids: Numbers, predicate: Callable[[Datum], Truth]
+) -> NDArray[np.int8]:
+    """Return the `TRUTH_CODES` of a predicate for these versions. None of their values may be `NOT_STORED`."""
+    return _evaluate_values(column, dense_ids, _TextResults(None), predicate)
+
+
 def _evaluate_values(
     column: PropertyColumn, dense_ids: Numbers, text_results: "_TextResults", predicate: Callable[[Datum], Truth]
 ) -> NDArray[np.int8]:
@@ -218,7 +242,7 @@ def _evaluate_values(
             continue
         _, first, value_indexes = np.unique(column.numbers[dense_ids[rows]], return_index=True, return_inverse=True)
         values = column.values(dense_ids[rows][first])
-        results[rows] = np.array([_TRUTH_CODES[predicate(value)] for value in values], np.int8)[value_indexes]
+        results[rows] = np.array([TRUTH_CODES[predicate(value)] for value in values], np.int8)[value_indexes]
     return results
 
 
@@ -257,7 +281,7 @@ class _TextResults:
             new_results = (
                 self._test_texts(new_texts)
                 if self._test_texts
-                else [_TRUTH_CODES[predicate(text)] for text in new_texts]
+                else [TRUTH_CODES[predicate(text)] for text in new_texts]
             )
             self._results[new_indexes] = new_results
         results: NDArray[np.int8] = self._results[indexes]
@@ -282,7 +306,7 @@ def _text_test(expression: Expression, constant: Callable[[Expression], Datum]) 
     return None
 
 
-_TRUTH_CODES: dict[Truth, int] = {True: 1, False: 0, None: -1}
+TRUTH_CODES: dict[Truth, int] = {True: 1, False: 0, None: -1}
 
 
 def _only_property(expression: Expression) -> str:

@@ -15,8 +15,10 @@ import numpy as np
 
 from engine.model.references import ItemReference
 from engine.projections.columns.adjacency import Direction, RelationSteps
-from engine.projections.columns.visibility import Mask
+from engine.projections.columns.visibility import Mask, Numbers
+from engine.query.columns.column_filters import TRUTH_CODES
 from engine.query.item_queries.conditions import ITEM, match_relations
+from engine.query.item_queries.metadata_values import Operator, evaluate_metadata, lacks_property
 from engine.query.queries import matching_items
 from engine.read import lookup
 from engine.read.read_view import ReadView
@@ -24,6 +26,7 @@ from engine.refusals import RefusedError, unwrap
 from memql.binder.binder import bind_item_condition, bind_relation_condition
 from memql.errors import Refusal
 from memql.syntax import ast
+from memql.types.graph_values import Datum
 
 RELATION = "relation"
 """The variable that conditions use for the relation; for an item it is ITEM."""
@@ -51,6 +54,27 @@ class MentionFilter:
     """Items that mention an entity with one of these names or aliases."""
 
     names: tuple[str, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class MetadataValueFilter:
+    """Items whose metadata has a value at `path` that meets a condition."""
+
+    path: tuple[str, ...]
+    operator: Operator
+    operand: Datum
+
+
+@dataclass(frozen=True, slots=True)
+class InheritedFilter:
+    """A filter on the property `name`. A memory or fact without that property satisfies it if one of its events does.
+
+    A fact may be told in several projects, so it has no copy of their metadata. It would also keep that copy when one
+    of the events is erased.
+    """
+
+    name: str
+    item_filter: "Filter"
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,8 +113,9 @@ class Not:
 
 
 Filter: TypeAlias = (
-    ExpressionFilter | StreamFilter | MentionFilter | RelationQuantifier | OtherEndFilter | And | Or | Not
-)
+    ExpressionFilter | StreamFilter | MentionFilter | MetadataValueFilter | InheritedFilter | RelationQuantifier
+    | OtherEndFilter | And | Or | Not
+)  # fmt: skip
 
 
 def filter_items(
@@ -194,6 +219,12 @@ class _ItemFilterEvaluator(_FilterEvaluator):
                 streams = self._view.scope.columns.column("stream")[: self._view.scope.count]
                 is_in_stream: Mask = streams == lookup.find_stream(self._view, reference, place)
                 return candidates & (is_in_stream if expected_value else (streams > 0) & ~is_in_stream)
+            case MetadataValueFilter(path=path, operator=operator, operand=operand):
+                dense_ids = np.flatnonzero(candidates)
+                results = evaluate_metadata(self._view, dense_ids, path, operator, operand)
+                return self._to_mask(dense_ids[results == TRUTH_CODES[expected_value]])
+            case InheritedFilter():
+                return self._where_inherited(predicate, expected_value, candidates)
             case MentionFilter(names=names):
                 matches = self._where_mentions(names)
             case RelationQuantifier():
@@ -201,6 +232,42 @@ class _ItemFilterEvaluator(_FilterEvaluator):
             case _:
                 raise AssertionError(f"{predicate} is of a relation")
         return candidates & (matches if expected_value else ~matches)
+
+    def _to_mask(self, dense_ids: Numbers) -> Mask:
+        mask = np.zeros(self._view.scope.count, np.bool_)
+        mask[dense_ids] = True
+        return mask
+
+    def _where_inherited(self, predicate: InheritedFilter, expected_value: bool, candidates: Mask) -> Mask:
+        """For an heir, the filter is true if it is for one of its events, and else false if it is for one."""
+        scope, items = self._view.scope, _ItemFilterEvaluator(self._view, ())
+        roots = scope.columns.column("root")[: scope.count]
+        heirs = np.flatnonzero(scope.of_kinds(candidates, "Memory", "Fact"))
+        heirs = heirs[lacks_property(self._view, heirs, predicate.name)]
+        origins, events = self._find_source_events(np.unique(roots[heirs]))
+        heirs = heirs[self._to_mask(origins)[roots[heirs]]]
+        matches = items.where(predicate.item_filter, expected_value, candidates & ~self._to_mask(heirs))
+        if not len(heirs):
+            return matches
+
+        def has_event(value: bool) -> Mask:
+            is_match = items.where(predicate.item_filter, value, self._to_mask(events))[events]
+            return self._to_mask(origins[is_match])[roots[heirs]]
+
+        return matches | self._to_mask(
+            heirs[has_event(True) if expected_value else has_event(False) & ~has_event(True)]
+        )
+
+    def _find_source_events(self, roots: Numbers) -> tuple[Numbers, Numbers]:
+        """Return pairs of one of these items and the version of an event that it is derived from, and that the
+        principal may see. Forgotten and ended events count only for an item without others."""
+        scope = self._view.scope
+        steps = unwrap(self._view.expand(roots, "out", ["DERIVED_FROM"]))
+        is_event = scope.columns.column("kind")[steps.ends] == scope.columns.codes.get("Event", -1)
+        origins, ends = steps.origins[is_event], steps.ends[is_event]
+        is_current = scope.visible_versions(ends) > 0
+        counts = is_current | ~self._to_mask(origins[is_current])[origins]
+        return origins[counts], scope.last_known_versions(ends[counts])
 
     def _where_mentions(self, names: Iterable[str]) -> Mask:
         view = self._view

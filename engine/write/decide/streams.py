@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents
 from engine.model.events import ItemRecorded
+from engine.model.inherited_metadata import inherit_metadata
 from engine.model.key_scopes import event_scope
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
@@ -54,6 +55,8 @@ class _TargetStream:
     owner: str
     domain: str
     creation: ItemRecorded | None
+    metadata: Mapping[str, Value] = field(default_factory=dict)
+    """What its new events inherit."""
 
 
 def record_events(view: DecisionView, command: RecordEvents, principal: Principal) -> Decision:
@@ -130,6 +133,12 @@ class _EventBatch:
                 raise RefusedError(conflict("EXTERNAL_KEY_TAKEN", message, "external_key", hint))
             self.ids.append(existing_event.id)
             return
+        if self.target.metadata:
+            own_metadata = properties.get("metadata")
+            properties["metadata"] = {
+                **self.target.metadata,
+                **(own_metadata if isinstance(own_metadata, dict) else {}),
+            }
         dense = view.next_dense + len(self.new_events)
         event = ItemRecorded(
             view.generate_id("evt"), dense, dense, 1, 0, "Event", self.target.owner, self.target.domain, occurred_at,
@@ -151,7 +160,8 @@ def _find_stream(
     if stream is not None:
         if stream.retired:
             raise RefusedError(conflict("RETIRED", "this stream was retired", "stream", "record into another one"))
-        return _TargetStream(stream.root, stream.owner, stream.domain, None)
+        metadata = inherit_metadata(stream.properties.get("metadata"), view.limits.inherited_metadata_bytes)
+        return _TargetStream(stream.root, stream.owner, stream.domain, None, metadata)
     if reference.key is None:
         raise RefusedError(not_found("stream", reference.text, "stream"))
     validator.check_name(reference.key, "stream.key")
@@ -181,8 +191,8 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
         properties["consolidate"] = False
     if entry.metadata or entry.payload is not None:
         values = {"metadata": entry.metadata or None, "payload": entry.payload}
-        values = validator.check_properties("Event", view.catalog.kinds["Event"].properties, values, "")
-        properties |= {name: value for name, value in values.items() if value is not None}
+        checked = validator.check_properties("Event", view.catalog.kinds["Event"].properties, values, "")
+        properties |= {name: value for name, value in checked.items() if value is not None}
         validator.check_size(properties, "metadata" if entry.payload is None else "payload")
     return properties
 

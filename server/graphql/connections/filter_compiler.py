@@ -15,7 +15,9 @@ from engine.query.item_queries.filters import (
     And,
     ExpressionFilter,
     Filter,
+    InheritedFilter,
     MentionFilter,
+    MetadataValueFilter,
     Not,
     Or,
     OtherEndFilter,
@@ -23,16 +25,18 @@ from engine.query.item_queries.filters import (
     StreamFilter,
     combine_conditions,
 )
+from engine.query.item_queries.metadata_values import Operator
 from engine.refusals import RefusedError
 from memql.binder.binder import bind_item_condition, bind_relation_condition
 from memql.catalog.catalog import RESERVED, Catalog, Kind, RelationKind
 from memql.errors import Problem, Reason, Refusal, suggest_name
 from memql.syntax import ast
 from memql.types.graph_values import RELATION_PROPERTIES
-from memql.types.values import iso
+from memql.types.values import MAX_NESTING, ValueMismatch, check_text, convert_value, iso
 from server.graphql.types.filter_inputs import (
     DateTimeFilter,
     ItemFilter,
+    MetadataFilter,
     NameFilter,
     PropertyFilter,
     RelationFilter,
@@ -81,6 +85,10 @@ MAX_DEPTH = 30
 
 _COMPARISON_OPERATORS = {"eq": "=", "ne": "<>", "gt": ">", "gte": ">=", "lt": "<", "lte": "<="}
 _STRING_OPERATORS = {"starts_with": "STARTS WITH", "contains": "CONTAINS"}
+_METADATA_OPERATORS: Mapping[str, Operator] = {
+    "eq": "=", "ne": "<>", "gt": ">", "gte": ">=", "lt": "<", "lte": "<=", "in_": "IN", "starts_with": "STARTS WITH",
+    "is_null": "IS NULL",
+}  # fmt: skip
 
 
 @dataclass(frozen=True, slots=True)
@@ -202,6 +210,13 @@ class _FilterCompiler:
                     self.problems += error.refusal.problems
             case "mentions":
                 yield from (MentionFilter(names) for names, _ in self._given_names(value, path))
+            case "role":
+                subject = Subject.of_items((), self._catalog)  # Facts have no role, but their events do.
+                conditions = self._compile_conditions(subject, subject.property_expression(name), value, path)
+                yield InheritedFilter(name, And(tuple(map(ExpressionFilter, conditions))))
+            case "metadata":
+                parts = [part for n, each in enumerate(value) for part in self._compile_metadata(each, f"{path}[{n}]")]
+                yield InheritedFilter(name, And(tuple(parts)))
             case "relations":
                 yield from self._compile_relations_field(value, path, depth)
             case "properties":
@@ -211,6 +226,24 @@ class _FilterCompiler:
                     self._check_kind_filter("kind", value, path, self._catalog.kinds)
                 conditions = self._compile_conditions(self._items, self._items.property_expression(name), value, path)
                 yield from (ExpressionFilter(each, name in COLUMN_PROPERTIES) for each in conditions)
+
+    def _compile_metadata(self, filter_input: MetadataFilter, place: str) -> Iterator[Filter]:
+        keys = tuple(filter_input.path)
+        if not 1 <= len(keys) <= MAX_NESTING or any(map(check_text, keys)):
+            self._add_problem("INVALID_VALUE", f"a path has 1 to {MAX_NESTING} keys", f"{place}.path", '["project"]')
+        if all(getattr(filter_input, name) is UNSET for name in _METADATA_OPERATORS):
+            self._add_problem("MISSING", "the filter has no condition", place, "give one, such as `eq` or `isNull`")
+        for name, value, path in self._given_fields(filter_input, place):
+            if name == "path":
+                continue
+            self.conditions += len(value) if name == "in_" else 1
+            operand = convert_value(value, "any")
+            if isinstance(operand, ValueMismatch):
+                self._add_problem("INVALID_TYPE", operand.message, path + operand.place, "metadata has no such value")
+            elif name in ("gt", "gte", "lt", "lte") and type(operand) not in (int, float, str):
+                self._add_problem("INVALID_TYPE", "only numbers and texts have an order", path, "use `eq` or `in`")
+            else:
+                yield MetadataValueFilter(keys, _METADATA_OPERATORS[name], operand)
 
     def _compile_relation_field(self, name: str, value: Any, path: str, depth: int) -> Iterator[Filter]:
         match name:

@@ -8,6 +8,7 @@ from typing import Annotated, Any
 
 import strawberry
 from strawberry import UNSET
+from strawberry.scalars import JSON
 
 from server.graphql.types.references import ItemReferenceInput
 from server.graphql.types.scalars import Direction, Domain, Status, Timestamp, member
@@ -117,6 +118,23 @@ class PropertyFilter:
     list_: ListFilter | None = _optional("For a list of strings.", "list")
 
 
+@strawberry.input(
+    description="Conditions on one value in the metadata. All of them must hold. Numbers compare with numbers and "
+    "texts with texts; a value that is missing is null."
+)
+class MetadataFilter:
+    path: list[str] = strawberry.field(description='The keys that lead to the value, such as `["project"]`.')
+    eq: JSON | None = _optional(_EQ)
+    ne: JSON | None = _optional(_NE)
+    in_: list[JSON] | None = _optional(_IN, "in")
+    gt: JSON | None = _optional("Greater than this number or text.")
+    gte: JSON | None = _optional("Greater than or equal to this number or text.")
+    lt: JSON | None = _optional("Less than this number or text.")
+    lte: JSON | None = _optional("Less than or equal to this number or text.")
+    starts_with: str | None = _optional("Starts with this text.")
+    is_null: bool | None = _optional(_NULL)
+
+
 @strawberry.input(description="Selects relations. All given conditions must hold. Null is treated as in `ItemFilter`.")
 class RelationFilter:
     and_: list["RelationFilter"] | None = _optional("All of these filters match.", "and")
@@ -157,7 +175,12 @@ class ItemFilter:
         "The main text, such as a memory's text, a goal's title or an event's content."
     )
     author: StringFilter | None = _optional("Author of an event, or of a memory that quotes one.")
-    role: StringFilter | None = _optional("Role of an event's author.")
+    role: StringFilter | None = _optional(
+        "Role of an event's author. A memory or fact without a role matches if one of its events does."
+    )
+    metadata: list[MetadataFilter] | None = _optional(
+        "Values in the metadata. All must match. A memory or fact without metadata matches if one of its events does."
+    )
     category: StringFilter | None = _optional("Category of a memory, insight or entity.")
     tags: ListFilter | None = _optional("Tags of the item.")
     labels: ListFilter | None = _optional("Labels of the item.")

@@ -88,6 +88,7 @@ _HAPPENED_TO = "When what it tells of had happened, exclusive; null if it is unk
 class Memory(Item):
     text: str | None = property_field("What is remembered; null if erased.")
     author: str | None = property_field("Who said or did it; null if unknown.")
+    role: str | None = property_field("Role of the author of the event that it quotes; null if unknown.", to_text)
     category: str | None = property_field("Category, as free text; null if it has none.")
     tags: list[str] = property_field("Tags; full-text search matches them too.", _to_list)
     importance: float | None = property_field("Importance, from 0 to 1; null if not set.")
