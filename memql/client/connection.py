@@ -14,6 +14,7 @@ from .core.protocol import Document, Retries, RetryState
 from .core.transport import Transport
 from .local_server import LocalServer
 from .shared_state import SharedState
+from .variables import add_arguments
 
 _UNCONSOLIDATED_CODES = ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF")
 
@@ -90,10 +91,8 @@ class AsyncConnection(Transport):
         position = self.state.unread_events.get(self.principal)
         data = None
         if position is not None:
-            wait = {"waitForMemories": True}
-            waiting = {**variables, "input": variables["input"] | wait} if "input" in variables else variables | wait
             try:
-                data = await self.execute(document, waiting)
+                data = await self.execute(document, add_arguments(variables, waitForMemories=True))
             except OperationError as error:
                 if error.code not in _UNCONSOLIDATED_CODES:
                     raise

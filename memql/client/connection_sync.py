@@ -14,6 +14,7 @@ from .core.protocol import Document, Retries, RetryState
 from .core.transport_sync import SyncTransport
 from .local_server import LocalServer
 from .shared_state import SharedState
+from .variables import add_arguments
 
 _UNCONSOLIDATED_CODES = ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF")
 
@@ -89,10 +90,8 @@ class Connection(SyncTransport):
         position = self.state.unread_events.get(self.principal)
         data = None
         if position is not None:
-            wait = {"waitForMemories": True}
-            waiting = {**variables, "input": variables["input"] | wait} if "input" in variables else variables | wait
             try:
-                data = self.execute(document, waiting)
+                data = self.execute(document, add_arguments(variables, waitForMemories=True))
             except OperationError as error:
                 if error.code not in _UNCONSOLIDATED_CODES:
                     raise

@@ -9,11 +9,12 @@ from typing import Any
 from . import operations
 from .connection_sync import Connection
 from .conversation_sync import PAGE_SIZE, Conversation
+from .core.errors import NotFoundError
 from .core.protocol import Document
 from .messages import Messages, to_payload
 from .queries_sync import Queries
 from .results import Added, Context, Erased, Hits, Item, Profile
-from .variables import Lifetime, Where, to_expiry, to_filter, to_reference, without_none
+from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_reference, without_none
 
 DEFAULT_CONVERSATION = "default"
 _NEWEST_FIRST = [{"field": "RECORDED_AT", "direction": "DESC"}]
@@ -136,7 +137,7 @@ class User(Queries):
         """
         fields = without_none(text=question, where=to_filter(where) if where else None)
         variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
-        return Context.parse(self._connection.read(operations.CONTEXT, variables))
+        return Context.parse(self._read_filtered(operations.CONTEXT, variables))
 
     def search(
         self,
@@ -158,7 +159,7 @@ class User(Queries):
         fields = without_none(
             text=text, where=item_filter, kinds=kinds, minRelevance=min_relevance, embedding=embedding
         )
-        return Hits(self._connection.read(operations.SEARCH, {"input": fields, "first": limit}))
+        return Hits(self._read_filtered(operations.SEARCH, {"input": fields, "first": limit}))
 
     def profile(self) -> Profile:
         """Return the few facts that say most about the user: who they are, their constraints and instructions."""
@@ -196,9 +197,18 @@ class User(Queries):
         )
         while limit is None or len(items) < limit:
             variables["first"] = PAGE_SIZE if limit is None else min(PAGE_SIZE, limit - len(items))
-            page = self._connection.read(document, variables)
+            page = self._read_filtered(document, variables)
             items += map(Item.parse, page["nodes"])
             if not page["pageInfo"]["hasNextPage"]:
                 break
             variables["after"] = page["pageInfo"]["endCursor"]
         return items
+
+    def _read_filtered(self, document: Document, variables: dict[str, Any]) -> Any:
+        try:
+            return self._connection.read(document, variables)
+        except NotFoundError as error:
+            if not error.problems[0].place.endswith("where.stream"):
+                raise
+        # The filter names a conversation that has not begun.
+        return self._connection.read(document, add_arguments(variables, where={"id": {"in": []}}))

@@ -81,3 +81,10 @@ def to_reference(id: str | None, key: str | None) -> dict[str, Any]:
     if (id is None) == (key is None):
         raise TypeError("pass either the ID of an item or the `key` of a memory")
     return {"id": id} if key is None else {"kind": "Memory", "key": key}
+
+
+def add_arguments(variables: Mapping[str, Any], **arguments: Any) -> dict[str, Any]:
+    """Return the variables of an operation with further ones, which belong to its `input` if it has one."""
+    return (
+        {**variables, "input": variables["input"] | arguments} if "input" in variables else {**variables, **arguments}
+    )

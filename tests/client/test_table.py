@@ -1,37 +1,6 @@
-"""The result of a query as data frames, in a notebook and in a terminal."""
-
-from datetime import UTC, datetime
-
-import pytest
+"""The result of a query in a notebook and in a terminal."""
 
 from memql.client import Table
-
-QUERY = """MATCH (m:Memory) RETURN m.text AS text, m.valid_from AS since, m.importance AS importance,
-    m.metadata AS metadata, m.metadata.value AS mixed ORDER BY text"""
-
-
-@pytest.mark.slow
-def test_data_frames_have_typed_columns(ann):
-    ann.remember("a", importance=1, metadata={"value": 1})
-    ann.remember("b", metadata={"value": "one"})
-    table = ann.query(QUERY)
-    assert abs(table[0]["since"] - datetime.now(UTC)).days in (0, 1)
-    frame, arrow, polars = table.to_pandas(), table.to_arrow(), table.to_polars()
-    assert list(frame.columns) == arrow.column_names == polars.columns == table.columns
-    assert (str(frame["since"].dt.tz), frame["importance"][0], list(frame["mixed"])) == ("UTC", 1.0, [1, "one"])
-    assert arrow.schema.field("since").type.tz == polars["since"].dtype.time_zone == "UTC"
-    assert arrow["mixed"].to_pylist() == polars["mixed"].to_list() == ["1", '"one"']
-    empty = ann.query(QUERY.replace("RETURN", "WHERE false RETURN"))
-    assert (
-        list(empty.to_pandas().columns) == empty.to_arrow().column_names == empty.to_polars().columns == table.columns
-    )
-
-
-@pytest.mark.slow
-def test_nodes_with_different_properties_lose_none():
-    table = Table({"n": "node"}, [{"n": {"id": "a"}}, {"n": None}, {"n": {"id": "b", "text": "tea"}}])
-    expected = [{"id": "a", "text": None}, None, {"id": "b", "text": "tea"}]
-    assert table.to_arrow()["n"].to_pylist() == table.to_polars()["n"].to_list() == expected
 
 
 def test_texts_of_users_stay_text():

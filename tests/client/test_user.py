@@ -2,6 +2,7 @@
 
 import logging
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -161,7 +162,7 @@ def test_erasing_a_user_leaves_the_others(memql_db, ann):
 def test_mistakes_raise_the_errors_of_the_generated_clients(memql_db, ann):
     with pytest.raises(InvalidInputError, match=r"text: .* \[EMPTY\]"):
         ann.remember("")
-    with pytest.raises(StatementError, match="Did you mean"):
+    with pytest.raises(StatementError, match="did you mean `text`"):
         memql_db.query("MATCH (m:Memory) RETURN m.txet")
     with pytest.raises(ValueError, match="no time zone"):
         ann.remember("x", expires=datetime(2030, 1, 1))
@@ -210,13 +211,20 @@ def test_live_query_yields_the_current_rows(memql_db, ann):
     tables.close()
 
 
+def test_subscription_yields_messages(ann):
+    text = 'subscription { memoryChanged(after: "0") { ... on MemoryChanged { memory { text } } } }'
+    ann.remember("tea")
+    with closing(ann.subscribe(text)) as messages:
+        assert next(messages) == {"memoryChanged": {"memory": {"text": "tea"}}}
+
+
 async def test_the_asynchronous_client_does_the_same(memql_server):
     async with memql.open_async(memql_server.path) as db:
         ada = db.user("ada", "Ada")
-        messages = ada.subscribe("subscription { factChanged { __typename ... on FactChanged { fact { text } } } }")
-        assert (await anext(messages))["factChanged"]["__typename"] != "FactChanged"
+        tables = ada.live("LIVE MATCH (f:Fact) RETURN f.text AS text")
+        assert not await anext(tables)
         await ada.add(CHAT, conversation="c1")
         assert "Ada is allergic to peanuts" in str(await ada.context("What should I cook?"))
-        assert (await anext(messages))["factChanged"]["fact"] == {"text": "Ada is allergic to peanuts"}
-        await messages.aclose()
+        assert (await anext(tables)).added == [{"text": "Ada is allergic to peanuts"}]
+        await tables.aclose()
         assert await ada.conversation("c1").pop() == CHAT[-1]
