@@ -14,7 +14,9 @@ class Limits(BaseModel):
     payload_characters: int = Field(2_000_000, ge=1)
     """Longest payload of an event or memory: a message with a picture. Every read of the item loads it."""
     name_characters: int = Field(200, ge=1)
-    """Longest name, key, role, tag or label: they are shown in lists and stored in indexes."""
+    """Longest name, role, tag or label: they are shown in lists and stored in indexes."""
+    key_characters: int = Field(1_000, ge=1)
+    """Longest external key, unless `name_characters` is larger: a path, or a namespace with a key in it."""
     properties_bytes: int = Field(4_194_304, ge=1)
     """Size of all properties of an item as JSON: a text of maximum length in any script. Every read of the item loads
     them completely."""

@@ -11,7 +11,7 @@ from engine.lifecycle.batch import RecordedFact
 from engine.lifecycle.entity_linker import EntityLinker
 from engine.model.commands import Link, RememberFact
 from engine.model.item_names import normalize_name
-from engine.model.local_time import known_from
+from engine.model.local_time import known_from, known_until
 from engine.model.state import ItemState
 from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.gazetteer import EntityRef
@@ -38,7 +38,7 @@ class FactPlanner:
     def resolve_entities(self, facts: Sequence[ExtractedFact], recorded: Sequence[RecordedFact]) -> list[EntityRef]:
         """Find or create the entities of those facts that aren't recorded yet, and return them without the speaker's.
         Relations come first, since they say who is meant by a name."""
-        new_facts = [fact for fact in facts if not self._is_recorded(fact, recorded)]
+        new_facts = [fact for fact in facts if self._begins_in_time(fact) and not self._is_recorded(fact, recorded)]
         resolved = {
             number: result
             for number, fact in sorted(enumerate(new_facts), key=lambda entry: not _introduces_somebody(entry[1]))
@@ -61,6 +61,10 @@ class FactPlanner:
                 object_entity = None
             commands.append(_create_command(self._event, replace(each, object_entity=object_entity)))
         return tuple(commands)
+
+    def _begins_in_time(self, fact: ExtractedFact) -> bool:
+        """Return whether a fact begins before its event ends."""
+        return fact.valid_from is None or fact.valid_from < self._event.valid_to
 
     def _is_recorded(self, fact: ExtractedFact, recorded: Sequence[RecordedFact]) -> bool:
         """Return whether the event has a fact that says the same, also in more or fewer words: another method may have
@@ -127,7 +131,7 @@ def _create_command(event: ItemState, resolved: _ResolvedFact) -> RememberFact:
         owner=event.owner,
         domain=event.domain,  # type: ignore[arg-type]
         valid_from=valid_from,
-        valid_to=valid_to,
+        valid_to=min(filter(None, (valid_to, known_until(event))), default=None),
         properties={name: value for name, value in details.items() if value},
         links=(source,),
         ends=fact.ends,

@@ -9,7 +9,7 @@ from engine.lifecycle.fact_planner import FactPlanner
 from engine.limits import Limits
 from engine.model.commands import Link, Remember, Time
 from engine.model.inherited_metadata import inherit_metadata
-from engine.model.local_time import known_from, local_time, utc_offset
+from engine.model.local_time import known_from, known_until, local_time, utc_offset
 from engine.model.references import ItemReference
 from engine.text.control_characters import remove_control_characters
 from engine.text.fact_conversion import read_content
@@ -70,6 +70,7 @@ def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from
         owner=event.owner,
         domain=event.domain,  # type: ignore[arg-type]
         valid_from=valid_from,
+        valid_to=known_until(event),
         happened_from=instant(happened.start) if happened else None,
         happened_to=instant(happened.end) if happened else None,
         external_key=event.id,

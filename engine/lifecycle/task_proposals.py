@@ -6,7 +6,7 @@ import structlog
 
 from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
 from engine.model.commands import AddTask, Propose
-from engine.model.local_time import local_time
+from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.text.commitments import find_commitments
@@ -37,6 +37,8 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
 
 def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
     """Yield the proposals for an event. What was due before `now`, as in an old conversation, is left out."""
+    if event.valid_to <= now:
+        return
     text, author = blank_control_characters(read_content(event)), event.properties.get("author")
     name = author if isinstance(author, str) else ""
     for commitment in find_commitments(text, name, local_time(event)):
@@ -58,6 +60,7 @@ def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
                 "category": _CATEGORY,
                 "owner": event.owner,
                 "domain": event.domain,
+                "valid_to": known_until(event),
                 "external_key": f"{event.id}/{commitment.start}",
                 "links": ({"kind": "DERIVED_FROM", "target": event.id, "properties": span},),
             }

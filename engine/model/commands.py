@@ -113,6 +113,7 @@ class EventInput(FrozenModel):
     reply_to: Reference | None = Field(None, strict=False)
     payload: str | None = None
     consolidate: bool = True
+    valid_to: Time | None = None
 
 
 class RecordEvents(Command):

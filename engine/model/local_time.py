@@ -3,7 +3,7 @@
 from datetime import datetime, timedelta, timezone
 
 from engine.model.state import ItemState
-from memql.types.values import instant
+from memql.types.values import FOREVER, instant
 
 MAX_CLOCK_SKEW = 86_400_000_000
 """Microseconds by which an event may be ahead of the server's clock, and count as present all the same. A day also
@@ -27,6 +27,11 @@ def to_local(time: int, offset: int) -> datetime:
         return instant(time).astimezone(timezone(timedelta(seconds=offset)))
     except OverflowError:
         return instant(time)
+
+
+def known_until(event: ItemState) -> datetime | None:
+    """Return when an event ends, and with it what is derived from it alone; None if it has no end."""
+    return None if event.valid_to == FOREVER else instant(event.valid_to)
 
 
 def known_from(event: ItemState) -> int:

@@ -2,7 +2,9 @@
 
 import re
 from collections.abc import Iterable, Sequence
+from dataclasses import replace
 from functools import cached_property
+from typing import NamedTuple
 
 import numpy as np
 
@@ -18,12 +20,21 @@ _OTHER_SCRIPT = re.compile(r"[^\W\d\u0000-\u02ff\u1e00-\u1eff]")
 """A letter that isn't Latin."""
 
 
+class GivenVector(NamedTuple):
+    """A vector of length 1 that the caller has computed with `model`. It stands for the text of the search."""
+
+    model: str
+    vector: Vector
+
+
 class QueryVectors:
     """The vectors of the texts of a search. `model` is the model of the tenant's vectors, or "none", and `width` their
     number of dimensions, or 0 if unknown. `notices` say why texts have no vector."""
 
-    def __init__(self, view: ReadView) -> None:
-        self._view = view
+    def __init__(self, view: ReadView, given: GivenVector | None = None) -> None:
+        if given and view.embedder and view.embedder.model != given.model:
+            view = replace(view, embedder=None)  # Its vectors and its calibration don't fit the given one.
+        self._view, self._given = view, given
         self._vectors: dict[str, Vector | None] = {}
         spaces, embedder = view.stores.vectors.spaces(), view.embedder
         self.model = embedder.model if embedder else next((model for model, _ in spaces), "none")
@@ -32,15 +43,22 @@ class QueryVectors:
             embedder.width if embedder and (not widths or embedder.width in widths) else widths[0] if widths else 0
         )
         self.notices: dict[str, None] = {}
-        if embedder is None:
+        if given:
+            self.model, self.width = given.model, len(given.vector)
+        elif embedder is None:
             self._add_notice("there is no embedder: found by words alone")
         elif spaces and not any(model == embedder.model for model, _ in spaces):
             other_models = ", ".join(sorted({model for model, _ in spaces}))
             self._add_notice(
                 f"the stored vectors are from {other_models}, not from {embedder.model}: found by words alone"
             )
-        self._is_disabled = bool(self.notices)
+        self._is_disabled = bool(self.notices or given)
         self._sentence_count = 0
+
+    @property
+    def missing_count(self) -> int:
+        """The number of items that have no vector of the model yet, and will get one."""
+        return self._view.missing_vector_count if self._view.embedder else 0
 
     def _add_notice(self, notice: str) -> None:
         self.notices[notice] = None
@@ -96,7 +114,7 @@ class QueryVectors:
 
     def vector_of(self, text: str) -> Vector | None:
         """Return the vector of a prepared text, or None if it has none; `notices` say why."""
-        return self._vectors.get(text)
+        return self._given.vector if self._given else self._vectors.get(text)
 
     def vector_of_version(self, dense: int) -> Vector | None:
         """Return the stored vector of a version, or None if it has none from the model of the tenant."""

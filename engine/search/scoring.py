@@ -192,7 +192,7 @@ class SearchScorer:
             self._notices.append(_UNREADABLE_NOTICE)
             return None
         vector = query_vectors.vector_of(text) if isinstance(text, str) else text
-        if count := self._view.missing_vector_count:
+        if count := query_vectors.missing_count:
             self._notices.append(f"{count:,} items have no vector of this embedding model yet: found by words alone")
         if vector is None:
             self._notices += query_vectors.notices

@@ -13,7 +13,7 @@ from functools import cached_property
 
 from engine.projections.columns.visibility import Mask
 from engine.read.read_view import ReadView
-from engine.search.query_vectors import QueryVectors
+from engine.search.query_vectors import GivenVector, QueryVectors
 from engine.search.question_parser import Question, find_names, parse_question
 from engine.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
 from engine.search.scoring import SearchScorer
@@ -38,15 +38,16 @@ def search(
 
 class SearchSession:
     """Searches in one read view. They share their work: a text is parsed and embedded once, however often it is
-    searched for."""
+    searched for. With `given_vector`, no text is embedded."""
 
-    def __init__(self, view: ReadView) -> None:
+    def __init__(self, view: ReadView, given_vector: GivenVector | None = None) -> None:
         self._view = view
+        self._given_vector = given_vector
         self._questions: dict[str, Question] = {}
 
     @cached_property
     def query_vectors(self) -> QueryVectors:
-        return QueryVectors(self._view)
+        return QueryVectors(self._view, self._given_vector)
 
     def prepare(self, searches: Sequence[Sequence[SearchSignal]], fusion: Fusion = ZSUM) -> Refusal | None:
         """Embed the texts of several searches in one call."""

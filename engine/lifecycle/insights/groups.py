@@ -18,7 +18,7 @@ from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
-from memql.types.values import micros
+from memql.types.values import FOREVER, micros
 
 _PARTICIPANT_SHARE, _MIN_PARTICIPANT_MENTIONS = 0.05, 12
 """Share and number of a group's memories that mention an entity which takes part in all of its themes."""
@@ -43,7 +43,7 @@ def find_outdated_groups(view: ReadView, changed_roots: Collection[int]) -> list
     is_new = view.scope.visible_of_kinds("Memory")
     is_new[np.isin(columns.column("root")[: view.scope.count], list(columns.state.get("rank", {})))] = False
     groups = {
-        *_count_by_group(view, np.flatnonzero(is_new), limits.theme_new_memories),
+        *_count_by_group(view, remove_temporary(view, np.flatnonzero(is_new)), limits.theme_new_memories),
         *find_groups_of(view, changed_roots),
     }
     return [key for key in find_groups(view) if key in groups]
@@ -77,13 +77,27 @@ def find_themes(scope: Scope) -> Mask:
 
 def group_versions(view: ReadView, key: GroupKey, kind: str, *, includes_ended: bool = False) -> Numbers:
     """Return the visible versions of that kind in a group; with `includes_ended` also those that are no longer
-    valid."""
+    valid. Those that end with their events are left out: an insight would quote them afterwards."""
     columns, count = view.scope.columns, view.scope.count
     mask = view.scope.of_kinds(view.scope.current_mask if includes_ended else view.scope.visible_mask, kind)
     mask &= columns.column("owner")[:count] == columns.codes.get(key.owner, -1)
     mask &= columns.column("domain")[:count] == DOMAINS.index(key.domain)
-    versions: Numbers = np.flatnonzero(mask)
-    return versions
+    return remove_temporary(view, np.flatnonzero(mask))
+
+
+def remove_temporary(view: ReadView, versions: Numbers) -> Numbers:
+    """Return the versions without events that have an end, and without what was derived only from such events."""
+    columns = view.scope.columns
+    roots, kinds, valid_to = (columns.column(name) for name in ("root", "kind", "valid_to"))
+    is_temporary: Mask = (kinds == columns.codes.get("Event", -1))[: view.scope.count]
+    is_temporary &= valid_to[: view.scope.count] != FOREVER
+    if not is_temporary.any():
+        return versions
+    steps = unwrap(view.expand(np.unique(roots[versions[valid_to[versions] != FOREVER]]), "out", ["DERIVED_FROM"]))
+    is_lasting = ~is_temporary[steps.ends] & (view.scope.visible_versions(steps.ends) > 0)
+    is_temporary[np.setdiff1d(steps.origins[is_temporary[steps.ends]], steps.origins[is_lasting])] = True
+    lasting: Numbers = versions[~is_temporary[roots[versions]]]
+    return lasting
 
 
 def read_group(view: ReadView, key: GroupKey) -> MemoryGroup:

@@ -10,7 +10,7 @@ from itertools import takewhile
 
 import numpy as np
 
-from engine.lifecycle.insights.groups import GroupKey, group_versions
+from engine.lifecycle.insights.groups import GroupKey, group_versions, remove_temporary
 from engine.lifecycle.insights.insight import ActorLookup, DerivedInsight, Quote
 from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.key_scopes import item_scope
@@ -19,6 +19,7 @@ from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.time_expressions import DAY
+from memql.types.values import FOREVER
 
 
 @dataclass(frozen=True, slots=True)
@@ -97,6 +98,9 @@ def read_replaced_facts(view: ReadView, key: GroupKey, actor_of: ActorLookup) ->
         is_in_group = (old.owner, old.domain) == (key.owner, key.domain)  # Anybody can link two facts.
         if successor and is_in_group and not (old.erased or successor.erased):
             pairs[successor.root, old.root] = old, successor, was_ended
+    dense_ids = np.array([fact.dense for old, new, _ in pairs.values() for fact in (old, new)], np.int64)
+    lasting = set(remove_temporary(view, dense_ids).tolist())
+    pairs = {roots: pair for roots, pair in pairs.items() if {pair[0].dense, pair[1].dense} <= lasting}
     quotes = _read_quotes(view, {fact.root for old, new, _ in pairs.values() for fact in (old, new)})
 
     def tell(fact: ItemState) -> ToldFact:
@@ -147,7 +151,7 @@ def _read_quotes(view: ReadView, roots: Iterable[int]) -> Mapping[int, Quote]:
     quotes: dict[int, Quote] = {}
     for relation in view.relations(steps.rows):
         event, start, end = events.get(relation.target), *(relation.properties.get(name) for name in ("start", "end"))
-        if event and not event.erased and relation.source not in quotes:
+        if event and not event.erased and event.valid_to == FOREVER and relation.source not in quotes:
             content = str(event.properties.get("content"))
             sentence = content[start:end] if isinstance(start, int) and isinstance(end, int) else content
             quotes[relation.source] = quote_event(view, event, sentence)

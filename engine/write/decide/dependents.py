@@ -8,6 +8,7 @@ Entities stay: the name of a forgotten entity is never recognized again.
 """
 
 from collections.abc import Iterator, Sequence
+from functools import partial
 
 from engine.model.commands import (
     Command,
@@ -27,6 +28,7 @@ from engine.model.state import ItemState, RelationState
 from engine.refusals import RefusedError
 from engine.text.corrections import has_phrase, still_says
 from engine.write.decide.decision import Decision, DecisionView, create_version, neighbours
+from engine.write.decide.fact_lifetime import shorten_fact
 from engine.write.decide.reopened_facts import reopen_facts
 from engine.write.decide.staged_view import StagedView
 from memql.catalog.catalog import WORK_KINDS
@@ -62,6 +64,7 @@ def follow_sources(
     cascade = _Cascade(view, events, principal)
     for root in sources:
         cascade.follow(root)
+    cascade.shorten_facts()
     cascade.reopen_facts()
     return cascade.after.events[len(events) :]
 
@@ -99,6 +102,8 @@ class _Cascade:
         self.after.add_events(events)
         self._written = {event.root for event in events if isinstance(event, ItemRecorded)}
         self._forgotten: set[int] = set()
+        self._checked_facts: set[int] = set()
+        """Facts that may have lost a source."""
 
     def follow(self, root: int) -> None:
         source = self.after.item_by_root(root)
@@ -114,6 +119,16 @@ class _Cascade:
             for dependent in self._find_dependents(pending.pop()):
                 self._forget(dependent)
                 pending.append(self.after.item_by_root(dependent.root))
+
+    def shorten_facts(self) -> None:
+        """End the facts that have only events with an end left."""
+        for fact in map(self.after.item_by_root, sorted(self._checked_facts - self._forgotten)):
+            supports = partial(self._supports, item=fact)
+            change = shorten_fact(self.after, fact, supports, self.after.next_dense, FOLLOWED_SOURCE)
+            if isinstance(change, ItemRetired):
+                self._forget(fact)
+            elif change:
+                self.after.add_events([change])
 
     def reopen_facts(self) -> None:
         facts = [root for root in self._forgotten if self.after.item_by_root(root).kind == "Fact"]
@@ -172,6 +187,8 @@ class _Cascade:
 
     def _is_supported(self, item: ItemState, changed_source: ItemState) -> bool:
         """Return whether any source still supports the item. One that quotes the changed source needs that one."""
+        if item.kind == "Fact":
+            self._checked_facts.add(item.root)
         relations = self._read_source_relations(item)
         if _is_quotation(item) or item.properties.get("external_key") == changed_source.id:
             relations = [relation for relation in relations if relation.target == changed_source.root]

@@ -30,7 +30,7 @@ def read_assertion(properties: Mapping[str, Value]) -> int | None:
 
 def find_assertions(view: DecisionView, fact: ItemState) -> list[int]:
     """Return the times within its validity at which a fact was asserted, in order; without any, when it begins."""
-    times = (read_assertion(relation.properties) or fact.valid_from for relation in _read_sources(view, fact))
+    times = (read_assertion(relation.properties) or fact.valid_from for relation in read_sources(view, fact))
     return sorted({time for time in times if fact.valid_from <= time < fact.valid_to}) or [fact.valid_from]
 
 
@@ -85,7 +85,8 @@ def _relate(view: StagedView, source: int, kind: str, target: int, original: Rel
     view.add_events([relation])
 
 
-def _read_sources(view: DecisionView, fact: ItemState) -> list[RelationState]:
+def read_sources(view: DecisionView, fact: ItemState) -> list[RelationState]:
+    """Return the relations from a fact to its sources."""
     return [each for each in view.relations_at(fact.root) if each.kind == "DERIVED_FROM" and each.source == fact.root]
 
 

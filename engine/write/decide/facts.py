@@ -13,6 +13,7 @@ from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide import items
 from engine.write.decide.decision import Decision, DecisionView, find_owner, neighbours
+from engine.write.decide.fact_lifetime import outlast_rivals
 from engine.write.decide.fact_rivals import Claim, ends, find_exclusive_rivals, find_rivals, says_same
 from engine.write.decide.fact_text import describe_fact
 from engine.write.decide.fact_validity import (
@@ -75,6 +76,8 @@ def _record_fact(
     """Record a fact that is true from `start` to `end`, as far as what was asserted at other times allows."""
     claim = {**command.properties, "happened_from": command.happened_from, "happened_to": command.happened_to}
     rivals = find_rivals(view, claim, str(command.owner), command.domain)
+    if outlast_rivals(view, claim, rivals, asserted_at, end):
+        rivals = find_rivals(view, claim, str(command.owner), command.domain)
     same = [rival for rival in rivals if says_same(rival.properties, claim)]
     others = [rival for rival in rivals if not says_same(rival.properties, claim)]
     endings = list(find_ending_events(view, claim, str(command.owner), command.domain))

@@ -188,13 +188,14 @@ def _check_values(validator: Validator, kind: str, text: str, properties: Mappin
         "assignee",
         "author",
         "category",
-        "external_key",
         "qualifier",
         *(("name",) if kind in ("Stream", "SavedQuery", RULE_KIND) else ()),
     ):
         value = properties.get(name)
         if isinstance(value, str):
             validator.check_name(value, name)
+    if isinstance(key := properties.get("external_key"), str):
+        validator.check_key(key, "external_key")
     for name in ("tags", "aliases"):
         values = properties.get(name)
         for index, value in enumerate(values if isinstance(values, list) else ()):

@@ -15,13 +15,13 @@ from engine.write.decide.decision import Decision, DecisionView, find_owner
 from engine.write.decide.external_keys import find_key_holder
 from engine.write.decide.validation import MAX_PROBLEMS, Validator
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
-from memql.types.values import Value
+from memql.types.values import FOREVER, Value
 
 
 def open_stream(view: DecisionView, command: OpenStream, principal: Principal) -> Decision:
     validator = Validator(view.catalog, view.limits)
     validator.check_name(command.name, "name")
-    validator.check_name(command.external_key, "external_key")
+    validator.check_key(command.external_key, "external_key")
     owner = find_owner(command.owner, principal, "owner")
     values = {"external_key": command.external_key or command.name, "name": command.name, "metadata": command.metadata}
     properties = validator.check_properties("Stream", view.catalog.kinds["Stream"].properties, values, "")
@@ -112,10 +112,17 @@ class _EventBatch:
         validator = Validator(view.catalog, view.limits)
         properties = _check_event(view, validator, entry)
         occurred_at = validator.resolve_time(entry.occurred_at, view.recorded_at, "occurred_at")
+        valid_to = validator.resolve_time(entry.valid_to, FOREVER, "valid_to")
+        key = entry.external_key
+        existing_event = self._find_existing_event(key) if key is not None and not validator.refusal() else None
+        # An event that is sent again after its end is known, not invalid.
+        if valid_to <= occurred_at and not existing_event:
+            hint = "give a time after `occurred_at`, which is now by default"
+            validator.add_problem("BAD_TIME", "the event would end before it happened", "valid_to", hint)
         if entry.reply_to is not None:
             replied_event: ItemRecorded | ItemState | None
             if (reply_key := entry.reply_to.key) is not None:  # Keys of events are only unique in their stream.
-                replied_event = self._by_key.get(reply_key) or _find_event_by_key(view, stream, reply_key)
+                replied_event = self._find_existing_event(reply_key)
             else:
                 context = ReferenceContext("reply_to", ("Event",))
                 replied_event = resolve_reference(view, entry.reply_to, self.principal, context)
@@ -125,8 +132,7 @@ class _EventBatch:
             else:
                 properties["reply_to"] = replied_event.id
         validator.raise_problems()
-        key = entry.external_key
-        if key is not None and (existing_event := self._by_key.get(key) or _find_event_by_key(view, stream, key)):
+        if existing_event:
             if _has_other_content(existing_event, properties):
                 message = f"another event of this stream has the external key `{key}`"
                 hint = "events cannot be changed; use another key"
@@ -142,12 +148,18 @@ class _EventBatch:
         dense = view.next_dense + len(self.new_events)
         event = ItemRecorded(
             view.generate_id("evt"), dense, dense, 1, 0, "Event", self.target.owner, self.target.domain, occurred_at,
-            stream=stream, properties=properties,
+            valid_to, stream=stream, properties=properties,
         )  # fmt: skip
         self.new_events.append(event)
         self.ids.append(event.id)
         if key is not None:
             self._by_key[key] = event
+
+    def _find_existing_event(self, key: str) -> ItemRecorded | ItemState | None:
+        if key in self._by_key:
+            return self._by_key[key]
+        root = self.view.root_by_key(event_scope(self.target.root), key)
+        return self.view.item_by_root(root) if root else None
 
 
 def _find_stream(
@@ -164,9 +176,9 @@ def _find_stream(
         return _TargetStream(stream.root, stream.owner, stream.domain, None, metadata)
     if reference.key is None:
         raise RefusedError(not_found("stream", reference.text, "stream"))
-    validator.check_name(reference.key, "stream.key")
+    validator.check_key(reference.key, "stream.key")
     owner, domain = find_owner(reference.owner, principal, "stream.owner"), reference.domain or command.domain
-    properties = {"external_key": reference.key, "name": reference.key}
+    properties = {"external_key": reference.key, "name": reference.key[: view.limits.name_characters]}
     creation = _create_stream(view, owner, domain, properties, "stream", principal)
     return _TargetStream(creation.root, owner, domain, creation)
 
@@ -179,7 +191,7 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
         validator.check_limit("text_characters", len(entry.content), "content")
     validator.check_name(entry.role, "role")
     validator.check_name(entry.author, "author")
-    validator.check_name(entry.external_key, "external_key")
+    validator.check_key(entry.external_key, "external_key")
     validator.check_fraction(entry.importance, "importance")
     properties: dict[str, Value] = {"content": entry.content}
     for name in ("role", "author", "external_key", "importance"):
@@ -195,11 +207,6 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
         properties |= {name: value for name, value in checked.items() if value is not None}
         validator.check_size(properties, "metadata" if entry.payload is None else "payload")
     return properties
-
-
-def _find_event_by_key(view: DecisionView, stream: int, key: str) -> ItemState | None:
-    root = view.root_by_key(event_scope(stream), key)
-    return view.item_by_root(root) if root else None
 
 
 def _has_other_content(event: ItemRecorded | ItemState, properties: dict[str, Value]) -> bool:

@@ -69,13 +69,18 @@ class Validator:
         elif self.check_limit("text_characters", len(text), place) and (mismatch := check_text(text)):
             self.add_problem("BAD_CHARACTER", mismatch.message, place, "remove it")
 
-    def check_name(self, name: str | None, place: str) -> None:
+    def check_key(self, key: str | None, place: str) -> None:
+        """Check an external key. Release 0.1.0 limited keys like names, so a higher limit for these still applies."""
+        is_longer = self.limits.key_characters >= self.limits.name_characters
+        self.check_name(key, place, "key_characters" if is_longer else "name_characters")
+
+    def check_name(self, name: str | None, place: str, limit: str = "name_characters") -> None:
         """Check a short text of one line: a name, key, role or label."""
         if name is None:
             return
         if not name.strip():
             self.add_problem("EMPTY", "a name is expected", place, "give one, or omit it")
-        elif self.check_limit("name_characters", len(name), place):
+        elif self.check_limit(limit, len(name), place):
             mismatch = check_printable(name)
             if mismatch or "\n" in name or "\r" in name or "\t" in name:
                 message = mismatch.message if mismatch else "a name must be a single line"

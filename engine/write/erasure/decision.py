@@ -1,6 +1,6 @@
 """Decide a command that erases: convert the plan to the events of one record."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 
 import numpy as np
 
@@ -16,6 +16,7 @@ from engine.model.events import (
 )
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, create_version
+from engine.write.decide.fact_lifetime import shorten_fact
 from engine.write.decide.reopened_facts import reopen_facts
 from engine.write.decide.validation import Validator
 from engine.write.erasure.plan import ErasurePlan, ReducedEntity
@@ -74,7 +75,10 @@ def _create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, rea
     erased_roots = {erased_item.item.root for erased_item in plan.erased}
     sources, targets = data.current_relations(erased_roots, "SUPERSEDES")
     ended_roots = targets[np.isin(sources, list(erased_roots))].tolist()
-    yield from reopen_facts(view, ended_roots, erased_roots, next_dense, reason)
+    reopened = list(reopen_facts(view, ended_roots, erased_roots, next_dense, reason))
+    yield from reopened
+    changed_roots = erased_roots | {version.root for version in reopened}
+    yield from _shorten_facts(view, data, erased_roots, changed_roots, next_dense + len(reopened), reason)
     for first_version in data.index.relations(plan.written_relations).values():
         relation = data.index.relation(first_version.id)
         if relation and not relation.retired:
@@ -82,6 +86,21 @@ def _create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, rea
     roots = np.union1d(plan.relations, np.array(list(plan.written_relations), np.int64))
     if len(roots):
         yield RelationsErased(tuple(roots.tolist()), data.relation_positions(roots))
+
+
+def _shorten_facts(
+    view: DecisionView, data: StoredItems, erased: Set[int], changed: Set[int], next_dense: int, reason: str
+) -> Iterator[Event]:
+    """Yield the changes of the facts that have only events with an end left, except of those in `changed`."""
+    sources, targets = data.current_relations(erased, "DERIVED_FROM")
+    derived = np.unique(sources[np.isin(targets, list(erased))])
+    for root in sorted(set(derived[data.are_of_kind(derived, "Fact")].tolist()) - changed):
+        fact = view.item_by_root(root)
+        if not fact.retired and (
+            change := shorten_fact(view, fact, lambda relation: relation.target not in erased, next_dense, reason)
+        ):
+            yield change
+            next_dense += isinstance(change, ItemRecorded)
 
 
 def _create_version(view: DecisionView, entity: ReducedEntity, dense: int, reason: str) -> ItemRecorded:

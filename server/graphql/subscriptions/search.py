@@ -33,7 +33,7 @@ class SearchSubscription:
 
     async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any, None]:
         """Yield the progress of consolidation if the search waits for it, then the results by words, unless there is no
-        embedding model, and then those that `search` returns."""
+        text to embed, and then those that `search` returns."""
         fields, input_ = nested_fields(requested_fields(self.info._raw_info), "results"), self.input
         tenant = await stream.get_tenant()
         if isinstance(tenant, Refusal):
@@ -59,7 +59,7 @@ class SearchSubscription:
             finally:
                 waiting.cancel()
             options = unwrap(waiting.result())
-            if tenant.embedder is not None:
+            if tenant.embedder is not None and input_.embedding is None:
                 results = await stream.read(search_words, options, needs=("texts",))
                 results.notices += notices
                 yield SearchResults(results=results, complete=False)

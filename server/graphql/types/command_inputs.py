@@ -147,7 +147,12 @@ _INPUT_TEXTS: Mapping[type[BaseModel], _InputText] = {
     EventInput: _InputText(
         "EventInput",
         "An event: something that was said or done.",
-        {"external_key": "Its key in another system. The same content and payload under it are recorded once."},
+        {
+            "external_key": "Its key in another system. The same content and payload under it are recorded once, also "
+            "if the event was forgotten or has ended since.",
+            "valid_to": "When it ends, with the memories and facts that only it supports: reads of the present no "
+            "longer return them. Default: no end.",
+        },
     ),
     Link: _InputText(
         "ItemLinkInput",

@@ -122,3 +122,11 @@ async def test_keys_of_forgotten_events_and_of_their_memories_stay_taken(open_se
         code = await refusal_code(caller, "remember", text="a", externalKey=event, onExistingKey="REPLACE")
         assert code == "EXTERNAL_KEY_TAKEN"
         assert (await caller.ask(memories))["memories"]["totalCount"] == 0
+
+
+async def test_keys_may_be_longer_than_names(caller):
+    key = "k" * 1_000
+    await caller.do("remember", text="aisle", externalKey=key)
+    await caller.do("recordEvents", stream={"key": key}, events=[{"content": "tea", "externalKey": key}])
+    await caller.do("correctItem", key=key, kind="Stream", set={"metadata": {"project": "kiln"}})
+    assert "key_characters" in (await caller.refused("remember", text="aisle", externalKey=key + "k"))["message"]

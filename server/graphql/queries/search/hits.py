@@ -1,5 +1,6 @@
 """The field `search`: the items that match a text best, how each score was computed, and the events they come from."""
 
+import hashlib
 import math
 from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
@@ -37,6 +38,7 @@ from server.graphql.queries.arguments import (
     read_options,
 )
 from server.graphql.queries.search.inputs import DEFAULT_KINDS, Search, SearchInput, SearchWeights
+from server.graphql.queries.search.query_embedding import read_query_embedding
 from server.graphql.types.fields import field, resolve_loaded
 from server.graphql.types.items import Fact
 from server.graphql.types.nodes import Event, Item, Passage
@@ -195,6 +197,8 @@ def query_key_of(builder: ResponseBuilder, input_: SearchInput) -> Hashable:
     """Return what identifies a search in this view: without an embedder, only words are searched."""
     combination = input_.near, input_.near_hops, input_.weights, input_.min_relevance, input_.fuse
     options = repr((*combination, builder.view.embedder is None))
+    if embedding := input_.embedding:
+        options += hashlib.sha256(repr((embedding.model, embedding.vector)).encode()).hexdigest()
     kinds = tuple(input_.kinds or DEFAULT_KINDS)
     return input_.text, kinds, repr(input_.where), repr(input_.as_of), input_.valid_at, options
 
@@ -218,7 +222,8 @@ def rank_items(
     cache_key = (*context.read_scope, view.position, query_key)
     ranking = context.rankings.get(cache_key) if after else None
     if ranking is None:
-        session = SearchSession(view)
+        given_vector = builder.unwrap(read_query_embedding(view, input_.embedding), None) if input_.embedding else None
+        session = SearchSession(view, given_vector)
         items = find_searched_items(view, input_, kinds, session)
         mask = apply_filter(builder, kinds, input_.where, items)
         if builder.refusal:
@@ -260,7 +265,7 @@ def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[S
         refusal = invalid("INVALID_VALUE", f"`nearHops` is from 1 to {max_hops}", "nearHops", "see `limits.near_hops`")
         builder.unwrap(refusal, None)
     signals = [
-        SearchSignal("words", input_.text, weights.text),
+        SearchSignal("words", input_.text, weights.text if input_.text.strip() or not input_.embedding else 0),
         SearchSignal("meaning", input_.text, weights.vector),
     ]
     if input_.near is not None:

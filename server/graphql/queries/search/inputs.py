@@ -1,16 +1,20 @@
 """The input of a search: its text, filters, and how its signals are combined."""
 
 from enum import Enum
-from typing import Annotated
+from typing import Annotated, Any
 
 import strawberry
 
+from engine.model.commands import Embedding
 from engine.search.graph_proximity import DEFAULT_MAX_DISTANCE
 from engine.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE
 from server.graphql.queries.arguments import AS_OF, AT_LEAST, AsOf
+from server.graphql.types.command_inputs import input_type_for
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.filter_inputs import WHERE, ItemFilter
 from server.graphql.types.scalars import Position, Timestamp, member
+
+EMBEDDING_INPUT: Any = input_type_for(Embedding)
 
 DEFAULT_KINDS = ("Memory", "Insight", "Goal", "Task")
 """Kinds that are searched by default. Events are left out, since the memories made from them have the same text. So are
@@ -52,7 +56,11 @@ class SearchWeights:
 class SearchInput:
     text: str = field(
         "Keywords, a question or a passage, at most `limits.search_characters`. An item matches if it has some of the "
-        "words, or a similar meaning."
+        "words, or a similar meaning. It may be empty if there is an `embedding`."
+    )
+    embedding: EMBEDDING_INPUT | None = optional_field(
+        "The vector for semantic search, instead of the embedding of `text`. It is compared with the vectors of the "
+        "same model."
     )
     kinds: list[str] | None = optional_field(
         f"Kinds to search. Default: {', '.join(DEFAULT_KINDS[:-1])} and {DEFAULT_KINDS[-1]}, without the themes that "
