@@ -87,6 +87,7 @@ class CommandGenerator:
                     content=f"{text} {n}",
                     author=_word(b) if a % 5 else None,
                     external_key=f"k{(a + n) % 50}" if a % 3 else None,
+                    payload=text if b % 7 == 0 else None,
                 )
                 for n in range(1 + b % 3)
             )
@@ -98,6 +99,7 @@ class CommandGenerator:
             return Remember(
                 text=text, author=_word(a) if b % 5 == 0 else None, domain=DOMAINS[b % 3],
                 importance=(a % 11) / 10, embedding=_vector(a, b),
+                external_key=f"m{b % 3}" if a % 3 == 0 else None, on_existing_key="replace" if a % 6 == 0 else "fail",
                 links=(Link(kind="DERIVED_FROM", target=other_item),) if b % 2 else (),
                 valid_from=EPOCH + timedelta(days=b % 400) if has_valid_time else None,
                 valid_to=EPOCH + timedelta(days=b % 400 + 1 + a % 5) if has_valid_time else None,

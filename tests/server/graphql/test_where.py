@@ -76,7 +76,7 @@ async def test_filter_has_every_field_and_operator(caller: Any) -> None:
         ({"author": {"eq": "Ada"}}, "e1 e3 m1"),
         ({"author": {"ne": "Ada"}}, "e2"),
         ({"author": {"isNull": True}, "kind": {"eq": "Memory"}}, "m2 M3"),
-        ({"role": {"eq": "user"}}, "e1"),
+        ({"role": {"eq": "user"}}, "e1 m1"),
         ({"category": {"isNull": False}}, "Ada m1"),
         ({"tags": {"has": "b"}}, "m1 m2"),
         ({"tags": {"hasAll": ["a", "b"]}}, "m1"),

@@ -13,8 +13,8 @@ EVENTS = """
 """
 DERIVED = """{
     memories(waitForMemories: true) { nodes { text payload } }
-    facts { nodes { text } }
-    proposals: items(kinds: ["Proposal"]) { totalCount }
+    facts(waitForMemories: true) { nodes { text } }
+    proposals: items(kinds: ["Proposal"], waitForMemories: true) { totalCount }
 }"""
 SEARCH = """
     query ($text: String!, $kinds: [String!]) {
