@@ -252,7 +252,8 @@ class _ItemFilterEvaluator(_FilterEvaluator):
 
         def has_event(value: bool) -> Mask:
             is_match = items.where(predicate.item_filter, value, self._to_mask(events))[events]
-            return self._to_mask(origins[is_match])[roots[heirs]]
+            has_match: Mask = self._to_mask(origins[is_match])[roots[heirs]]
+            return has_match
 
         return matches | self._to_mask(
             heirs[has_event(True) if expected_value else has_event(False) & ~has_event(True)]

@@ -27,6 +27,7 @@ from engine.model.commands import (
     Command,
     EraseItem,
     EventInput,
+    Link,
     Principal,
     RecordEvents,
     Relate,
@@ -190,6 +191,18 @@ async def test_changes_of_hidden_items_are_not_sent(server: LocalServer) -> None
             "REMEMBERED", "REMEMBERED", "CORRECTED", "FORGOTTEN", "ERASED", "REMEMBERED",
         ]  # fmt: skip
         assert history[0]["item"]["properties"] == {}
+
+
+async def test_filter_follows_the_metadata_that_a_memory_inherits(server: LocalServer) -> None:
+    async with server.login("ada") as ada:
+        where = {"kind": {"eq": "Memory"}, "metadata": [{"path": ["project"], "eq": "kiln"}]}
+        await ada.subscribe(CHANGES, where=where)
+        await ada.data()
+        for project in ("loom", "kiln"):
+            events = (EventInput(content="tea", metadata={"project": project}),)
+            source = Link(kind="DERIVED_FROM", target=await server.submit(RecordEvents(stream="chat", events=events)))
+            memory = await server.submit(Remember(text="tea", links=(source,)))
+        assert (await ada.data())["id"] == memory
 
 
 async def test_audit_records_require_the_audit_scope(server: LocalServer) -> None:

@@ -455,7 +455,7 @@ INVALID_COMMANDS: list[tuple[Command, list[tuple[str, str]]]] = [
     (events_command("x", stream="two\nlines"), [("BAD_CHARACTER", "stream.key")]),
     (events_command("x", stream="str_01ARZ3NDEKTSV4RRFFQ69G5FAV"), [("NOT_FOUND", "stream")]),
     (events_command("x" * 1_000_001), [("LIMIT_EXCEEDED", "events[0].content")]),
-    (events_command("x", stream="s" * 201), [("LIMIT_EXCEEDED", "stream.key")]),
+    (events_command("x", stream="s" * 1_001), [("LIMIT_EXCEEDED", "stream.key")]),
     (events_command(*["x"] * 1_001), [("LIMIT_EXCEEDED", "events")]),
     (
         RecordEvents(stream="s", events=(EventInput(content="x", importance=2.0, reply_to="?", role=""),)),
