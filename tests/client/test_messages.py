@@ -39,7 +39,7 @@ class Turn:
             {"role": "assistant", "content": [{"type": "thinking", "thinking": "Hm"}, {"type": "text", "text": "Yes"}]},
             "assistant", "Yes", True,
         ),
-        ({"role": "user", "content": [{"type": "tool_result", "content": "I live in Oslo"}]}, "tool", "I live in Oslo", False),
+        ({"role": "user", "content": [{"type": "tool_result", "content": "Oslo"}]}, "tool", "Oslo", False),
         (
             {"role": "user", "content": [{"type": "tool_result", "content": "Oslo"}, {"type": "text", "text": "So?"}]},
             "user", "So?", True,

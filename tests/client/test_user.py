@@ -107,7 +107,7 @@ def test_filters_scope_searches_and_lists(ann):
         assert texts(ann.search("deploy notes", where=where)) == texts(ann.memories(where=where)) == expected
     assert first == ["I live in Porto, and keep the deploy notes."]
     assert texts(ann.facts(where={"metadata.project": "kiln"})) == ["Ann lives in Porto"]
-    with pytest.raises(memql.client.OperationError, match="author"):
+    with pytest.raises(memql.client.OperationError, match="unknown field 'autor'"):
         ann.search("notes", where={"autor": "Ann"})
 
 
