@@ -14,25 +14,25 @@ from memql.errors import conflict
 
 
 def find_key_holder(
-    view: DecisionView, kind: str, owner: str, key: str, valid_from: int, principal: Principal
+    view: DecisionView, kind: str, owner: str, key: str, valid_from: int, principal: Principal, *, replaces: bool
 ) -> ItemState | None:
     """Return the item that keeps a new one, which is true from `valid_from`, from having this key; None if it is free.
 
     An item that has ended still holds its key for the time before its end: otherwise each attempt to record something
-    past would add an item. Consolidation relies on its keys to derive nothing twice, so they stay taken.
+    past would add an item. One that was past when it was recorded gives way only to a caller that `replaces`, so that
+    the result of an import doesn't depend on its order. Consolidation relies on its keys to derive nothing twice.
     """
     root = view.root_by_key(item_scope(kind, owner), key)
     if not root:
         return None
     item = view.item_by_root(root)
-    has_ended = item.retired or item.valid_to <= min(valid_from, view.recorded_at)
-    return None if has_ended and principal.id != CONSOLIDATION_ID and not _is_derived(view, item) else item
-
-
-def _is_derived(view: DecisionView, item: ItemState) -> bool:
-    """Return whether consolidation has created the item."""
-    versions = view.recorded_versions(item.root)
-    return bool(versions) and view.record(versions[0].born).actor == CONSOLIDATION_ID
+    if principal.id == CONSOLIDATION_ID or not (item.retired or item.valid_to <= min(valid_from, view.recorded_at)):
+        return item
+    first = next(iter(view.recorded_versions(root)), None)
+    if first and view.record(first.born).actor == CONSOLIDATION_ID:
+        return item
+    was_past = item.valid_to <= (first or item).recorded_at
+    return item if was_past and not (item.retired or replaces) else None
 
 
 def check_restored_keys(view: DecisionView, events: Sequence[Event], place: str) -> None:

@@ -153,7 +153,7 @@ def _find_replaced_item(
     if not command.external_key or check_text(command.external_key):
         return None
     start = Validator(view.catalog, view.limits).resolve_time(command.valid_from, view.recorded_at, "valid_from")
-    return find_key_holder(view, kind, owner, command.external_key, start, principal)
+    return find_key_holder(view, kind, owner, command.external_key, start, principal, replaces=replaces_by_key(command))
 
 
 def _writable_values(view: DecisionView, kind: str, values: Values, principal: Principal) -> Values:

@@ -37,7 +37,7 @@ def _create_stream(
 ) -> ItemRecorded:
     """Return the event that creates a stream. Its external key must be free among the streams of the owner."""
     key = properties["external_key"]
-    if holder := find_key_holder(view, "Stream", owner, str(key), view.recorded_at, principal):
+    if holder := find_key_holder(view, "Stream", owner, str(key), view.recorded_at, principal, replaces=True):
         message = f"`{owner}` has a stream `{key}` already, in the domain `{holder.domain}`"
         raise RefusedError(conflict("STREAM_EXISTS", message, place, "record into it"))
     dense = view.next_dense

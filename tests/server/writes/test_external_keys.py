@@ -4,6 +4,8 @@ import asyncio
 
 from engine.model.commands import Principal
 from engine.model.item_names import MAX_NAMED_ITEMS
+from memql.types.values import iso
+from tests.harness.fake_clock import ManualClock
 from tests.harness.hash_embedder import HashEmbedder
 
 PUT = """
@@ -103,11 +105,21 @@ async def test_forgetting_is_undone_only_while_the_key_is_free(open_server, tmp_
 
 async def test_key_of_an_ended_item_is_free_for_the_time_after_it(caller):
     first = await create(caller, **PAST)
-    assert await refusal_code(caller, "remember", text="aisle", externalKey="seat", **PAST) == "EXTERNAL_KEY_TAKEN"
+    assert await refusal_code(caller, "remember", text="aisle", externalKey="seat") == "EXTERNAL_KEY_TAKEN"
+    assert (await put(caller, "aisle", **PAST))["unchangedIds"] == first["ids"]
     second = (await put(caller, "window"))["memory"]
     assert await find(caller) == second["id"] != first["ids"][0]
     extension = {"id": first["ids"][0], "validTo": "2999-01-01T00:00:00Z"}
     assert await refusal_code(caller, "correctItem", **extension) == "EXTERNAL_KEY_TAKEN"
+
+
+async def test_key_is_free_when_its_item_has_expired(open_server):
+    clock = ManualClock()
+    async with open_server(clock=clock) as caller:
+        first = await create(caller, validTo=iso(clock.time + 1_000_000))
+        assert await refusal_code(caller, "remember", text="aisle", externalKey="seat") == "EXTERNAL_KEY_TAKEN"
+        clock.time += 2_000_000
+        assert (await create(caller))["ids"] == [await find(caller)] != first["ids"]
 
 
 async def test_keys_of_forgotten_events_and_of_their_memories_stay_taken(open_server):
