@@ -85,7 +85,7 @@ def test_event_becomes_a_memory_with_the_same_text(world: World) -> None:
     id_ = world.write(RecordEvents(stream="s", domain="agent", events=(event,)))
     (memory,) = world.items_of_kind("Memory")
     assert dict(memory.properties) == {
-        "text": "I moved to Lisbon.", "author": "Ada Marlowe", "importance": 0.75, "external_key": id_,
+        "text": "I moved to Lisbon.", "author": "Ada Marlowe", "role": "user", "importance": 0.75, "external_key": id_,
     }  # fmt: skip
     assert (memory.owner, memory.domain, memory.valid_from) == ("usr_ada", "agent", micros(NOON))
     columns = world.tenant.columns
