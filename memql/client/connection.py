@@ -37,7 +37,7 @@ class AsyncConnection(Transport):
         url = server if isinstance(server, str) else "http://127.0.0.1"
         if http is None and all(_is_local(each) for each in url.split(",")):
             http = httpx.AsyncClient(trust_env=False)  # A proxy can't reach this machine's own addresses.
-        token = (lambda: state.key) if self.local_server else key
+        token = (lambda: state.key or "") if self.local_server else key
         super().__init__(url, token=token, tenant=tenant, timeout=timeout, retries=retries, http=http)
 
     @property
@@ -67,7 +67,7 @@ class AsyncConnection(Transport):
 
     async def start(self) -> None:
         """Find or start the server of the directory, if that has not been done."""
-        if not self.state.key:
+        if self.state.key is None:
             await self._find_local_server()
 
     async def aclose(self) -> None:

@@ -11,7 +11,7 @@ import httpx
 
 from .connection import AsyncConnection
 from .core.protocol import Retries
-from .local_server import LocalServer
+from .local_server import PRIVATE_SETTINGS, LocalServer, to_options
 from .queries import AsyncQueries
 from .user import AsyncUser
 
@@ -35,7 +35,8 @@ class AsyncDatabase(AsyncQueries):
         That server gets `settings`, such as `{"embedder": "none"}`. `program` is the command that starts `memql`; by
         default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
         """
-        connection = AsyncConnection(LocalServer(path, settings, program=program), tenant=tenant, timeout=timeout)
+        server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {})}), program=program)
+        connection = AsyncConnection(server, tenant=tenant, timeout=timeout)
         # sync only: connection.start()
         return cls(connection)
 

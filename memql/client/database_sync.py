@@ -12,7 +12,7 @@ import httpx
 
 from .connection_sync import Connection
 from .core.protocol import Retries
-from .local_server import LocalServer
+from .local_server import PRIVATE_SETTINGS, LocalServer, to_options
 from .queries_sync import Queries
 from .user_sync import User
 
@@ -36,7 +36,8 @@ class Database(Queries):
         That server gets `settings`, such as `{"embedder": "none"}`. `program` is the command that starts `memql`; by
         default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
         """
-        connection = Connection(LocalServer(path, settings, program=program), tenant=tenant, timeout=timeout)
+        server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {})}), program=program)
+        connection = Connection(server, tenant=tenant, timeout=timeout)
         connection.start()
         return cls(connection)
 

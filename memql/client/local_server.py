@@ -37,15 +37,15 @@ LOG_FILE, LOG_CHARACTERS = "server.log", 2_000
 _POLL_SECONDS = 0.02
 _STOPPING_COMMAND = "memql serve --until-unused 0"
 """How the lock of the directory names a server that ends with its last user."""
-_SETTINGS = {
+PRIVATE_SETTINGS: Mapping[str, object] = {
     "host": "127.0.0.1",
     "port": 0,
-    "processes": 1,
-    "log_level": "warning",
     # Nobody sees this server start, so nobody would expect that other accounts of the machine can read its data.
     "auth.local": False,
+    "auth.requests_per_minute": 10**9,
     "requests.cost_per_minute": 0,
 }
+"""The settings of a server that only the programs of one person use."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,14 +67,14 @@ class _Holder:
 class LocalServer:
     """This program's use of the server of a directory; of a temporary one if `directory` is None. Thread-safe.
 
-    If it has to start the server, that gets `settings`, and stays for `linger` seconds after its last user. `program`
-    is the command that starts `memql`.
+    If it has to start the server, that gets the `options` of `memql serve`, and stays for `linger` seconds after its
+    last user. `program` is the command that starts `memql`.
     """
 
     def __init__(
         self,
         directory: str | os.PathLike[str] | None = None,
-        settings: Mapping[str, object] | None = None,
+        options: Sequence[str] = (),
         *,
         program: Sequence[str] | None = None,
         linger: float = 0,
@@ -83,9 +83,8 @@ class LocalServer:
             hint = "run this program in WSL 2, or start a server there and use memql.connect(url)"
             raise _refuse("PLATFORM_UNSUPPORTED", "the server does not run on Windows", hint)
         self.directory = Path(directory or tempfile.mkdtemp(prefix="memql-")).expanduser().absolute()
-        self._settings = {**_SETTINGS, **(settings or {})}
+        self._options = ["--set=log_level=warning", *options, "--set=processes=1", f"--until-unused={linger}"]
         self._program = program
-        self._linger = linger
         self._mutex = threading.Lock()
         self._user_locks: list[BinaryIO] = []
         self._finalizer = weakref.finalize(self, _leave, self.directory, self._user_locks, os.getpid(), not directory)
@@ -128,16 +127,18 @@ class LocalServer:
         return self._read_address(self._start())
 
     def _start(self) -> _Holder:
-        settings = (f"--set={name}={_format_setting(value)}" for name, value in self._settings.items())
-        command = [*(self._program or find_program()), "serve", f"--data={self.directory}", *settings]
+        command = [*(self._program or find_program()), "serve", f"--data={self.directory}", *self._options]
         previous = _read_holder(self.directory)
         with (self.directory / LOG_FILE).open("a+", errors="replace") as log:
             log_start = log.tell()
             # In a session of its own, it doesn't get the signals for this program, such as that of Ctrl-C.
             process = subprocess.Popen(
-                [*command, f"--until-unused={self._linger}"],
-                stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=log, start_new_session=True,
-            )  # fmt: skip
+                command,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.DEVNULL,
+                stderr=log,
+                start_new_session=True,
+            )
             threading.Thread(target=process.wait, name="memql server", daemon=True).start()
             deadline = time.monotonic() + START_SECONDS
             while process.returncode is None and time.monotonic() < deadline:
@@ -157,7 +158,10 @@ class LocalServer:
     def _read_address(self, holder: _Holder) -> Address:
         if not holder.url:
             raise _refuse("UNREACHABLE", f"no server is running for {self.directory}", "start one with `memql serve`")
-        return Address(holder.url, (self.directory / "admin.key").read_text("utf-8-sig").strip())
+        try:
+            return Address(holder.url, (self.directory / "admin.key").read_text("utf-8-sig").strip())
+        except FileNotFoundError:  # An operator may keep it elsewhere.
+            return Address(holder.url, os.environ.get("MEMQL_KEY", "").strip())
 
 
 def find_program() -> list[str]:
@@ -170,8 +174,10 @@ def find_program() -> list[str]:
     raise _refuse("SERVER_MISSING", "only the client is installed, and there is no `memql` on PATH", hint)
 
 
-def _format_setting(value: object) -> str:
-    return str(value).lower() if isinstance(value, bool) else str(value)
+def to_options(settings: Mapping[str, object]) -> list[str]:
+    """Return the options of `memql serve` for these settings."""
+    texts = {name: str(value).lower() if isinstance(value, bool) else value for name, value in settings.items()}
+    return [f"--set={name}={text}" for name, text in texts.items()]
 
 
 def _responds(url: str) -> bool:

@@ -23,8 +23,8 @@ _ROLES = {
 }  # fmt: skip
 _TEXT_PARTS = (None, "text", "input_text", "output_text", "refusal")
 _CALL_IDS = ("id", "call_id", "tool_call_id", "tool_use_id")
-_UNPRINTABLE = re.compile(r"\x1b\[[0-?]*[ -/]*[@-~]|[\x00-\x08\x0b\x0c\x0e-\x1f\x7f-\x9f\ud800-\udfff\ufffe\uffff]")
-"""Colour codes and control characters, which texts may not have. The payload keeps them."""
+_SURROGATE = re.compile(r"[\ud800-\udfff]")
+"""Half of a character, as in output that was cut off. A text can't have it; the payload keeps it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -116,7 +116,7 @@ def _read_message(original: Mapping[str, Any], index: int) -> Message:
     parts: list[Any] = content if isinstance(content, list) else [content]
     role = _read_role(fields, parts, index)
     results = [part.get("content") for part in parts if _is_tool_result(part)] if role == "tool" else []
-    text = _UNPRINTABLE.sub("", _read_text([*parts, *results, fields.get("refusal")]))
+    text = _SURROGATE.sub("\ufffd", _read_text([*parts, *results, fields.get("refusal")]))
     calls = [*(fields.get("tool_calls") or ()), *parts, {**fields, "id": None}]
     call_ids = {str(call[name]) for call in calls if isinstance(call, dict) for name in _CALL_IDS if call.get(name)}
     author = None if role == "tool" else fields.get("author") or fields.get("name")

@@ -12,8 +12,8 @@ REMEMBERED_WRITERS = 10_000
 @dataclass(slots=True)
 class SharedState:
     urls: list[str] = field(default_factory=list)
-    key: str = field(default="", repr=False)
-    """The key for the server of a directory, once that has been found."""
+    key: str | None = field(default=None, repr=False)
+    """The key for the server of a directory; None until that has been found."""
     position: int = 0
     unread_events: dict[str | None, int] = field(default_factory=dict)
     """The position of the last events that no read has waited for: by user, and under None for all of them."""

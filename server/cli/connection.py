@@ -18,12 +18,13 @@ import orjson
 from engine.clock import SystemClock
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
 from memql.client.directory_users import USERS_FILE, join_users
-from memql.errors import Problem, Reason, Refusal, invalid, unavailable
+from memql.errors import Reason, Refusal, invalid, unavailable
 from server.cli.consolidation import show_consolidation
 from server.cluster.member_file import find_member
 from server.config.auth_settings import ADMIN_KEY
 from server.config.embedder_choice import create_embedder
 from server.config.settings import LoadedSettings, Settings
+from server.graphql_calls import build_mutation, parse_refusal, read_data
 from server.installation import find_missing_graph_engine
 from server.text_files import describe_read_error, read_text
 
@@ -36,21 +37,8 @@ LOCK_ATTEMPTS, LOCK_RETRY_SECONDS = 20, 0.05
 IN_PROCESS_URL = "http://localhost"
 """Base URL of a server in this process, which has no socket."""
 
-_REASONS: Mapping[str, Reason] = {
-    "InvalidInput": Reason.INVALID,
-    "NotFound": Reason.NOT_FOUND,
-    "Conflict": Reason.CONFLICT,
-    "Forbidden": Reason.FORBIDDEN,
-    "LimitExceeded": Reason.LIMIT,
-    "Unavailable": Reason.UNAVAILABLE,
-}
-"""The error types of the GraphQL schema, with the reason for a refusal that each stands for."""
-
 UNCONSOLIDATED_CODES = frozenset({"NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF"})
 """Error codes for events that are not consolidated into memories yet. The memories made so far can be read."""
-
-ERROR_FIELDS = "__typename ... on Error { retryable problems { code message place hint } }"
-"""The selection for a field that may return an error; `parse_refusal` reads it."""
 
 
 class Client:
@@ -96,10 +84,8 @@ class Client:
         if isinstance(response, Refusal):
             return response
         self._position = max(self._position, response.get("extensions", {}).get("position", 0))
-        if errors := response.get("errors"):
-            return _to_refusal(errors)
-        data = response.get("data")
-        return data if isinstance(data, dict) else self._not_memql()
+        data = read_data(response)
+        return self._not_memql() if data is None else data
 
     async def mutate(self, mutation: str, selection: str, input_: Mapping[str, Any]) -> dict[str, Any] | Refusal:
         """Run a mutation and return the selection of its payload, or the refusal."""
@@ -140,37 +126,6 @@ class Client:
 
     def _not_memql(self) -> Refusal:
         return unavailable("NOT_MEMQL", f"the server at {self.url} is not a MemQL server", "check --url")
-
-
-def build_mutation(mutation: str, selection: str) -> str:
-    """Return the document for a mutation with the variable `input`. Its payload or error is called `answer`."""
-    input_type = f"{mutation[0].upper()}{mutation[1:]}Input"
-    return f"mutation ($input: {input_type}!) {{ answer: {mutation}(input: $input) {{ {ERROR_FIELDS} {selection} }} }}"
-
-
-def parse_refusal(response: Mapping[str, Any]) -> Refusal | None:
-    """Return the refusal if the response of a field is one of the schema's error types, else None."""
-    reason = _REASONS.get(response.get("__typename", ""))
-    if reason is None:
-        return None
-    return Refusal(reason, tuple(map(to_problem, response["problems"])), is_temporary=response.get("retryable", False))
-
-
-def _to_refusal(errors: list[Mapping[str, Any]]) -> Refusal:
-    problems: list[Problem] = []
-    reason = Reason.INVALID
-    for error in errors:
-        extensions = error.get("extensions", {})
-        reason = Reason(extensions["reason"]) if "reason" in extensions else reason
-        details = extensions.get("problems") or [{"code": extensions.get("code"), "message": error.get("message")}]
-        problems += map(to_problem, details)
-    is_temporary = all(error.get("extensions", {}).get("retryable") is True for error in errors)
-    return Refusal(reason, tuple(dict.fromkeys(problems)), is_temporary=is_temporary)
-
-
-def to_problem(details: Mapping[str, Any]) -> Problem:
-    code, message, place, hint = (str(details.get(name) or "") for name in ("code", "message", "place", "hint"))
-    return Problem(code or "REFUSED", message or "the server gave no reason", place, hint)
 
 
 # Connecting

@@ -161,7 +161,7 @@ async def _find_imported_items(
 async def _erase_all(client: "Client", input_: Mapping[str, Any], erasure: _Erasure) -> "_Erasure | Refusal":
     """Repeat the request until nothing of the selection is left, since the server erases a limited number at once."""
     from memql.errors import Refusal
-    from server.cli.connection import parse_refusal
+    from server.graphql_calls import parse_refusal
 
     while True:
         response = await client.execute(ERASE_MUTATION, input=input_)

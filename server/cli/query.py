@@ -133,7 +133,7 @@ async def run_statement(
     covers those that are and has a notice.
     """
     from memql.errors import Refusal
-    from server.cli.connection import parse_refusal
+    from server.graphql_calls import parse_refusal
 
     variables = {"query": statement, "params": params, "waitForMemories": False}
     complete_variables = variables | {"waitForMemories": wait_for_memories}

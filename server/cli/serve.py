@@ -66,10 +66,8 @@ def serve(
         exit_with_problems(problems)
     if problem := find_missing_graph_engine(settings.graph_engine):
         exit_with_problems([problem])
-    if until_unused is not None and (settings.processes > 1 or settings.cluster.etcd):
-        raise typer.BadParameter(
-            "it can't be used with several processes, or in a cluster", param_hint="--until-unused"
-        )
+    if until_unused is not None and settings.processes > 1:
+        raise typer.BadParameter("it can't be used with several processes", param_hint="--until-unused")
     listener = open_listener(settings.host, settings.port)
     if isinstance(listener, Problem):
         exit_with_problems([listener])

@@ -57,7 +57,7 @@ def undo(
 
     async def send(client: "Client") -> "dict[str, Any] | Refusal":
         from memql.errors import Refusal
-        from server.cli.connection import parse_refusal
+        from server.graphql_calls import parse_refusal
 
         response = await client.execute(PREVIEW_QUERY, **selection)
         if isinstance(response, Refusal) or dry_run:

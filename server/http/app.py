@@ -45,6 +45,7 @@ from server.http.console import PAGE, Console
 from server.http.forwarding import STALENESS_HEADER, TENANT_HEADER
 from server.http.graphql_http import Endpoint
 from server.http.health import livez, readyz
+from server.http.mcp_http import McpEndpoint
 from server.http.metrics import MetricsEndpoint, RequestStatistics
 from server.http.responses import error_response
 from server.http.session import SessionEndpoint
@@ -106,6 +107,7 @@ def make_app(
         routes=[
             Route("/graphql", endpoint),
             WebSocketRoute("/graphql", endpoint),
+            Route("/mcp", McpEndpoint(endpoint, settings.requests), methods=["POST"]),
             Route("/livez", livez),
             Route("/readyz", readyz),
             Route("/metrics", metrics.respond),
@@ -125,6 +127,7 @@ def make_app(
             CORSMiddleware, allow_origins=origins, allow_methods=["GET", "POST"],
             allow_headers=[
                 "authorization", "content-type", "x-request-id", TENANT_HEADER, PRINCIPAL_HEADER, STALENESS_HEADER,
+                "mcp-protocol-version", "mcp-method", "mcp-name",
             ],
             expose_headers=["x-request-id", "retry-after"],
         )  # fmt: skip

@@ -31,7 +31,7 @@ class Turn:
         ({"role": "user", "content": " "}, "user", "", False),
         (ChatCompletionMessage(role="assistant", tool_calls=[CALL]), "assistant", "", False),
         ({"role": "assistant", "content": None, "refusal": "I can't."}, "assistant", "I can't.", True),
-        ({"role": "tool", "tool_call_id": "call_1", "content": "\x1b[31mfailed\x00"}, "tool", "failed", False),
+        ({"role": "tool", "tool_call_id": "call_1", "content": "failed \ud83d"}, "tool", "failed \ufffd", False),
         ({"type": "function_call", "call_id": "c", "name": "weather", "arguments": "{}"}, "tool", "", False),
         ({"type": "function_call_output", "call_id": "c", "output": "rain"}, "tool", "rain", False),
         ({"role": "assistant", "content": [{"type": "output_text", "text": "Rain."}]}, "assistant", "Rain.", True),

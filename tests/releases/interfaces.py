@@ -178,7 +178,7 @@ async def list_routes(caller) -> list[str]:
 
 async def list_mcp_tools() -> list[str]:
     """Return the tools with their arguments and the types of these, and the resources."""
-    from server.cli.mcp.tools import create_mcp_server
+    from server.mcp.tools import create_mcp_server
 
     server, lines = create_mcp_server(execute=None), []  # No tool is called.
     for tool in await server.list_tools():

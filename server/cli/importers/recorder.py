@@ -13,9 +13,10 @@ from typing import Any
 
 from engine.model.references import parse_reference
 from memql.errors import Problem, Reason, Refusal
-from server.cli.connection import ERROR_FIELDS, Client, parse_refusal, to_problem
+from server.cli.connection import Client
 from server.cli.importers.jsonl import ITEM_TYPES, EventLine, ItemLine, Line, RefusedLine, to_line_field
 from server.cli.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
+from server.graphql_calls import ERROR_FIELDS, parse_refusal, to_problem
 
 BATCH_EVENTS = 500
 """Events in one command: half of what a tenant accepts by default."""

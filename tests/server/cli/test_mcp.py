@@ -16,7 +16,7 @@ from mcp.client.stdio import StdioServerParameters
 from mcp.types import INVALID_PARAMS, TextContent, TextResourceContents
 
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
-from server.cli.mcp.tools import create_mcp_server
+from server.mcp.tools import create_mcp_server
 from tests.harness.repository import ROOT
 
 
@@ -42,6 +42,7 @@ class Application:
     async def _call(self, tool: str, arguments: dict[str, Any]) -> tuple[str, bool]:
         result = await self.client.call_tool(tool, arguments)
         assert isinstance(result.content[0], TextContent)
+        assert result.is_error or result.structured_content["result"] == result.content[0].text, "as in 0.1.0"
         return result.content[0].text, bool(result.is_error)
 
 

@@ -6,7 +6,7 @@ from typing import Any
 from engine.model.commands import Principal
 from memql.errors import Refusal, forbidden
 from server.auth.identity import ROLES, Role
-from server.cli.mcp.tools import create_mcp_server
+from server.mcp.tools import create_mcp_server
 
 MEMORIES = "{ memories(waitForMemories: true) { nodes { text owner sources { author } } } }"
 

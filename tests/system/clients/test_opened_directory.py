@@ -125,7 +125,9 @@ def test_a_server_that_was_started_by_hand_is_used_and_stays(tmp_path):
 
 
 def test_a_server_may_linger(tmp_path):
-    first, second = (LocalServer(tmp_path, SETTINGS, program=forked_program(), linger=3) for _ in range(2))
+    first, second = (
+        LocalServer(tmp_path, ["--port=0", "--set=embedder=none"], program=forked_program(), linger=3) for _ in range(2)
+    )
     address = first.find()
     first.close()
     assert second.find(start=False) == address

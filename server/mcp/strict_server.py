@@ -1,10 +1,10 @@
-"""A server of the Model Context Protocol that refuses unknown arguments of tools.
+"""A server of the Model Context Protocol that accepts synonyms of arguments, and refuses unknown ones.
 
-The SDK ignores them. A model that writes `due_at` for `due` would be told that its task was added, without a date.
+The SDK ignores both. A model that writes `due_at` for `due` would be told that its task was added, without a date.
 """
 
-from collections.abc import Collection, Iterable
-from typing import Any
+from collections.abc import Collection, Iterable, Mapping
+from typing import Any, ClassVar
 
 from mcp.server.mcpserver import Context, MCPServer
 from mcp.server.mcpserver.exceptions import ToolError
@@ -17,6 +17,9 @@ from memql.errors import suggest_name
 class StrictServer(MCPServer[Any]):
     """Declares that tools have no further arguments, and runs none that is called with one."""
 
+    synonyms: Mapping[str, Mapping[str, str]] = {}
+    """By tool: other names of its arguments."""
+
     async def list_tools(self) -> list[Tool]:
         tools = await super().list_tools()
         return [
@@ -27,6 +30,7 @@ class StrictServer(MCPServer[Any]):
     async def call_tool(
         self, name: str, arguments: dict[str, Any], context: Context[Any, Any] | None = None
     ) -> CallToolResult | InputRequiredResult:
+        arguments = _rename(arguments, self.synonyms.get(name, {}))
         tool = next((tool for tool in await self.list_tools() if tool.name == name), None)
         if tool and (message := _describe_unknown_names(arguments, tool.input_schema["properties"], f"`{name}`")):
             raise ToolError(message)
@@ -37,13 +41,26 @@ class StrictArguments(BaseModel):
     """The base of objects inside the arguments of a tool, which refuse unknown fields in the same words."""
 
     model_config = ConfigDict(extra="forbid")
+    synonyms: ClassVar[Mapping[str, str]] = {}
 
     @model_validator(mode="before")
     @classmethod
     def _check_names(cls, data: object) -> object:
-        if isinstance(data, dict) and (message := _describe_unknown_names(data, cls.model_fields, "this object")):
+        if not isinstance(data, dict):
+            return data
+        fields = _rename(data, cls.synonyms)
+        if message := _describe_unknown_names(fields, cls.model_fields, "this object"):
             raise ValueError(message)
-        return data
+        return fields
+
+
+def _rename(arguments: Mapping[str, Any], synonyms: Mapping[str, str]) -> dict[str, Any]:
+    """Replace synonyms. One whose argument has a value already stays, so that it is refused and not dropped."""
+    renamed = {name: value for name, value in arguments.items() if name not in synonyms}
+    for name, value in arguments.items():
+        if name in synonyms:
+            renamed[name if synonyms[name] in renamed else synonyms[name]] = value
+    return renamed
 
 
 def _describe_unknown_names(names: Iterable[str], known_names: Collection[str], subject: str) -> str:

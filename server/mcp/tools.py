@@ -2,20 +2,34 @@
 what the API key in use may."""
 
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Annotated, Any, TypeAlias
+from typing import Annotated, Any, ClassVar, TypeAlias
 
-import orjson
 from mcp.server.mcpserver import MCPServer
 from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError, ToolError
-from mcp.types import ToolAnnotations
+from mcp.types import CallToolResult, ToolAnnotations
 from pydantic import Field
 
 from engine.model.references import parse_reference
 from memql.errors import Reason, Refusal
 from server import __version__
 from server.auth.identity import Scope
-from server.cli.connection import ERROR_FIELDS, build_mutation, parse_refusal
-from server.cli.mcp.strict_server import StrictArguments, StrictServer
+from server.graphql_calls import ERROR_FIELDS, build_mutation, parse_refusal
+from server.mcp.hints import describe_refusal, reword
+from server.mcp.results import (
+    ProfileResult,
+    QueryResult,
+    RecentResult,
+    SearchResult,
+    ShowResult,
+    WriteResult,
+    shorten,
+    to_json,
+    to_profile_result,
+    to_result,
+    to_result_with_json,
+    to_search_result,
+)
+from server.mcp.strict_server import StrictArguments, StrictServer
 
 Executor: TypeAlias = Callable[..., Awaitable[dict[str, Any] | Refusal]]
 """Runs a GraphQL operation with the given variables."""
@@ -28,13 +42,26 @@ sentences that it came from, so quote them when it matters. People can see, corr
 change."""
 
 _ITEM = "id kind validFrom validTo properties"
-_SEARCH = """
-    query ($input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $profileOf: ItemReference) {
-        promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf) {
-            text omittedCount notices hits { node { id } } profile { sections { lines { fact { id } } } }
+_LINES = "sections { lines { text fact { id kind } } }"
+_SEARCH = f"""
+    query ($input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $profileOf: ItemReference) {{
+        promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf) {{
+            text omittedCount notices hits {{ node {{ id kind }} passage {{ text }} }} profile {{ {_LINES} }}
+        }}
+    }}
+"""
+_PROFILE = f"profile {{ text entity {{ id kind name }} {_LINES} }}"
+_ENTITY_PROFILE = f"query ($id: ID, $key: String) {{ entity(id: $id, key: $key) {{ {_PROFILE} }} }}"
+_RECENT = """
+    query ($where: ItemFilter, $first: Int!) {
+        items(where: $where, first: $first, orderBy: [{field: VALID_FROM, direction: DESC}]) {
+            nodes { id kind validFrom properties }
         }
     }
 """
+_RECENT_PROPERTIES = ("text", "content", "title", "name", "author", "role", "status")
+RECENT_CHARACTERS = 500
+"""Length at which `recent` cuts a text; `show` has all of it."""
 _ITEM_DETAILS = f"""
     ... on Entity {{ profile {{ sections {{ title lines {{ text when fact {{ id }} passage {{ text }} }} }} }} }}
     ... on Item {{
@@ -64,6 +91,22 @@ _QUERY = f"""
 """
 
 
+_ITEM_SYNONYMS = dict.fromkeys(("id", "item_id", "memory_id"), "item")
+_STREAM_SYNONYMS = dict.fromkeys(("conversation", "conversation_id", "session", "session_id"), "stream")
+SYNONYMS = {
+    "search": dict.fromkeys(("query", "q", "question", "search"), "text"),
+    "profile": dict.fromkeys(("name", "id", "entity", "user", "profile_of"), "of"),
+    "recent": {"count": "limit", "first": "limit", "after": "since", **_STREAM_SYNONYMS},
+    "show": {"name": "item", **_ITEM_SYNONYMS},
+    "query": {"query": "memql", "cypher": "memql", "statement": "memql", "params": "parameters"},
+    "record_events": {"messages": "events", **_STREAM_SYNONYMS},
+    "remember": dict.fromkeys(("content", "memory", "fact"), "text"),
+    "remember_task": dict.fromkeys(("text", "task"), "title"),
+    "correct": {"set": "properties", "changes": "properties", **_ITEM_SYNONYMS},
+    "forget": _ITEM_SYNONYMS,
+}
+"""By tool: the names that other memory servers give to its arguments, which models therefore guess."""
+
 _PROPOSAL = "... on ProposePayload { proposal { id } }"
 _PROPOSAL_NOTE = "This is a proposal. It takes effect when a person accepts it."
 
@@ -74,6 +117,8 @@ class _MissingItemError(ToolError):
 
 class Message(StrictArguments):
     """One thing that was said or done."""
+
+    synonyms: ClassVar[Mapping[str, str]] = {"text": "content", "speaker": "author", "timestamp": "time"}
 
     content: str = Field(description="What was said or done, word for word.")
     author: str | None = Field(None, description="Who said or did it.")
@@ -86,6 +131,7 @@ class Message(StrictArguments):
 def create_mcp_server(execute: Executor) -> MCPServer[Any]:
     """Return a server whose tools send their requests to `execute`."""
     server = StrictServer("memql", title="MemQL", instructions=INSTRUCTIONS, version=__version__, log_level="WARNING")
+    server.synonyms = SYNONYMS
     reads = ToolAnnotations(read_only_hint=True, open_world_hint=False)
     adds = ToolAnnotations(read_only_hint=False, destructive_hint=False, open_world_hint=False)
     changes = ToolAnnotations(read_only_hint=False, destructive_hint=True, open_world_hint=False)
@@ -93,7 +139,7 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
     async def request(document: str, **variables: Any) -> dict[str, Any]:
         data = await execute(document, **variables)
         if isinstance(data, Refusal):
-            raise ToolError(str(data))
+            raise ToolError(describe_refusal(data))
         return data
 
     may_write = False  # as long as it isn't known, or the key only allows to propose changes
@@ -121,9 +167,16 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
         if is_proposed:
             answer = await write("propose", _PROPOSAL, _to_proposal(mutation, input_))
         if isinstance(answer, Refusal):
-            raise ToolError(str(answer))
-        shortened: dict[str, Any] = _shorten(answer)
+            raise ToolError(describe_refusal(answer))
+        shortened: dict[str, Any] = shorten(answer)
         return {**shortened, "note": _PROPOSAL_NOTE} if is_proposed else shortened
+
+    async def read_item(item: str) -> Mapping[str, Any]:
+        node = (await request(_SHOW, id=item))["node"] or (await request(_SHOW_ENTITY, name=item))["entity"]
+        if node is None:
+            raise _MissingItemError(f"there is no item {item}, or you may not see it; `search` finds the IDs of items")
+        shortened: Mapping[str, Any] = shorten(node)
+        return shortened
 
     @server.tool(annotations=reads)
     async def search(
@@ -142,31 +195,58 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
         profile_of: Annotated[
             str | None, Field(description="ID or name of an entity whose profile to begin with instead.")
         ] = None,
-    ) -> str:
+    ) -> Annotated[CallToolResult, SearchResult]:
         """Find what is known about something, by words, meaning, speaker and time. The hits are in the order in which
         things happened, with a note if what they tell is no longer true. The user's profile precedes them: who they
         are, their constraints and instructions. The IDs follow: `show` returns the sources of a hit or a line."""
         input_ = {"text": text, "kinds": kinds, "minRelevance": min_relevance}
         entity = parse_reference(profile_of).model_dump(exclude_none=True) if profile_of else None
         data = await request(_SEARCH, input=input_, maxTokens=max_tokens, profile=profile, profileOf=entity)
-        return _format_context(data["promptContext"])
+        return to_search_result(data["promptContext"])
+
+    @server.tool(annotations=reads)
+    async def profile(
+        of: Annotated[str | None, Field(description="ID or name of an entity. Default: the user.")] = None,
+    ) -> Annotated[CallToolResult, ProfileResult]:
+        """Return the few facts that say most about the user, or about another entity: who they are, their constraints,
+        instructions and people. Call it at the start of a conversation."""
+        if not of:
+            return to_profile_result((await request(f"{{ {_PROFILE} }}"))["profile"])
+        reference = parse_reference(of)
+        entity = (await request(_ENTITY_PROFILE, id=reference.id, key=reference.key))["entity"]
+        if entity is None:
+            raise ToolError(f"there is no entity {of}, or you may not see it; `search` finds what is said about it")
+        return to_profile_result(entity["profile"])
+
+    @server.tool(annotations=reads)
+    async def recent(
+        limit: Annotated[int, Field(description="Maximum number of items.", ge=1, le=100)] = 10,
+        since: Annotated[str | None, Field(description="Earliest time, such as 2026-05-02T09:00:00Z.")] = None,
+        stream: Annotated[str | None, Field(description="Key of a conversation. Default: all.")] = None,
+        kinds: Annotated[
+            list[str] | None, Field(description="Kinds to list, such as Fact or Task. Default: Memory.")
+        ] = None,
+    ) -> Annotated[CallToolResult, RecentResult]:
+        """List what happened last, the newest first, to go on where an earlier conversation ended."""
+        where: dict[str, Any] = {"kind": {"in": kinds or ["Memory"]}}
+        where |= {"validFrom": {"gte": since}} if since else {}
+        where |= {"stream": {"key": stream}} if stream else {}
+        nodes = (await request(_RECENT, where=where, first=limit))["items"]["nodes"]
+        return to_result({"items": [_summarize(node) for node in nodes]})
 
     @server.tool(annotations=reads)
     async def show(
         item: Annotated[str, Field(description="ID of an item or relation, or the name of an entity.")],
-    ) -> str:
+    ) -> Annotated[CallToolResult, ShowResult]:
         """Show an item with its earlier versions, its relations, and the events that it came from. An entity begins
         with its profile, and its relations lead to all facts about it."""
-        node = (await request(_SHOW, id=item))["node"] or (await request(_SHOW_ENTITY, name=item))["entity"]
-        if node is None:
-            raise _MissingItemError(f"there is no item {item}, or you may not see it; `search` finds the IDs of items")
-        return _to_json(_shorten(node))
+        return to_result_with_json(await read_item(item))
 
     @server.tool(annotations=reads)
     async def query(
         memql: Annotated[str, Field(description="The query, in MemQL.")],
         parameters: Annotated[dict[str, Any] | None, Field(description="Values for $names in the query.")] = None,
-    ) -> str:
+    ) -> Annotated[CallToolResult, QueryResult]:
         """Run a MemQL query for what a search can't find: counts, lists and paths. MemQL is like Cypher. For example:
 
         MATCH (m:Memory)-[:MENTIONS]->(e:Entity {name: 'Ada'}) RETURN m.text, m.valid_from ORDER BY m.valid_from
@@ -177,36 +257,36 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
         Errors say where the mistake is and which names exist."""
         answer = (await request(_QUERY, query=memql, params=parameters))["answer"]
         if answer["__typename"] == "MemqlError":
-            raise ToolError("\n".join(problem["rendered"] for problem in answer["problems"]))
+            raise ToolError("\n".join(reword(problem["rendered"]) for problem in answer["problems"]))
         if refusal := parse_refusal(answer):
-            raise ToolError(str(refusal))
+            raise ToolError(describe_refusal(refusal))
         names = [column["name"] for column in answer["columns"]]
         rows = [dict(zip(names, row, strict=True)) for row in answer["rows"]]
-        return _to_json({"rows": rows, "notes": answer["notices"]})
+        return to_result_with_json({"rows": rows, "notes": answer["notices"]})
 
     @server.tool(annotations=adds)
     async def record_events(
         stream: Annotated[str, Field(description="Key of the conversation or log, the same for all of its events.")],
         events: Annotated[list[Message], Field(description="The events, in their order.", min_length=1)],
-    ) -> str:
+    ) -> Annotated[CallToolResult, WriteResult]:
         """Record what was said or done. Memories, facts and tasks are derived from it."""
         names = {"content": "content", "author": "author", "role": "role", "time": "occurredAt"}
         inputs = [
             {names[name]: value for name, value in event.model_dump(exclude_none=True).items()} for event in events
         ]
         input_ = {"stream": {"key": stream}, "events": inputs}
-        return _to_json(await mutate("recordEvents", "... on RecordEventsPayload { events { id } }", input_))
+        return to_result_with_json(await mutate("recordEvents", "... on RecordEventsPayload { events { id } }", input_))
 
     @server.tool(annotations=adds)
     async def remember(
         text: Annotated[str, Field(description="What to remember, in a sentence that can be understood by itself.")],
         sources: Annotated[list[str] | None, Field(description="IDs of the items that it follows from.")] = None,
         importance: Annotated[float | None, Field(description="From 0 to 1.", ge=0, le=1)] = None,
-    ) -> str:
+    ) -> Annotated[CallToolResult, WriteResult]:
         """Remember a conclusion of your own. Use `record_events` for what somebody said."""
         links = [{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources or []]
         input_ = {"text": text, "importance": importance, "links": links}
-        return _to_json(await mutate("remember", "... on RememberPayload { memory { id } }", input_))
+        return to_result_with_json(await mutate("remember", "... on RememberPayload { memory { id } }", input_))
 
     @server.tool(annotations=adds)
     async def remember_task(
@@ -214,7 +294,7 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
         due: Annotated[str | None, Field(description="When it is due, such as 2026-05-02T09:00:00Z.")] = None,
         assignee: Annotated[str | None, Field(description="Who is to do it.")] = None,
         depends_on: Annotated[list[str] | None, Field(description="IDs of tasks to finish first.")] = None,
-    ) -> str:
+    ) -> Annotated[CallToolResult, WriteResult]:
         """Add a task. To change its status later, correct its property `status`: open, active, blocked, done or
         abandoned."""
         input_ = {
@@ -223,34 +303,36 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
             "assignee": assignee,
             "dependsOn": [{"id": id_} for id_ in depends_on or []],
         }
-        return _to_json(await mutate("rememberTask", "... on RememberTaskPayload { task { id } }", input_))
+        return to_result_with_json(await mutate("rememberTask", "... on RememberTaskPayload { task { id } }", input_))
 
     @server.tool(annotations=changes)
     async def correct(
         item: Annotated[str, Field(description="ID of the item.")],
         properties: Annotated[dict[str, Any], Field(description="The properties to change. Null removes one.")],
         reason: Annotated[str, Field(description="Why; people see it.")],
-    ) -> str:
+    ) -> Annotated[CallToolResult, WriteResult]:
         """Correct an item, such as the text of a memory. The earlier version stays in its history."""
         input_ = {"id": item, "set": properties, "reason": reason}
-        return _to_json(await mutate("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}", input_))
+        return to_result_with_json(
+            await mutate("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}", input_)
+        )
 
     @server.tool(annotations=changes)
     async def forget(
         item: Annotated[str, Field(description="ID of the item.")],
         reason: Annotated[str, Field(description="Why; people see it.")],
-    ) -> str:
+    ) -> Annotated[CallToolResult, WriteResult]:
         """Forget an item that is wrong or no longer matters. People can undo it. `restatements` are memories and facts
         that come from the same sentence: searches still find them, so forget those that tell the same."""
         input_ = {"id": item, "reason": reason}
         selection = f"... on ForgetItemPayload {{ position item {{ restatements {{ {_ITEM} }} }} }}"
-        return _to_json(await mutate("forgetItem", selection, input_))
+        return to_result_with_json(await mutate("forgetItem", selection, input_))
 
-    @server.resource("memql://items/{item}", title="Item", mime_type="application/json")
-    async def read_item(item: str) -> str:
+    @server.resource("memql://items/{item}", name="read_item", title="Item", mime_type="application/json")
+    async def read_resource(item: str) -> str:
         """An item with its history, relations and sources."""
         try:
-            return await show(item)
+            return to_json(await read_item(item))
         except _MissingItemError as error:
             raise ResourceNotFoundError(str(error)) from None
         except ToolError as error:
@@ -259,16 +341,10 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
     return server
 
 
-def _format_context(context: Mapping[str, Any]) -> str:
-    """Return the text of a context, and the ID for each number in it."""
-    lines = [line for section in (context["profile"] or {}).get("sections", ()) for line in section["lines"]]
-    ids = [
-        *(f"[P{number}] {line['fact']['id']}" for number, line in enumerate(lines, 1)),
-        *(f"[{number}] {hit['node']['id']}" for number, hit in enumerate(context["hits"], 1)),
-    ]
-    nothing = "" if context["hits"] or context["omittedCount"] else "Nothing was found."
-    omitted = f"{context['omittedCount']} less relevant hits are omitted." if context["omittedCount"] else ""
-    return "\n\n".join(filter(None, [context["text"], nothing, "\n".join(ids), omitted, *context["notices"]]))
+def _summarize(node: Mapping[str, Any]) -> dict[str, Any]:
+    texts = {name: str(value) for name in _RECENT_PROPERTIES if (value := node["properties"].get(name))}
+    shortened = {name: text[:RECENT_CHARACTERS] + "…" * (len(text) > RECENT_CHARACTERS) for name, text in texts.items()}
+    return {"id": node["id"], "kind": node["kind"], "time": node["validFrom"], **shortened}
 
 
 def _to_proposal(mutation: str, input_: Mapping[str, Any]) -> dict[str, Any]:
@@ -277,20 +353,3 @@ def _to_proposal(mutation: str, input_: Mapping[str, Any]) -> dict[str, Any]:
     text = input_.get("text") or input_.get("title") or "\n".join(contents) or input_.get("reason") or mutation
     fields = {name: value for name, value in input_.items() if value is not None}
     return {"text": text, "command": mutation, "input": fields, "links": input_.get("links", [])}
-
-
-def _shorten(value: Any) -> Any:
-    """Return a value without empty fields and type names, and with the properties of items among their other fields."""
-    if isinstance(value, list):
-        return [_shorten(each) for each in value]
-    if not isinstance(value, dict):
-        return value
-    identity = {name: value[name] for name in ("id", "kind", "profile") if name in value}
-    fields = {**identity, **(value.get("properties") or {}), **value, "properties": None}
-    return {
-        name: _shorten(each) for name, each in fields.items() if each not in (None, [], {}, "") and name != "__typename"
-    }
-
-
-def _to_json(value: Any) -> str:
-    return orjson.dumps(value).decode()

@@ -3,19 +3,15 @@
 import asyncio
 import os
 import signal
-import subprocess
-import sys
-from collections.abc import Iterator
-from contextlib import AsyncExitStack, contextmanager
+from contextlib import AsyncExitStack, closing
 from typing import TYPE_CHECKING, Any
 
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 
 if TYPE_CHECKING:
+    from memql.client.local_server import LocalServer
     from memql.errors import Refusal
     from server.cli.connection import Client
-
-STOP_SECONDS = 30.0
 
 
 def serve_mcp(connection: ConnectionOptions) -> None:
@@ -27,7 +23,7 @@ def serve_mcp(connection: ConnectionOptions) -> None:
     [bold]{"mcpServers": {"memql": {"command": "/path/to/memql", "args": ["mcp"]}}}[/bold]
 
     It uses the server of the data directory, or the one at --url. If none is running, it starts one, which ends with
-    it.
+    its last user. A server offers the same tools at /mcp.
     """
     from server.installation import find_missing_extra
 
@@ -46,7 +42,7 @@ def serve_mcp(connection: ConnectionOptions) -> None:
 
 
 async def _serve(connection: ConnectionOptions) -> "Refusal | None":
-    from server.cli.mcp.tools import create_mcp_server
+    from server.mcp.tools import create_mcp_server
 
     async with AsyncExitStack() as stack:
         session = _Session(connection, stack)
@@ -74,14 +70,19 @@ class _Session:
         self._connection = connection
         self._stack = stack
         self._client: Client | None = None
+        self._server = None if connection.url else stack.enter_context(closing(_use_local_server(connection)))
 
     async def connect(self) -> "Refusal | None":
-        from memql.errors import Refusal
+        from memql.client import UnavailableError
+        from memql.errors import Refusal, unavailable
         from server.cli.connection import connect
 
         options = self._connection
-        if options.url is None and not _has_server(options):
-            self._stack.enter_context(_run_server(options))
+        if self._server:
+            try:
+                self._server.find()
+            except UnavailableError as error:
+                return unavailable(error.code, error.problems[0].message, error.problems[0].hint)
         client = await self._stack.enter_async_context(
             connect(options.loaded_settings, "mcp", options.url, options.tenant, options.request_headers)
         )
@@ -101,43 +102,18 @@ class _Session:
         return result
 
 
-def _has_server(options: ConnectionOptions) -> bool:
-    """Return whether another process uses the data directory."""
-    from engine.journal.directory_lock import DirectoryLock
-
-    lock = DirectoryLock.acquire(options.settings.data, "memql mcp")
-    if isinstance(lock, DirectoryLock):
-        lock.close()
-        return False
-    return True
-
-
-@contextmanager
-def _run_server(options: ConnectionOptions) -> Iterator[None]:
-    """Run a server for the data directory while the block runs. Its log goes to standard error."""
+def _use_local_server(options: ConnectionOptions) -> "LocalServer":
+    """Return this command's use of the server of the data directory. One that it starts is like `memql serve`."""
+    from memql.client.local_server import LocalServer
     from memql.errors import Problem
     from server.config.listener import open_listener
 
     settings = options.settings
-    command = [sys.executable, "-P", "-m", "server.cli", "serve", "--data", str(settings.data)]
-    command += ["--config", options.config] if options.config else []
-    for override in ("log_level=warning", *(options.overrides or [])):
-        command += ["--set", override]
+    server_options = [f"--set={override}" for override in options.overrides or ()]
+    server_options += [f"--config={options.config}"] if options.config else []
     listener = open_listener(settings.host, settings.port)
-    if isinstance(listener, Problem):  # A server with another data directory has this port.
-        command += ["--port", "0"]
+    if isinstance(listener, Problem):  # A server with another data directory may have this port.
+        server_options.append("--port=0")
     else:
         listener.close()
-    # The output of this process belongs to the protocol.
-    server = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True)
-    try:
-        assert server.stdout
-        server.stdout.readline()  # It prints its address when it is ready.
-        yield
-    finally:
-        server.terminate()
-        try:
-            server.communicate(timeout=STOP_SECONDS)
-        except subprocess.TimeoutExpired:
-            server.kill()
-            server.wait()
+    return LocalServer(settings.data, server_options)

@@ -1,0 +1,125 @@
+"""The route `/mcp`: the Model Context Protocol over Streamable HTTP.
+
+There are no sessions, so any process and any node can respond. A tool sends its GraphQL operations to this server's own
+endpoint, with the headers and the address of the request that called it. So it has the caller's rights, tenant and
+limits, and is forwarded like any other operation.
+"""
+
+import asyncio
+import logging
+from contextvars import ContextVar
+from functools import cache
+from typing import TYPE_CHECKING, Any
+
+import orjson
+from starlette.requests import ClientDisconnect, Request
+from starlette.responses import Response
+from starlette.types import Message, Receive, Scope, Send
+
+from memql.errors import Refusal
+from server.config.request_limits import RequestLimits
+from server.graphql_calls import read_data
+from server.http.graphql_http import Endpoint
+from server.http.request_body import BodyLimitError, RequestBody
+from server.http.responses import error_response, refusal_response
+from server.installation import find_missing_extra
+
+if TYPE_CHECKING:
+    from mcp.server.mcpserver import MCPServer
+
+_caller: ContextVar[tuple[Endpoint, Scope]] = ContextVar("caller")
+"""The request whose tool is running."""
+_BODY_HEADERS = frozenset({b"accept", b"content-type", b"content-length", b"content-encoding", b"transfer-encoding"})
+
+
+class McpEndpoint:
+    def __init__(self, graphql: Endpoint, limits: RequestLimits) -> None:
+        self._graphql = graphql
+        self._limits = limits
+
+    async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
+        body = RequestBody(receive, self._graphql.body_limiter)
+        request = Request(scope, body.receive)
+        try:
+            if response := await self._refuse(request):
+                await response(scope, receive, send)
+            else:
+                await self._serve(scope, _replay(await request.body(), receive), send)
+        except ClientDisconnect:
+            return
+        except BodyLimitError as error:
+            response = error_response(error.status, "LIMIT_EXCEEDED", error.message, request.state.request_id)
+            await response(scope, receive, send)
+        finally:
+            body.close()
+
+    async def _refuse(self, request: Request) -> Response | None:
+        request_id = request.state.request_id
+        caller = await self._graphql.identify(request)
+        if isinstance(caller, Refusal):
+            return refusal_response(caller, request_id)
+        if problem := find_missing_extra("mcp", "`/mcp`"):
+            return error_response(501, problem.code, f"{problem.message}, which its operator must install", request_id)
+        return None
+
+    async def _serve(self, scope: Scope, receive: Receive, send: Send) -> None:
+        server = await asyncio.to_thread(_create_server)  # The SDK takes a second to import.
+        from mcp.server.transport_security import TransportSecuritySettings
+
+        server.streamable_http_app(
+            json_response=True,
+            stateless_http=True,
+            max_request_body_size=self._limits.body_bytes,
+            # `RequestMiddleware` has checked the host and the origin, against the settings.
+            transport_security=TransportSecuritySettings(enable_dns_rebinding_protection=False),
+        )
+        # This has made a manager for this request alone, whose tasks therefore inherit the caller.
+        manager = server.session_manager
+        token = _caller.set((self._graphql, scope))
+        try:
+            async with manager.run():
+                await manager.handle_request(scope, receive, send)
+        finally:
+            _caller.reset(token)
+
+
+@cache
+def _create_server() -> "MCPServer[Any]":
+    from server.mcp.tools import create_mcp_server
+
+    # Below this level the SDK logs the arguments of tools, which are the content of users.
+    logging.getLogger("mcp").setLevel(logging.WARNING)
+    return create_mcp_server(_execute)
+
+
+async def _execute(document: str, **variables: Any) -> dict[str, Any] | Refusal:
+    """Run a GraphQL operation for the caller."""
+    graphql, scope = _caller.get()
+    headers = [(name, value) for name, value in scope["headers"] if name not in _BODY_HEADERS]
+    # Without its connection, the request can only be forwarded to another process, not passed on.
+    state = {name: value for name, value in scope["state"].items() if name != "connection"}
+    path = scope["path"].removesuffix("/mcp") + "/graphql"
+    inner_scope = {
+        **scope, "path": path, "raw_path": path.encode(), "query_string": b"", "state": state,
+        "headers": [*headers, (b"content-type", b"application/json")],
+    }  # fmt: skip
+    parts: list[bytes] = []
+
+    async def collect(message: Message) -> None:
+        parts.append(message.get("body", b""))
+
+    body = orjson.dumps({"query": document, "variables": variables})
+    await graphql(inner_scope, _replay(body, asyncio.Future), collect)
+    data = read_data(orjson.loads(b"".join(parts)))
+    assert data is not None, "the endpoint responds with data or with errors"
+    return data
+
+
+def _replay(body: bytes, receive: Receive) -> Receive:
+    """Return a function that receives this body, and then what `receive` does."""
+    messages: list[Message] = [{"type": "http.request", "body": body}]
+
+    async def replay() -> Message:
+        return messages.pop() if messages else await receive()
+
+    return replay

@@ -1,0 +1,1 @@
+"""The tools of the Model Context Protocol, which `memql mcp` and the route `/mcp` offer."""

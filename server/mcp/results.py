@@ -1,0 +1,129 @@
+"""The results of the tools: each has a text for the model, and the same as structured content with a schema."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import orjson
+from mcp.types import CallToolResult, TextContent
+from pydantic import BaseModel, ConfigDict, Field
+
+from server.mcp.hints import reword
+
+
+class Item(BaseModel):
+    """An item, with its properties as further fields."""
+
+    model_config = ConfigDict(extra="allow")
+
+    id: str
+    kind: str | None = None
+
+
+class Citation(Item):
+    """A hit, or a line of a profile."""
+
+    number: str = Field(description="What stands for it in the text, such as 1 or P1.")
+    text: str
+
+
+class _JsonText(BaseModel):
+    result: str = Field(description="The other fields as JSON, for older programs.", deprecated=True)
+
+
+class SearchResult(BaseModel):
+    result: str = Field(description="Profile and hits as text.")
+    hits: list[Citation]
+    profile: list[Citation]
+    omitted_count: int
+    notes: list[str]
+
+
+class ProfileResult(BaseModel):
+    text: str
+    entity: Item | None = Field(description="Whom it describes; null if nothing is known.")
+    lines: list[Citation]
+
+
+class RecentResult(BaseModel):
+    items: list[Item] = Field(description="The newest first.")
+
+
+class ShowResult(Item, _JsonText):
+    history: list[dict[str, Any]] = []
+    sources: list[Item] = []
+
+
+class QueryResult(_JsonText):
+    rows: list[dict[str, Any]]
+    notes: list[str]
+
+
+class WriteResult(_JsonText):
+    """What was written, or the proposal to write it."""
+
+    model_config = ConfigDict(extra="allow")
+
+    events: list[Item] = []
+    memory: Item | None = None
+    task: Item | None = None
+    item: dict[str, Any] | None = None
+    proposal: Item | None = None
+
+
+def to_result(fields: Mapping[str, Any], text: str | None = None) -> CallToolResult:
+    """Return the result of a tool. Its text is by default the fields as JSON."""
+    return CallToolResult(content=[TextContent(text=text or to_json(fields))], structured_content=dict(fields))
+
+
+def to_result_with_json(fields: Mapping[str, Any]) -> CallToolResult:
+    """Return the result of a tool of 0.1.0, whose structured content was the text alone, under the name `result`."""
+    text = to_json(fields)
+    return to_result({**fields, "result": text}, text)
+
+
+def to_search_result(context: Mapping[str, Any]) -> CallToolResult:
+    """Return a `PromptContext`, and the ID for each number in its text."""
+    lines = _list_lines(context["profile"])
+    hits = [
+        {"number": str(number), **hit["node"], "text": (hit["passage"] or {}).get("text", "")}
+        for number, hit in enumerate(context["hits"], 1)
+    ]
+    count, notes = context["omittedCount"], list(map(reword, context["notices"]))
+    nothing = "" if hits or count else "Nothing was found."
+    omitted = f"{count} less relevant hits are omitted." if count else ""
+    text = "\n\n".join(filter(None, [context["text"], nothing, _list_ids([*lines, *hits]), omitted, *notes]))
+    return to_result({"result": text, "hits": hits, "profile": lines, "omitted_count": count, "notes": notes}, text)
+
+
+def to_profile_result(profile: Mapping[str, Any] | None) -> CallToolResult:
+    lines = _list_lines(profile)
+    fields = {"text": profile["text"], "entity": profile["entity"]} if profile else {"text": "", "entity": None}
+    text = f"{fields['text']}\n\n{_list_ids(lines)}" if lines else "Nothing is known yet."
+    return to_result({**fields, "lines": lines}, text)
+
+
+def _list_lines(profile: Mapping[str, Any] | None) -> list[dict[str, Any]]:
+    lines = [line for section in (profile or {}).get("sections", ()) for line in section["lines"]]
+    return [{"number": f"P{number}", **line["fact"], "text": line["text"]} for number, line in enumerate(lines, 1)]
+
+
+def _list_ids(citations: list[dict[str, Any]]) -> str:
+    return "\n".join(f"[{citation['number']}] {citation['id']}" for citation in citations)
+
+
+def shorten(value: Any) -> Any:
+    """Return a value without empty fields, type names and payloads, and with the properties of items among their other
+    fields."""
+    if isinstance(value, list):
+        return [shorten(each) for each in value]
+    if not isinstance(value, dict):
+        return value
+    identity = {name: value[name] for name in ("id", "kind", "profile") if name in value}
+    fields = {**identity, **(value.get("properties") or {}), "payload": None, **value, "properties": None}
+    return {
+        name: shorten(each) for name, each in fields.items() if each not in (None, [], {}, "") and name != "__typename"
+    }
+
+
+def to_json(value: Any) -> str:
+    return orjson.dumps(value).decode()
