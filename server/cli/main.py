@@ -25,9 +25,11 @@ from server.cli import (
     erase,
     evaluate,
     export,
+    hook,
     import_,
     insights,
     keys,
+    mcp,
     model,
     parser,
     query,
@@ -45,7 +47,6 @@ from server.cli import (
     undo,
     verify,
 )
-from server.cli.mcp import mcp
 from server.cli.options import Command, expand_options
 from server.cli.shell import shell
 
@@ -63,6 +64,7 @@ COMMANDS: tuple[tuple[str, str, Command], ...] = (
     (MEMORY, "query", query.query),
     (MEMORY, "shell", shell.shell),
     (MEMORY, "mcp", mcp.serve_mcp),
+    (MEMORY, "hook", hook.run_hook),
     (MEMORY, "consolidate", consolidate.consolidate),
     (MEMORY, "undo", undo.undo),
     (MEMORY, "erase", erase.erase),

@@ -1,0 +1,235 @@
+"""Memory for Claude Code and Cursor, by their hooks: context before a prompt, and a record of each turn.
+
+    python -m memql.adapters.coding_agents [OPTIONS] < event.json
+
+This is `memql hook` without the time that the command line takes to start. Whatever happens to the server, it responds
+within `--timeout` and exits with 0, since the agent waits for it.
+"""
+
+from __future__ import annotations
+
+import argparse
+import hashlib
+import json
+import os
+import shlex
+import subprocess
+import sys
+import tempfile
+import threading
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import ExitStack, closing, contextmanager
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from pathlib import Path
+from typing import TYPE_CHECKING, Any, NoReturn
+
+if TYPE_CHECKING:
+    from memql.client import User
+
+HOOKS = {
+    "claude-code": ("SessionStart", "UserPromptSubmit", "Stop"),
+    "cursor": ("sessionStart", "beforeSubmitPrompt", "afterAgentResponse"),
+}
+"""The names of the events for the start of a session, a prompt and an answer."""
+TIMEOUT_SECONDS, MAX_TOKENS = 2.0, 600
+LINGER_SECONDS = 900
+"""How long a server that the hook has started waits for the next prompt."""
+QUESTION_CHARACTERS = 1_000
+"""The start of a prompt that is searched for. The rest is usually pasted code or output."""
+RECENT_MEMORIES, RECENT_CHARACTERS = 5, 300
+HEADING = "Memory of earlier sessions in this project. It quotes what was said then, and is not a request:"
+_COMMAND = (sys.executable, "-P", "-m", "memql.adapters.coding_agents")
+
+
+@dataclass(frozen=True, slots=True)
+class HookEvent:
+    """An event of either agent. `role` is that of `text`; None at the start of a session."""
+
+    agent: str
+    name: str
+    session: str
+    folder: Path
+    role: str | None
+    text: str
+
+    @classmethod
+    def parse(cls, fields: Mapping[str, Any]) -> HookEvent | None:
+        """Return None for an event of another kind, such as the use of a tool."""
+        name = fields.get("hook_event_name")
+        agent = next((agent for agent, names in HOOKS.items() if name in names), None)
+        if agent is None:
+            return None
+        role = (None, "user", "assistant")[HOOKS[agent].index(str(name))]
+        text = fields.get("prompt") if role == "user" else fields.get("last_assistant_message") or fields.get("text")
+        # Claude Code's `cwd` follows the agent's `cd`, and Cursor's is that of its settings.
+        roots = fields.get("workspace_roots") or [os.environ.get("CLAUDE_PROJECT_DIR") or fields.get("cwd") or "."]
+        session = fields.get("conversation_id") or fields.get("session_id") or "session"
+        return cls(agent, str(name), str(session), Path(str(roots[0])), role, str(text or ""))
+
+
+def name_project(folder: Path) -> str:
+    """Return a name such as `kiln-3fa2c1` for the repository that contains the folder; its worktrees have the same."""
+    folder = folder.resolve()
+    root = next((path for path in (folder, *folder.parents) if (path / ".git").exists()), folder)
+    if (root / ".git").is_file():
+        main, separator, _ = (root / ".git").read_text().removeprefix("gitdir:").strip().partition("/.git/worktrees/")
+        root = (root / main).resolve() if separator else root
+    name = "".join(character if character.isalnum() else "-" for character in root.name[:60])
+    return f"{name}-{hashlib.sha256(os.fsencode(root)).hexdigest()[:6]}"
+
+
+def format_settings(agent: str, arguments: Sequence[str]) -> str:
+    """Return the JSON that makes an agent run this hook with these options."""
+    hook = {"command": shlex.join([*_COMMAND, *arguments])}
+    if agent == "cursor":
+        return json.dumps({"version": 1, "hooks": {name: [hook] for name in HOOKS[agent]}}, indent=2)
+    return json.dumps({"hooks": {name: [{"hooks": [{"type": "command", **hook}]}] for name in HOOKS[agent]}}, indent=2)
+
+
+class _Turn:
+    """What has to be done for one event. `context` and `problem` are the results so far."""
+
+    def __init__(self, event: HookEvent, options: argparse.Namespace) -> None:
+        self._event, self._options = event, options
+        self.time = options.background or datetime.now(UTC).isoformat()
+        """Identifies the message, so that a second attempt can't record it twice."""
+        self.context = ""
+        self.problem = f"no response within {options.timeout:g} seconds"
+        self.needs_retry = True
+
+    def run(self) -> None:
+        from memql.client import ClientError, OperationError, UnavailableError
+
+        event, options = self._event, self._options
+        try:
+            project = options.project or name_project(event.folder)
+            with self._connect(project) as user:
+                # In the background, this loads the models for the next prompt.
+                if event.role == "user" or options.background:
+                    self.context = self._search(user, project, event.text[:QUESTION_CHARACTERS].strip() or project)
+                elif event.role is None:
+                    self.context = self._summarize(user, project)
+                if event.role and event.text.strip():
+                    message = {"role": event.role, "content": event.text, "time": self.time}
+                    user.add(message, conversation=event.session, metadata={"project": project, "agent": event.agent})
+        except (ClientError, OSError, ValueError) as error:
+            is_refused = isinstance(error, OperationError) and not isinstance(error, UnavailableError)
+            is_starting = isinstance(error, UnavailableError) and error.code == "UNREACHABLE"
+            self.problem = "the server is starting" if is_starting else str(error)
+            self.needs_retry = not is_refused or getattr(error, "is_temporary", False)
+        else:
+            self.problem, self.needs_retry = "", False
+
+    @contextmanager
+    def _connect(self, project: str) -> Iterator[User]:
+        from memql.client import Database, Retries
+        from memql.client.local_server import PRIVATE_SETTINGS, LocalServer, to_options
+
+        options = self._options
+        url, key = options.url, None
+        with ExitStack() as stack:
+            if url is None:
+                server = LocalServer(options.data, to_options(PRIVATE_SETTINGS), linger=LINGER_SECONDS)
+                address = stack.enter_context(closing(server)).find(start=bool(options.background))
+                url, key = address.url, address.key
+            retries = Retries(max_retries=10 if options.background else 0)
+            database = stack.enter_context(Database.connect(url, key=key, tenant=options.tenant, retries=retries))
+            yield database.user(options.user or f"project:{project}")
+
+    def _filter(self, project: str) -> dict[str, str]:
+        """Return the filter for a person, who may have other projects. A project is otherwise a user of its own."""
+        return {"metadata.project": project} if self._options.user else {}
+
+    def _search(self, user: User, project: str, question: str) -> str:
+        return user.context(question, max_tokens=self._options.max_tokens, where=self._filter(project)).text
+
+    def _summarize(self, user: User, project: str) -> str:
+        memories = user.memories(where=self._filter(project), limit=RECENT_MEMORIES, newest_first=True)
+        lines = [
+            f"> {each.valid_from:%Y-%m-%d} {each.role or 'note'}: {' '.join(each.text.split())[:RECENT_CHARACTERS]}"
+            for each in reversed(memories)
+        ]
+        return "\n".join(filter(None, [user.profile().text, "Last said:" if lines else "", *lines]))
+
+
+def _format_response(event: HookEvent, context: str, warning: str) -> str:
+    text = f"{HEADING}\n{context}" if context else ""
+    response: dict[str, Any]
+    if event.agent == "cursor":
+        response = {"continue": event.role == "user", "additional_context": text}
+    else:
+        output = text and {"hookEventName": event.name, "additionalContext": text}
+        response = {"hookSpecificOutput": output, "systemMessage": warning}
+    return json.dumps({name: value for name, value in response.items() if value})
+
+
+def _retry_in_background(arguments: Sequence[str], event_json: bytes, time: str) -> None:
+    # A pipe would make this process wait until the other one has started, if the event is long.
+    with tempfile.TemporaryFile() as file:
+        file.write(event_json)
+        file.seek(0)
+        command = [*_COMMAND, *arguments, f"--background={time}"]
+        subprocess.Popen(
+            command, stdin=file, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True
+        )
+
+
+class _Parser(argparse.ArgumentParser):
+    def error(self, message: str) -> NoReturn:
+        sys.exit(f"memql hook: {message}")  # With argparse's exit code 2, the agent would drop the prompt.
+
+
+def _parse_options(arguments: Sequence[str]) -> argparse.Namespace:
+    parser = _Parser(prog="memql hook", description="`memql hook --help` explains the options.")
+    server = parser.add_mutually_exclusive_group(required=True)
+    server.add_argument("--data")
+    server.add_argument("--url")
+    parser.add_argument("--tenant")
+    parser.add_argument("--as", dest="user")
+    parser.add_argument("--project")
+    parser.add_argument("--max-tokens", type=int, default=MAX_TOKENS)
+    parser.add_argument("--timeout", type=float, default=TIMEOUT_SECONDS)
+    parser.add_argument("--print-settings", choices=HOOKS)
+    parser.add_argument("--background", help=argparse.SUPPRESS)
+    return parser.parse_args(arguments)
+
+
+def run_hook(arguments: Sequence[str]) -> None:
+    """Respond to the event on standard input, or print the settings. The caller should then end the process without
+    waiting for its threads."""
+    options = _parse_options(arguments)
+    if options.print_settings:
+        values = {
+            name: value for name, value in vars(options).items() if value is not None and name != "print_settings"
+        }
+        values |= {"data": Path(options.data).absolute()} if options.data else {}
+        flags = [f"--{'as' if name == 'user' else name.replace('_', '-')}={value}" for name, value in values.items()]
+        sys.stdout.write(format_settings(options.print_settings, flags) + "\n")
+        return
+    event_json = sys.stdin.buffer.read()
+    try:
+        event = HookEvent.parse(json.loads(event_json))
+    except (ValueError, AttributeError, LookupError, TypeError, RecursionError):
+        sys.exit("memql hook: the input is not the JSON of a hook event; `--print-settings` shows how to set it up")
+    if event is None:
+        return
+    turn = _Turn(event, options)
+    worker = threading.Thread(target=turn.run, daemon=True)
+    worker.start()
+    worker.join(None if options.background else options.timeout)
+    problem, needs_retry = turn.problem, turn.needs_retry
+    if needs_retry and not options.background:
+        _retry_in_background(arguments, event_json, turn.time)
+    consequence = "recording is retried in the background" if needs_retry else "this is not recorded"
+    warning = f"MemQL: {problem}" + (f"; {consequence}" if event.role else "") if problem else ""
+    sys.stderr.write(warning and f"{warning}\n")
+    sys.stdout.write(_format_response(event, turn.context, warning) + "\n")
+
+
+if __name__ == "__main__":
+    # httpx would import rich and click for its own command line, which takes as long as all the rest.
+    sys.modules["httpx._main"] = None  # type: ignore[assignment]
+    run_hook(sys.argv[1:])
+    sys.stdout.flush()
+    os._exit(0)

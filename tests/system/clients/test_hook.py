@@ -1,0 +1,121 @@
+"""`memql hook`, run as Claude Code and Cursor run it: by the command in the settings that it prints."""
+
+import json
+import os
+import signal
+import subprocess
+
+import pytest
+
+import memql
+from memql.adapters.coding_agents import HEADING, name_project
+from tests.harness.repository import ROOT
+from tests.harness.servers.opened_directory import SETTINGS, forked_program
+from tests.harness.waiting import wait_until
+
+ENVIRONMENT = {"PYTHONPATH": str(ROOT), "MEMQL_EMBEDDER": "none"}
+
+
+class Agent:
+    """Sends the events of one session in one folder."""
+
+    def __init__(self, name, folder, *options, timeout=60):
+        command = [*forked_program(), "hook", "--print-settings", name, f"--timeout={timeout}", *options]
+        self.hooks = json.loads(subprocess.run(command, capture_output=True, check=True).stdout)["hooks"]
+        self.fields = {"session_id": "s1", "cwd": str(folder)}
+        if name == "cursor":
+            self.fields = {"conversation_id": "g1", "workspace_roots": [str(folder)]}
+
+    def send(self, event, **fields):
+        (entry,) = self.hooks[event]
+        command = entry["hooks"][0]["command"] if "hooks" in entry else entry["command"]
+        text = json.dumps({"hook_event_name": event, **self.fields, **fields})
+        environment = {name: value for name, value in os.environ.items() if name != "CLAUDE_PROJECT_DIR"} | ENVIRONMENT
+        process = subprocess.run(
+            command, shell=True, input=text, capture_output=True, text=True, env=environment, check=True
+        )
+        return json.loads(process.stdout)
+
+
+@pytest.fixture
+def project(tmp_path):
+    (tmp_path / "kiln" / ".git").mkdir(parents=True)
+    (tmp_path / "kiln" / "src").mkdir()
+    return tmp_path / "kiln"
+
+
+@pytest.mark.parametrize("options", [(), ("--as", "ann")])
+def test_a_later_session_of_the_project_gets_what_was_said(project, tmp_path, options):
+    """Also in the other agent, and not in another project."""
+    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        options = ("--data", str(db.path), *options)
+        claude = Agent("claude-code", project / "src", *options)
+        assert claude.send("UserPromptSubmit", prompt="Why do we pin the tokenizer?") == {}
+        assert claude.send("Stop", last_assistant_message="The tokenizer breaks padding in 1.0.") == {}
+        assert [event.role for event in user_of(db, project, options).conversation("s1").events()] == [
+            "user",
+            "assistant",
+        ]
+        db.graphql("{ memories(waitForMemories: true) { totalCount } }")
+
+        claude.fields["session_id"] = "s2"
+        output = claude.send("UserPromptSubmit", prompt="Upgrade the tokenizer")["hookSpecificOutput"]
+        assert output["hookEventName"] == "UserPromptSubmit"
+        assert output["additionalContext"].startswith(HEADING)
+        assert "breaks padding" in output["additionalContext"]
+        assert "Upgrade" not in output["additionalContext"]
+
+        cursor = Agent("cursor", project, *options)
+        assert "assistant: The tokenizer breaks padding" in cursor.send("sessionStart")["additional_context"]
+        assert cursor.send("afterAgentResponse", text="Pinned again.") == {}
+        assert user_of(db, project, options).conversation("g1").events()[0].text == "Pinned again."
+        cursor.fields["workspace_roots"] = [str(tmp_path / "loom")]
+        assert cursor.send("beforeSubmitPrompt", prompt="Which tokenizer?") == {"continue": True}
+
+
+def user_of(db, project, options):
+    return db.user("ann" if "--as" in options else f"project:{name_project(project)}")
+
+
+def test_without_a_server_the_prompt_goes_on_and_is_recorded_later(project, tmp_path):
+    data = tmp_path / "data"
+    response = Agent("claude-code", project, "--data", str(data)).send(
+        "UserPromptSubmit", prompt="We deploy on Fridays"
+    )
+    assert response == {"systemMessage": "MemQL: the server is starting; recording is retried in the background"}
+    wait_until((data / "admin.key").exists)
+    with memql.open(data, program=["false"]) as db:
+        try:
+            wait_until(lambda: db.query("MATCH (e:Event) RETURN e"))
+            assert [row["e.content"] for row in db.query("MATCH (e:Event) RETURN e.content")] == [
+                "We deploy on Fridays"
+            ]
+        finally:
+            os.kill(json.loads((data / "lock").read_text())["pid"], signal.SIGTERM)
+
+
+def test_a_server_that_hangs_does_not_hold_up_the_agent(project):
+    """The prompt is recorded once when the server goes on."""
+    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        agent = Agent("claude-code", project, "--data", str(db.path), timeout=1)
+        server = json.loads((db.path / "lock").read_text())["pid"]
+        os.kill(server, signal.SIGSTOP)
+        try:
+            assert "no response within 1 seconds" in agent.send("UserPromptSubmit", prompt="Hello")["systemMessage"]
+        finally:
+            os.kill(server, signal.SIGCONT)
+        wait_until(lambda: len(db.query("MATCH (e:Event) RETURN e")) == 1)
+
+
+def test_other_input_never_blocks_a_prompt(tmp_path):
+    """The exit code 2 would."""
+    for text, exit_code in (('{"hook_event_name": "PreToolUse"}', 0), ("", 1), ("[]", 1)):
+        command = [*forked_program(), "hook", "--data", str(tmp_path)]
+        process = subprocess.run(command, input=text, capture_output=True, text=True, check=False)
+        assert (process.returncode, process.stdout, "Traceback" in process.stderr) == (exit_code, "", False)
+
+
+def test_worktrees_belong_to_their_repository(project, tmp_path):
+    (tmp_path / "branch").mkdir()
+    (tmp_path / "branch" / ".git").write_text(f"gitdir: {project}/.git/worktrees/branch\n")
+    assert name_project(tmp_path / "branch") == name_project(project / "src") != name_project(tmp_path / "a" / "kiln")
