@@ -13,6 +13,8 @@ _REWORDINGS = {
     "with `waitForMemories: true`, the search waits for the others": "search again in a moment for the others",
     "a minimum relevance of 0": "`min_relevance` 0",
     "; others can be declared: declareKind, declareLabel": "",
+    "; others can be declared: declareRelationKind": "",
+    "indexes are automatic; declare names with the mutations declareKind and declareProperty": "indexes are automatic",
     "name the entity that does": "name one in `profile_of`",
 }
 _OTHER_INTERFACE = re.compile(r"`(?:[a-z]+[A-Z]|memql |\./run |embedder = )|(?<!\S)--[a-z]")
