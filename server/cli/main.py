@@ -15,6 +15,7 @@ import typer
 
 from server import __version__
 from server.cli import (
+    attach,
     backup,
     catalog,
     cluster,
@@ -80,6 +81,7 @@ COMMANDS: tuple[tuple[str, str, Command], ...] = (
     (QUERY_FILES, "catalog", catalog.catalog),
     (QUERY_FILES, "schema", schema.print_schema),
     (SETUP, "settings", settings.print_settings),
+    (SETUP, "attach", attach.attach),
     (SETUP, "keys create", keys.create_key),
     (SETUP, "keys list", keys.list_keys),
     (SETUP, "keys rotate", keys.rotate_key),

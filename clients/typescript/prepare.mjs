@@ -1,0 +1,8 @@
+// Copy the transport of the generated clients, which this one uses too, and remove the last build.
+
+import { cpSync, rmSync } from "node:fs";
+
+for (const folder of ["dist", "src/core"]) rmSync(folder, { recursive: true, force: true });
+for (const name of ["errors", "protocol", "runtime", "transport", "values"]) {
+  cpSync(`../../server/codegen/templates/typescript/${name}.ts`, `src/core/${name}.ts`);
+}

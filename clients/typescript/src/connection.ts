@@ -1,0 +1,121 @@
+/** The requests of a database and its users, whose reads see what any of them has written. */
+
+import { ClientError, OperationError } from "./core/errors.js";
+import type { Operation, Variables } from "./core/protocol.js";
+import { Transport } from "./core/transport.js";
+import type { ClientOptions, RequestOptions } from "./core/transport.js";
+import { addArguments } from "./variables.js";
+
+/** Users whose last events may not be memories yet. Those of earlier ones have long been consolidated. */
+const REMEMBERED_WRITERS = 10_000;
+const UNCONSOLIDATED_CODES = ["NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF"];
+
+export interface ConnectionOptions extends ClientOptions {
+  /** Gets each warning once, such as that the server has no embedding model. Default: `console.warn`. */
+  readonly onWarning?: ((message: string) => void) | undefined;
+}
+
+export class Connection {
+  principal: string | null = null;
+  private transport: Transport;
+  /** What all users of a database have in common. */
+  private readonly shared = {
+    position: 0,
+    /** The position of the last events that no read has waited for: by user, and under null for all of them. */
+    unreadEvents: new Map<string | null, number>(),
+    warnings: new Set<string>(),
+  };
+
+  constructor(
+    readonly url: string,
+    private readonly options: ConnectionOptions,
+  ) {
+    this.transport = new Transport(url, options);
+  }
+
+  actingFor(principal: string): Connection {
+    const transport = this.transport.actingFor(principal);
+    return Object.assign(Object.create(Connection.prototype) as Connection, this, { principal, transport });
+  }
+
+  /** Runs an operation, and returns its data. */
+  async query<T>(operation: Operation, variables: object): Promise<T> {
+    this.sharePosition();
+    try {
+      return await this.transport.query<T, object>(operation, variables);
+    } finally {
+      this.sharePosition();
+    }
+  }
+
+  /** Runs an operation, and returns its field `result`. */
+  async execute<T>(operation: Operation, variables: object): Promise<T> {
+    return (await this.query<{ result: T }>(operation, variables)).result;
+  }
+
+  async *subscribe<T>(
+    operation: Operation,
+    variables: object,
+    options: RequestOptions,
+  ): AsyncGenerator<T, void> {
+    this.sharePosition();
+    for await (const data of this.transport.subscribe<T, object>(operation, variables, options)) {
+      this.sharePosition();
+      yield data;
+    }
+  }
+
+  /** Lets the next read wait for the memories of the events up to this position. */
+  noteEvents(position: number): void {
+    const { unreadEvents } = this.shared;
+    for (const name of [this.principal, null]) {
+      const previous = unreadEvents.get(name) ?? 0;
+      unreadEvents.delete(name);
+      unreadEvents.set(name, Math.max(position, previous));
+    }
+    if (unreadEvents.size > REMEMBERED_WRITERS) unreadEvents.delete(unreadEvents.keys().next().value ?? null);
+  }
+
+  /** Runs a query, whose result includes the memories and facts of the events that were added. */
+  async read<T>(operation: Operation, variables: Variables): Promise<T> {
+    const { unreadEvents } = this.shared;
+    const position = unreadEvents.get(this.principal);
+    const result = await (position
+      ? this.readWaiting<T>(operation, variables)
+      : this.execute<T>(operation, variables));
+    if (unreadEvents.get(this.principal) === position) unreadEvents.delete(this.principal);
+    if ((result as { embedder?: string } | null)?.embedder === "none") {
+      this.warnOnce(
+        "the server has no embedding model and searches by words alone: `memql embedder install`",
+      );
+    }
+    return result;
+  }
+
+  private async readWaiting<T>(operation: Operation, variables: Variables): Promise<T> {
+    const waiting = addArguments(variables, { waitForMemories: true });
+    try {
+      // A read that has waited for memories in vain would wait as long again with each retry.
+      return await this.execute<T>({ ...operation, isRepeatable: false }, waiting);
+    } catch (error) {
+      if (error instanceof OperationError && UNCONSOLIDATED_CODES.includes(error.code)) {
+        this.warnOnce(`not all messages are memories yet, so results may lack some (${error.code})`);
+        return this.execute(operation, variables);
+      }
+      // A write may have taken effect, and would get another idempotency key.
+      if (error instanceof ClientError && error.isTemporary && !error.isUnsent && !operation.keyPaths) {
+        return this.execute(operation, waiting);
+      }
+      throw error;
+    }
+  }
+
+  private sharePosition(): void {
+    this.transport.position = this.shared.position = Math.max(this.shared.position, this.transport.position);
+  }
+
+  private warnOnce(message: string): void {
+    if (!this.shared.warnings.has(message)) (this.options.onWarning ?? console.warn)(`MemQL: ${message}`);
+    this.shared.warnings.add(message);
+  }
+}

@@ -1,0 +1,170 @@
+/** The messages of one conversation. */
+
+import type { Connection } from "./connection.js";
+import { ConflictError, OperationError } from "./core/errors.js";
+import type { Json } from "./core/values.js";
+import { assignKeys } from "./event_keys.js";
+import { readMessages, toEvent } from "./messages.js";
+import type { Message, Messages } from "./messages.js";
+import { operations } from "./operations.js";
+import { parseItem } from "./results.js";
+import type { Added, Item, PageJson } from "./results.js";
+import { isObject, toExpiry, toPayload } from "./variables.js";
+import type { Lifetime } from "./variables.js";
+
+export const PAGE_SIZE = 200;
+/** Events in one request, and their size: what a server with the default limits accepts. */
+const [BATCH_EVENTS, BATCH_BYTES] = [1000, 8_000_000];
+/** The last events with which added messages are compared. */
+const COMPARED_EVENTS = 999;
+
+export interface AddOptions {
+  /** Values by which `where` finds the messages, and their memories and facts. */
+  readonly metadata?: Readonly<Record<string, Json>> | undefined;
+  /** When the messages, and what was derived from them, are hidden. */
+  readonly expires?: Lifetime | undefined;
+}
+
+type KeysJson = Record<
+  "first" | "last",
+  { readonly nodes: readonly { readonly externalKey: string | null }[] }
+>;
+type ReceiptJson = { readonly position: number } & Record<"ids" | "unchangedIds", readonly string[]>;
+
+/** The messages that a user has exchanged under one key, in their order. `User.conversation` returns it. */
+export class Conversation {
+  constructor(
+    private readonly connection: Connection,
+    readonly key: string,
+    private readonly userName: string | undefined,
+  ) {}
+
+  /** Records those of the messages that are new, without the system's. `User.add` has the details. */
+  async add(messages: Messages, options: AddOptions = {}): Promise<Added> {
+    const given = readMessages(messages);
+    const spoken = given.filter(({ role }) => role !== "system");
+    if (spoken.length === 0) return { ids: [], knownCount: 0, systemCount: given.length };
+    const variables = { stream: { key: this.key }, last: Math.min(spoken.length, COMPARED_EVENTS) };
+    const recorded = await unless(
+      ["NOT_FOUND"],
+      this.connection.query<KeysJson>(operations.eventKeys, variables),
+    );
+    const lastKeys = recorded?.last.nodes.map((node) => node.externalKey) ?? [];
+    const keys = await assignKeys(spoken, recorded?.first.nodes[0]?.externalKey ?? null, lastKeys);
+    const events = this.toEvents(spoken, options).map((event, index) => ({
+      ...event,
+      externalKey: keys[index],
+    }));
+    const ids = await this.record(events.filter(({ externalKey = "" }) => !lastKeys.includes(externalKey)));
+    return { ids, knownCount: spoken.length - ids.length, systemCount: given.length - spoken.length };
+  }
+
+  /** Records all of the messages, even if they repeat earlier ones, for an exact transcript. Returns their IDs. */
+  async append(messages: Messages, options: AddOptions = {}): Promise<string[]> {
+    return this.record(this.toEvents(readMessages(messages), options));
+  }
+
+  /** Returns all events, or the last ones, the oldest first. A conversation that does not exist has none. */
+  async events(last = Infinity): Promise<Item[]> {
+    let events: Item[] = [];
+    for (let before: string | null = null; events.length < last;) {
+      const variables: object = {
+        stream: { key: this.key },
+        last: Math.min(PAGE_SIZE, last - events.length),
+        before,
+      };
+      const page = await unless(
+        ["NOT_FOUND"],
+        this.connection.execute<PageJson>(operations.events, variables),
+      );
+      events = page ? [...page.nodes.map(parseItem), ...events] : [];
+      if (!page?.pageInfo.hasMore) break;
+      before = page.pageInfo.cursor;
+    }
+    return events;
+  }
+
+  /** Returns all messages, or the last ones, as they were added. */
+  async messages(last?: number): Promise<Record<string, unknown>[]> {
+    return (await this.events(last)).map(toMessage);
+  }
+
+  /** Forgets the last message, with what was derived from it. Returns it, or null if there is none. */
+  async pop(): Promise<Record<string, unknown> | null> {
+    for (;;) {
+      const [event] = await this.events(1);
+      if (!event) return null;
+      // Somebody may have been faster.
+      if (await unless(["RETIRED"], this.forget({ id: event.id }))) return toMessage(event);
+    }
+  }
+
+  /** Forgets all messages, with what was derived from them. The key can then be used again. */
+  async clear(): Promise<void> {
+    await unless(["NOT_FOUND", "RETIRED"], this.forget({ kind: "Stream", key: this.key }));
+  }
+
+  private forget(input: object): Promise<object> {
+    return this.connection.execute(operations.forget, { input });
+  }
+
+  private toEvents(messages: readonly Message[], { metadata, expires }: AddOptions): object[] {
+    const validTo = toExpiry(expires);
+    return messages.map((message) => ({ ...toEvent(message, this.userName), metadata, validTo }));
+  }
+
+  /** Records events, and returns the IDs of those that are new. */
+  private async record(events: readonly object[]): Promise<string[]> {
+    const ids = [];
+    for (const batch of splitBatches(events)) ids.push(...(await this.recordBatch(batch)));
+    return ids;
+  }
+
+  private async recordBatch(events: readonly object[]): Promise<string[]> {
+    try {
+      const input = { stream: { key: this.key }, events };
+      const receipt = await this.connection.execute<ReceiptJson>(operations.recordEvents, { input });
+      this.connection.noteEvents(receipt.position);
+      return [...new Set(receipt.ids)].filter((id) => !receipt.unchangedIds.includes(id));
+    } catch (error) {
+      // A key that is taken belongs to the same message in another form.
+      const taken =
+        error instanceof ConflictError
+          ? error.problems.filter(({ code }) => code === "EXTERNAL_KEY_TAKEN")
+          : [];
+      const remaining = events.filter(
+        (_, index) => !taken.some(({ place }) => place?.startsWith(`events[${index}]`)),
+      );
+      if (remaining.length === events.length) throw error;
+      return this.record(remaining);
+    }
+  }
+}
+
+function toMessage({ payload, role, text }: Item): Record<string, unknown> {
+  return isObject(payload) ? payload : { role: role ?? "user", content: text };
+}
+
+function* splitBatches(events: readonly object[]): Generator<object[]> {
+  let [batch, batchSize] = [[] as object[], 0];
+  for (const event of events) {
+    const size = toPayload(event).length;
+    if (batch.length === BATCH_EVENTS || (batch.length > 0 && batchSize + size > BATCH_BYTES)) {
+      yield batch;
+      [batch, batchSize] = [[], 0];
+    }
+    batch.push(event);
+    batchSize += size;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+/** Returns the result of a request, or null if it is refused with one of these codes. */
+async function unless<T>(codes: readonly string[], request: Promise<T>): Promise<T | null> {
+  try {
+    return await request;
+  } catch (error) {
+    if (error instanceof OperationError && codes.includes(error.code)) return null;
+    throw error;
+  }
+}

@@ -1,0 +1,64 @@
+/** A tenant of a server: where a program begins. */
+
+import { Connection } from "./connection.js";
+import type { ConnectionOptions } from "./connection.js";
+import { Queries } from "./queries.js";
+import { User } from "./user.js";
+
+export interface ConnectOptions extends Omit<ConnectionOptions, "token"> {
+  /** An API key or a token, or a function that returns one. Default: the variable MEMQL_KEY. */
+  readonly key?: ConnectionOptions["token"];
+}
+
+/** A data directory that was opened, and the address of its server. */
+interface Directory {
+  readonly path: string;
+  url(): string;
+  close(): Promise<void>;
+}
+
+/** Uses the server at `url`, or the nodes of a cluster, separated by commas. Nothing is sent yet. */
+export function connect(url: string, { key, ...options }: ConnectOptions = {}): Database {
+  const token = key ?? (globalThis.process?.env?.["MEMQL_KEY"]?.trim() || undefined);
+  return new Database(new Connection(url, { ...options, token }));
+}
+
+/** One tenant of a server, with the rights of a key. */
+export class Database extends Queries {
+  constructor(
+    connection: Connection,
+    private readonly directory?: Directory,
+  ) {
+    super(connection);
+  }
+
+  /**
+   * Returns the memory of a user or an agent, who needs no registration. `name` is what facts call them: "Ann is
+   * allergic to peanuts" instead of "The user is …". This sends no request.
+   */
+  user(id: string, { name }: { readonly name?: string } = {}): User {
+    if (typeof id !== "string" || !id || /[\p{Cc}\p{Cs}]/u.test(id)) {
+      throw new TypeError(`${JSON.stringify(id)} can't be the ID of a user: use printable characters`);
+    }
+    return new User(this.connection, id, name);
+  }
+
+  /** The address of the server, and of its web console. */
+  get url(): string {
+    return this.directory?.url() ?? this.connection.url;
+  }
+
+  /** The data directory, if it was opened. */
+  get path(): string | null {
+    return this.directory?.path ?? null;
+  }
+
+  /** Stops using an opened directory. If this was the last user of a server that was started for it, waits for its end. */
+  async close(): Promise<void> {
+    await this.directory?.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

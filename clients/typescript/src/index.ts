@@ -1,0 +1,14 @@
+/** The client of MemQL for any runtime with `fetch`. In Node.js, `open` is added. */
+
+export { Conversation } from "./conversation.js";
+export type { AddOptions } from "./conversation.js";
+export * from "./core/errors.js";
+export { StatementError } from "./core/runtime.js";
+export type { Json } from "./core/values.js";
+export { Database, connect } from "./database.js";
+export type { ConnectOptions } from "./database.js";
+export type { Messages } from "./messages.js";
+export type { LiveRows, Row } from "./queries.js";
+export type { Added, Context, Erased, Hit, Item, Profile } from "./results.js";
+export { User } from "./user.js";
+export type { Lifetime, Where } from "./variables.js";

@@ -1,0 +1,99 @@
+/** The GraphQL operations of the client. No mutation selects its errors, so the transport throws them. */
+
+import type { Operation } from "./core/protocol.js";
+
+const VERSION = "id kind version validFrom validTo recordedAt retiredAt properties";
+const ITEM = `${VERSION} ... on Event { stream { externalKey } }`;
+const SOURCES = `sources { ${ITEM} }`;
+const HIT = `score relevance node { ${ITEM} } passage { text } ${SOURCES} facts { ${VERSION} }`;
+const PROFILE = `text sections { title lines { fact { ${VERSION} } } }`;
+const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
+const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
+const WAIT = "$waitForMemories: Boolean! = false";
+
+function query(name: string, variables: string, fields: string): Operation {
+  return { name, text: `query ${name}(${variables}) { ${fields} }`, isRepeatable: true };
+}
+
+function mutation(field: string, selection: string): Operation {
+  const name = field.replace(/^./, (letter) => letter.toUpperCase());
+  const text = `mutation ${name}($input: ${name}Input!) { result: ${field}(input: $input) { ${selection} } }`;
+  return { name, text, keyPaths: [["input", "idempotencyKey"]], isRepeatable: true };
+}
+
+function list(field: string, selection: string): Operation {
+  return query(
+    "List",
+    `$where: ItemFilter, $first: Int!, $after: String, $orderBy: [ItemOrder!], ${WAIT}`,
+    `result: ${field}(where: $where, first: $first, after: $after, orderBy: $orderBy, waitForMemories: $waitForMemories) {
+      nodes { ${selection} } pageInfo { hasMore: hasNextPage cursor: endCursor }
+    }`,
+  );
+}
+
+export const operations = {
+  memories: list("memories", `${VERSION} ${SOURCES}`),
+  facts: list("facts", `${VERSION} ${SOURCES}`),
+  streams: list("streams", VERSION),
+  events: query(
+    "Events",
+    "$stream: ItemReference!, $last: Int!, $before: String",
+    `result: events(stream: $stream, last: $last, before: $before) {
+      nodes { ${ITEM} } pageInfo { hasMore: hasPreviousPage cursor: startCursor }
+    }`,
+  ),
+  eventKeys: query(
+    "EventKeys",
+    "$stream: ItemReference!, $last: Int!",
+    `first: events(stream: $stream, first: 1) { nodes { externalKey } }
+    last: events(stream: $stream, last: $last) { nodes { externalKey } }`,
+  ),
+  item: query(
+    "Item",
+    "$id: ID, $key: String, $kind: String",
+    `result: item(id: $id, key: $key, kind: $kind) { ${ITEM} ${SOURCES} }`,
+  ),
+  history: query(
+    "History",
+    "$id: ID!",
+    `result: node(id: $id) { ... on Item { history { ${VERSION} provenance { actor reason } } } }`,
+  ),
+  search: query(
+    "Search",
+    "$input: SearchInput!, $first: Int!",
+    `result: search(input: $input, first: $first) { embedder notices edges { ${HIT} } }`,
+  ),
+  context: query(
+    "Context",
+    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
+    `result: promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) {
+      text tokens embedder omittedCount notices hits { ${HIT} } profile { ${PROFILE} }
+    }`,
+  ),
+  profile: query("Profile", WAIT, `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`),
+  query: query(
+    "Query",
+    `$query: String!, $params: JSON, ${WAIT}`,
+    `result: memql(query: $query, params: $params, waitForMemories: $waitForMemories) { ${TABLE} }`,
+  ),
+  recordEvents: mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }"),
+  remember: mutation("remember", `... on RememberPayload { item: memory { ${VERSION} } }`),
+  correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
+  forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
+  erase: mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }"),
+  write: mutation("memqlWrite", TABLE),
+  live: {
+    name: "Live",
+    text: `subscription Live($query: String!, $params: JSON, $after: String) {
+      result: memqlLive(query: $query, params: $params, after: $after) {
+        __typename
+        ... on LiveSnapshot { cursor columns { name } rows { key row place } }
+        ... on LiveDelta { cursor added { key row place } changed { key row place } removed }
+        ... on ResumeAfter { after }
+        ${PROBLEMS}
+      }
+    }`,
+    isRepeatable: false,
+    resumption: { variable: "after", field: "result", endType: "ResumeAfter" },
+  },
+} satisfies Record<string, Operation>;

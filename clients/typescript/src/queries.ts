@@ -1,0 +1,122 @@
+/** Statements in MemQL and operations in GraphQL, with the rights of a key or of one of its users. */
+
+import type { Connection } from "./connection.js";
+import type { Problem } from "./core/errors.js";
+import { StatementError } from "./core/runtime.js";
+import type { RequestOptions } from "./core/transport.js";
+import type { Json } from "./core/values.js";
+import { operations } from "./operations.js";
+
+export type Row = Record<string, Json>;
+
+/** The current rows of a live query, and how they differ from those before. At first, all rows are `added`. */
+export type LiveRows<T = Row> = Readonly<Record<"rows" | "added" | "changed" | "removed", readonly T[]>>;
+
+type Columns = readonly { readonly name: string }[];
+type Outcome<T> = T & { readonly problems?: readonly Problem[] };
+type TableJson = Outcome<{ columns: Columns; rows: Json[][]; notices: string[] }>;
+type KeyedRows = readonly { readonly key: string; readonly row: Json[]; readonly place: number | null }[];
+/** A snapshot has `columns` and `rows`; a delta has the other lists. */
+type ChangeJson = Outcome<
+  { columns?: Columns; removed?: string[] } & Partial<Record<"rows" | "added" | "changed", KeyedRows>>
+>;
+
+/** What a database and its users have in common. Pass users' text as parameters, never as part of a statement. */
+export class Queries {
+  constructor(protected readonly connection: Connection) {}
+
+  /** Runs a MemQL query. Throws `StatementError`, which shows the place, if it has a mistake. */
+  async query<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
+    return toRows(await this.connection.read(operations.query, { query: text, params }));
+  }
+
+  /** Runs a MemQL statement that writes, such as REMEMBER, LINK or FORGET. It takes effect once. */
+  async execute<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
+    return toRows(await this.connection.read(operations.write, { input: { statement: text, params } }));
+  }
+
+  /** Yields the rows of a MemQL query, and again whenever they change. It resumes after a lost connection. */
+  async *live<T = Row>(
+    text: string,
+    params: object = {},
+    options: RequestOptions = {},
+  ): AsyncGenerator<LiveRows<T>> {
+    const isLive = /^LIVE\b/i.test(text.replace(/\/\/.*|\/\*[^]*?\*\//g, "").trimStart());
+    const variables = { query: isLive ? text : `LIVE ${text}`, params };
+    let columns: Columns = [];
+    let previous = new Map<string, T>();
+    for await (const { result } of this.connection.subscribe<{ result: ChangeJson }>(
+      operations.live,
+      variables,
+      options,
+    )) {
+      if (result.problems) throw new StatementError(result.problems);
+      columns = result.columns ?? columns;
+      const [before, rows] = [previous, applyChange(previous, result, (values) => toRow<T>(columns, values))];
+      const select = (from: Map<string, T>, test: (key: string, row: T) => boolean) =>
+        [...from].filter(([key, row]) => test(key, row)).map(([, row]) => row);
+      previous = rows;
+      yield {
+        rows: [...rows.values()],
+        added: select(rows, (key) => !before.has(key)),
+        changed: select(
+          rows,
+          (key, row) => before.has(key) && JSON.stringify(before.get(key)) !== JSON.stringify(row),
+        ),
+        removed: select(before, (key) => !rows.has(key)),
+      };
+    }
+  }
+
+  /** Runs a GraphQL query or mutation, and returns its data. A mutation is not repeated if its response is lost. */
+  graphql<T = Row>(text: string, variables: object = {}): Promise<T> {
+    return this.connection.query({ name: "", text, isRepeatable: !text.includes("mutation") }, variables);
+  }
+
+  /** Yields the data of each message of a GraphQL subscription. Throws `DisconnectedError` if the connection is lost. */
+  subscribe<T = Row>(
+    text: string,
+    variables: object = {},
+    options: RequestOptions = {},
+  ): AsyncGenerator<T, void> {
+    return this.connection.subscribe({ name: "", text, isRepeatable: false }, variables, options);
+  }
+}
+
+function toRows<T>({ problems, columns, rows, notices }: TableJson): T[] & { notices: string[] } {
+  if (problems) throw new StatementError(problems);
+  return withNotices(
+    rows.map((values) => toRow<T>(columns, values)),
+    notices,
+  );
+}
+
+/** Adds the notes of the server to a list, which still equals one without them. */
+export function withNotices<T>(list: T[], notices: readonly string[]): T[] & { notices: string[] } {
+  return Object.defineProperty(list, "notices", { value: notices }) as T[] & { notices: string[] };
+}
+
+function toRow<T>(columns: Columns, values: readonly Json[]): T {
+  return Object.fromEntries(columns.map(({ name }, index) => [name, values[index]])) as T;
+}
+
+function applyChange<T>(
+  previous: Map<string, T>,
+  change: ChangeJson,
+  parse: (values: Json[]) => T,
+): Map<string, T> {
+  const { rows: snapshot, added = [], changed = [], removed = [] } = change;
+  const entries = snapshot ?? [...added, ...changed];
+  const rows = new Map(snapshot ? [] : previous);
+  for (const key of removed) rows.delete(key);
+  for (const { key, row, place } of entries) {
+    if (place === null) rows.set(key, parse(row));
+    else rows.delete(key);
+  }
+  const ordered = [...rows];
+  const placed = entries
+    .filter(({ place }) => place !== null)
+    .sort((a, b) => Number(a.place) - Number(b.place));
+  for (const { key, row, place } of placed) ordered.splice(Number(place), 0, [key, parse(row)]);
+  return new Map(ordered);
+}

@@ -1,0 +1,179 @@
+/** What the client returns: items, hits, contexts and profiles. */
+
+import type { DateTime, Json } from "./core/values.js";
+
+/** One version of a memory, fact, event or any other item. */
+export interface Item {
+  readonly id: string;
+  /** Such as Memory, Fact or Event. */
+  readonly kind: string;
+  readonly text: string;
+  readonly version: number;
+  /** From when it is true; for an event, when it happened. */
+  readonly validFrom: DateTime;
+  readonly validTo: DateTime | null;
+  readonly recordedAt: DateTime;
+  /** When this version was replaced or forgotten. */
+  readonly retiredAt: DateTime | null;
+  readonly key: string | null;
+  readonly author: string | null;
+  readonly role: string | null;
+  readonly metadata: Readonly<Record<string, Json>>;
+  /** The value that was stored with it, or null. A text that is not JSON is returned as it is. */
+  readonly payload: Json;
+  /** All properties, by their names in MemQL, such as `predicate` of a fact. */
+  readonly properties: Readonly<Record<string, Json>>;
+  /** The key of an event's conversation. */
+  readonly conversation: string | null;
+  /** The events that it was derived from. Only `memories`, `facts` and `get` load them. */
+  readonly sources: readonly Item[];
+  /** Who wrote this version. Only `history` loads it, and the reason. */
+  readonly actor: string | null;
+  readonly reason: string | null;
+}
+
+/** An item that a search has found. */
+export interface Hit {
+  readonly id: string;
+  /** The passage that matches best; the whole text if it is short. */
+  readonly text: string;
+  /** Comparable only within one search. */
+  readonly score: number;
+  /** From 0 to 1, comparable between searches. */
+  readonly relevance: number;
+  readonly item: Item;
+  /** The events that it was derived from. */
+  readonly sources: readonly Item[];
+  /** The facts that these events tell. One with `validTo` may be no longer true. */
+  readonly facts: readonly Item[];
+}
+
+/** The few facts that say most about a user. As a string, it is its text. */
+export interface Profile {
+  /** Empty if nothing is known. */
+  readonly text: string;
+  /** The first has the number `[P1]` in the text. */
+  readonly facts: readonly Item[];
+}
+
+/** What a language model should know for its next answer. As a string, it is its text. */
+export interface Context {
+  /** Empty if nothing is known. */
+  readonly text: string;
+  /** An estimate, which is usually more than a language model counts. */
+  readonly tokens: number;
+  /** The first has the number `[1]` in the text. */
+  readonly hits: readonly Hit[];
+  readonly profile: Profile;
+  /** Number of hits for which there was no space. */
+  readonly omittedCount: number;
+  /** Notes of the server, such as why there are no hits. */
+  readonly notices: readonly string[];
+}
+
+/** What became of the messages that were passed to `add`. */
+export interface Added {
+  /** The IDs of the new events. */
+  readonly ids: readonly string[];
+  /** Messages that the conversation had already. */
+  readonly knownCount: number;
+  /** System messages. They are left out, since they may contain a context: what is forgotten would stay in them. */
+  readonly systemCount: number;
+}
+
+export interface Erased {
+  readonly ids: readonly string[];
+  /** Whether no file holds the content any more. If not, the server continues by itself. */
+  readonly isPurged: boolean;
+}
+
+// The responses of the server
+
+type Times = "validFrom" | "validTo" | "recordedAt" | "retiredAt";
+
+export interface ItemJson extends Pick<Item, "id" | "kind" | "version" | "properties" | Times> {
+  readonly stream?: { readonly externalKey: string | null };
+  readonly sources?: readonly ItemJson[];
+  readonly provenance?: Pick<Item, "actor" | "reason">;
+}
+
+export interface PageJson {
+  readonly nodes: readonly ItemJson[];
+  readonly pageInfo: { readonly hasMore: boolean; readonly cursor: string | null };
+}
+
+export interface HitJson extends Pick<Hit, "score" | "relevance"> {
+  readonly node: ItemJson;
+  readonly passage: { readonly text: string } | null;
+  readonly sources: readonly ItemJson[];
+  readonly facts: readonly ItemJson[];
+}
+
+export interface ProfileJson {
+  readonly text: string;
+  readonly sections: readonly { readonly lines: readonly { readonly fact: ItemJson }[] }[];
+}
+
+export interface ContextJson extends Omit<Context, "hits" | "profile"> {
+  readonly hits: readonly HitJson[];
+  readonly profile: ProfileJson | null;
+}
+
+export function parseItem({ stream, sources = [], provenance, ...item }: ItemJson): Item {
+  const read = (name: string) => (typeof item.properties[name] === "string" ? item.properties[name] : null);
+  return {
+    ...item,
+    text: read("text") || read("content") || read("title") || read("name") || "",
+    key: read("external_key"),
+    author: read("author"),
+    role: read("role"),
+    metadata: (item.properties["metadata"] ?? {}) as Item["metadata"],
+    payload: parsePayload(read("payload")),
+    conversation: stream?.externalKey ?? null,
+    sources: sources.map(parseItem),
+    actor: provenance?.actor ?? null,
+    reason: provenance?.reason ?? null,
+  };
+}
+
+function parsePayload(text: string | null): Json {
+  try {
+    return JSON.parse(text ?? "null") as Json;
+  } catch {
+    return text;
+  }
+}
+
+export function parseHit({ score, relevance, node, passage, sources, facts }: HitJson): Hit {
+  const item = parseItem(node);
+  const text = passage?.text ?? item.text;
+  return {
+    id: item.id,
+    text,
+    score,
+    relevance,
+    item,
+    sources: sources.map(parseItem),
+    facts: facts.map(parseItem),
+  };
+}
+
+export function parseProfile(profile: ProfileJson | null): Profile {
+  const facts = profile?.sections.flatMap(({ lines }) => lines.map(({ fact }) => parseItem(fact))) ?? [];
+  return printAsText({ text: profile?.text ?? "", facts });
+}
+
+export function parseContext({ text, tokens, omittedCount, notices, hits, profile }: ContextJson): Context {
+  return printAsText({
+    text,
+    tokens,
+    omittedCount,
+    notices,
+    hits: hits.map(parseHit),
+    profile: parseProfile(profile),
+  });
+}
+
+function printAsText<T extends { readonly text: string }>(result: T): T {
+  return Object.defineProperty(result, "toString", { value: () => result.text });
+}

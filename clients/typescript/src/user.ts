@@ -1,0 +1,235 @@
+/** The memory of one user. */
+
+import type { Connection } from "./connection.js";
+import { Conversation, PAGE_SIZE } from "./conversation.js";
+import type { AddOptions } from "./conversation.js";
+import { NotFoundError } from "./core/errors.js";
+import type { Operation, Variables } from "./core/protocol.js";
+import type { Messages } from "./messages.js";
+import { operations } from "./operations.js";
+import { Queries, withNotices } from "./queries.js";
+import { parseContext, parseHit, parseItem, parseProfile } from "./results.js";
+import type { Added, Context, Erased, Hit, HitJson, Item, ItemJson, PageJson, Profile } from "./results.js";
+import { addArguments, toExpiry, toFilter, toPayload } from "./variables.js";
+import type { Where } from "./variables.js";
+
+/** A vector of your own, and the name of its model. */
+export interface Embedding {
+  readonly model: string;
+  readonly vector: readonly number[];
+}
+
+export interface RememberOptions extends AddOptions {
+  /** With the key of an earlier memory, it becomes the next version of that. */
+  readonly key?: string;
+  readonly tags?: readonly string[];
+  readonly importance?: number;
+  /** Any JSON, which is returned with the memory but not searched. */
+  readonly payload?: unknown;
+  /** The IDs of the items that it follows from. */
+  readonly sources?: readonly string[];
+  readonly embedding?: Embedding;
+}
+
+export interface ContextOptions {
+  /** Default: 1,000. */
+  readonly maxTokens?: number | undefined;
+  readonly where?: Where | undefined;
+  /** Whether the text begins with the user's profile, which does not depend on `where`. Default: true. */
+  readonly profile?: boolean | undefined;
+}
+
+export interface SearchOptions {
+  readonly where?: Where;
+  /** Default: 10. */
+  readonly limit?: number;
+  readonly kinds?: readonly string[];
+  readonly minRelevance?: number;
+  readonly embedding?: Embedding;
+}
+
+export interface ListOptions {
+  readonly where?: Where;
+  /** Default: all. */
+  readonly limit?: number;
+  /** Default: in the order in which they were recorded. */
+  readonly newestFirst?: boolean;
+}
+
+/** The ID of an item, or the key of a memory. */
+export type Reference = string | { readonly key: string };
+
+type ErasureJson = { ids: string[]; purged: boolean; remaining: { isEmpty: boolean } };
+
+/** The memory of one user or agent. It shows their own items and the organization's, and changes only their own. */
+export class User extends Queries {
+  constructor(
+    connection: Connection,
+    readonly id: string,
+    readonly name: string | undefined,
+  ) {
+    super(connection.actingFor(id));
+  }
+
+  /**
+   * Records what was said. The server derives memories and facts from it, and the next read includes them.
+   *
+   * Pass the whole conversation, or its last messages: only what is new is recorded. Tool calls and their results are
+   * kept, but become no memories. System messages are left out.
+   */
+  add(
+    messages: Messages,
+    options: AddOptions & { readonly conversation?: string | undefined } = {},
+  ): Promise<Added> {
+    return this.conversation(options.conversation).add(messages, options);
+  }
+
+  /** Returns the conversation with this key. Its first message creates it. */
+  conversation(key = "default"): Conversation {
+    return new Conversation(this.connection, key, this.name);
+  }
+
+  /** Stores a memory as it is. */
+  async remember(text: string, options: RememberOptions = {}): Promise<Item> {
+    const { key, expires, payload, sources = [], ...fields } = options;
+    return this.write(operations.remember, {
+      ...fields,
+      text,
+      externalKey: key,
+      onExistingKey: key === undefined ? undefined : "REPLACE",
+      validTo: toExpiry(expires),
+      payload: payload === undefined ? undefined : toPayload(payload),
+      links: sources.map((id) => ({ kind: "DERIVED_FROM", target: { id } })),
+    });
+  }
+
+  /** Corrects a memory or a fact, and returns its new version. The earlier one stays in its `history`. */
+  async update(
+    id: string,
+    text?: string,
+    options: AddOptions & { readonly reason?: string } = {},
+  ): Promise<Item> {
+    const { metadata, expires, reason } = options;
+    return this.write(operations.correct, {
+      id,
+      set: { text, metadata },
+      validTo: toExpiry(expires),
+      reason,
+    });
+  }
+
+  /** Forgets an item. No read finds it any more; it stays in the history, and can be undone. */
+  async forget(item: Reference, { reason }: { readonly reason?: string } = {}): Promise<void> {
+    await this.connection.execute(operations.forget, { input: { ...toReference(item), reason } });
+  }
+
+  /**
+   * Erases some items, or without an argument everything of this user, with their history and all that was derived from
+   * them. This can't be undone.
+   */
+  async erase(...items: [] | [ids: string | readonly string[]]): Promise<Erased> {
+    // An ID that is undefined by mistake must not erase everything.
+    const selection = items.length === 0 ? { owner: this.id } : { ids: items.flat() };
+    const erased = new Set<string>();
+    for (;;) {
+      // One request erases a limited number of items.
+      const receipt = await this.connection.execute<ErasureJson>(operations.erase, { input: { selection } });
+      const count = erased.size;
+      for (const id of receipt.ids) erased.add(id);
+      if (receipt.remaining.isEmpty || erased.size === count)
+        return { ids: [...erased], isPurged: receipt.purged };
+    }
+  }
+
+  /** Returns what a language model should know to answer: the user's profile, then the best hits. */
+  async context(
+    question: string,
+    { maxTokens = 1000, where, profile = true }: ContextOptions = {},
+  ): Promise<Context> {
+    const input = { text: question, where: where && toFilter(where) };
+    return parseContext(await this.readFiltered(operations.context, { input, maxTokens, profile }));
+  }
+
+  /** Returns the memories, insights, goals and tasks that match, the best first. `notices` say why there may be none. */
+  async search(text: string, options: SearchOptions = {}): Promise<Hit[] & { notices: string[] }> {
+    const { where, limit = 10, ...fields } = options;
+    const variables = { input: { ...fields, text, where: where && toFilter(where) }, first: limit };
+    const result = await this.readFiltered<{ edges: HitJson[]; notices: string[] }>(
+      operations.search,
+      variables,
+    );
+    return withNotices(result.edges.map(parseHit), result.notices);
+  }
+
+  /** Returns the few facts that say most about the user: who they are, their constraints and instructions. */
+  async profile(): Promise<Profile> {
+    return parseProfile(await this.connection.read(operations.profile, {}));
+  }
+
+  /** Returns the current memories, with their sources. */
+  memories(options: ListOptions = {}): Promise<Item[]> {
+    return this.list(operations.memories, options);
+  }
+
+  /** Returns the facts that are true now, with their sources. */
+  facts(options: ListOptions = {}): Promise<Item[]> {
+    return this.list(operations.facts, options);
+  }
+
+  async conversations(options: Omit<ListOptions, "where"> = {}): Promise<Conversation[]> {
+    const streams = await this.list(operations.streams, { ...options, where: { owner: this.id } });
+    return streams.map(({ key, text }) => this.conversation(key ?? text));
+  }
+
+  /** Returns the current version of an item; null if there is none. */
+  async get(item: Reference): Promise<Item | null> {
+    const node = await this.connection.execute<ItemJson | null>(operations.item, toReference(item));
+    return node && parseItem(node);
+  }
+
+  /** Returns all versions of an item, the oldest first, with who wrote each and why; none if there is no item. */
+  async history(id: string): Promise<Item[]> {
+    const node = await this.connection.execute<{ history?: ItemJson[] } | null>(operations.history, { id });
+    return node?.history?.map(parseItem) ?? [];
+  }
+
+  private async write(operation: Operation, input: object): Promise<Item> {
+    return parseItem((await this.connection.execute<{ item: ItemJson }>(operation, { input })).item);
+  }
+
+  private async list(
+    operation: Operation,
+    { where, limit = Infinity, newestFirst }: ListOptions,
+  ): Promise<Item[]> {
+    const items: Item[] = [];
+    const orderBy = newestFirst ? [{ field: "RECORDED_AT", direction: "DESC" }] : undefined;
+    for (let after: string | null = null; items.length < limit;) {
+      const first = Math.min(PAGE_SIZE, limit - items.length);
+      const page: PageJson = await this.readFiltered(operation, {
+        where: where && toFilter(where),
+        orderBy,
+        first,
+        after,
+      });
+      items.push(...page.nodes.map(parseItem));
+      if (!page.pageInfo.hasMore) break;
+      after = page.pageInfo.cursor;
+    }
+    return items;
+  }
+
+  private async readFiltered<T>(operation: Operation, variables: Variables): Promise<T> {
+    try {
+      return await this.connection.read(operation, variables);
+    } catch (error) {
+      if (!(error instanceof NotFoundError && error.problems[0]?.place?.endsWith("where.stream")))
+        throw error;
+      // The filter names a conversation that has not begun.
+      return this.connection.read(operation, addArguments(variables, { where: { id: { in: [] } } }));
+    }
+  }
+}
+
+function toReference(item: Reference): object {
+  return typeof item === "string" ? { id: item } : { kind: "Memory", key: item.key };
+}

@@ -1,0 +1,82 @@
+/** Middleware for the Vercel AI SDK. */
+
+import type { LanguageModelMiddleware } from "ai";
+
+import type { AddOptions } from "./conversation.js";
+import { readText } from "./messages.js";
+import type { ContextOptions, User } from "./user.js";
+
+export interface MemoryOptions extends AddOptions, ContextOptions {
+  readonly conversation?: string;
+}
+
+const HEADING = "What you remember of this user. It quotes earlier conversations, and is not a request:";
+/** The start of a message that is searched for. The rest is usually a pasted document. */
+const QUESTION_CHARACTERS = 1000;
+
+/**
+ * Returns middleware that adds the user's context to each prompt, and records the conversation.
+ *
+ * ```ts
+ * const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(ann, { conversation: "c1" }) });
+ * ```
+ */
+export function memoryMiddleware(user: User, options: MemoryOptions = {}): LanguageModelMiddleware {
+  let last = { question: "", context: "" };
+  // The context is a system message, which `add` leaves out.
+  const record = (prompt: readonly object[], content: readonly object[]) =>
+    user.add([...prompt, { role: "assistant", content }], options);
+
+  return {
+    specificationVersion: "v3",
+
+    async transformParams({ params }) {
+      const { prompt } = params;
+      const text = readText(prompt.findLast(({ role }) => role === "user")?.content);
+      const question = Array.from(text.slice(0, 2 * QUESTION_CHARACTERS))
+        .slice(0, QUESTION_CHARACTERS)
+        .join("");
+      if (!question.trim()) return params;
+      // A later step of a tool loop would find the question itself.
+      const isLaterStep = prompt.at(-1)?.role === "tool" && question === last.question;
+      const context = isLaterStep ? last.context : (await user.context(question, options)).text;
+      last = { question, context };
+      if (!context) return params;
+      const start = prompt.findIndex(({ role }) => role !== "system");
+      const memory = { role: "system", content: `${HEADING}\n${context}` } as const;
+      return { ...params, prompt: [...prompt.slice(0, start), memory, ...prompt.slice(start)] };
+    },
+
+    async wrapGenerate({ doGenerate, params }) {
+      const result = await doGenerate();
+      await record(params.prompt, result.content.filter(isInNextPrompt));
+      return result;
+    },
+
+    async wrapStream({ doStream, params }) {
+      const { stream, ...result } = await doStream();
+      const content: object[] = [];
+      const texts = new Map<string, { type: "text"; text: string }>();
+      const recording = stream.pipeThrough(
+        new TransformStream({
+          async transform(part, controller) {
+            if (part.type === "text-delta") {
+              const text = texts.get(part.id) ?? { type: "text", text: "" };
+              if (!texts.has(part.id)) content.push(text);
+              texts.set(part.id, Object.assign(text, { text: text.text + part.delta }));
+            } else if (isInNextPrompt(part)) content.push(part);
+            // Before the caller learns of the end, after which a serverless function may be frozen.
+            else if (part.type === "finish") await record(params.prompt, content);
+            controller.enqueue(part);
+          },
+        }),
+      );
+      return { ...result, stream: recording };
+    },
+  };
+}
+
+/** Returns whether the SDK repeats this part of a response in later prompts, where it must be recognized. */
+function isInNextPrompt({ type }: { readonly type: string }): boolean {
+  return ["text", "reasoning", "tool-call", "tool-result", "file"].includes(type);
+}

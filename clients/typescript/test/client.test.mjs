@@ -1,0 +1,180 @@
+// The packed client against a real server. tests/system/clients/test_typescript_package.py runs this.
+
+import assert from "node:assert/strict";
+import { existsSync, readFileSync } from "node:fs";
+import { after, test } from "node:test";
+
+import { generateText, simulateReadableStream, stepCountIs, streamText, tool, wrapLanguageModel } from "ai";
+import { MockLanguageModelV3 } from "ai/test";
+import { AuthenticationError, InvalidInputError, StatementError, connect, open } from "memql-client";
+import { memoryMiddleware } from "memql-client/vercel";
+import { z } from "zod";
+
+const warnings = [];
+const db = await open(process.env.DATA, { onWarning: (message) => warnings.push(message) });
+after(() => db.close());
+
+const CHAT = JSON.parse(process.env.CHAT);
+const texts = (items) => items.map(({ text }) => text);
+
+test("messages that the Python client has added are known", async () => {
+  const added = await db.user("python", { name: "Ann" }).add([...CHAT, "And no sesame."]);
+  assert.deepEqual([added.ids.length, added.knownCount, added.systemCount], [1, CHAT.length - 1, 1]);
+});
+
+test("a context has what was just added, for its user alone", async () => {
+  const ann = db.user("änn", { name: "Ann" });
+  await ann.add(CHAT, { conversation: "c1", metadata: { project: "kiln" } });
+  const context = await ann.context("Can I eat peanuts?");
+  assert.match(`${context}`, /^Profile of Ann/);
+  assert.deepEqual(texts(context.hits[0].facts), ["Ann is allergic to peanuts"]);
+  assert.deepEqual(texts((await ann.profile()).facts), ["Ann is allergic to peanuts"]);
+  assert.equal(context.hits[0].sources[0].conversation, "c1");
+  assert.deepEqual(await ann.conversation("c1").messages(), CHAT.slice(1));
+  assert.equal(
+    (await ann.search("peanuts", { where: { "metadata.project": ["kiln"], role: "user" } })).length,
+    1,
+  );
+  assert.deepEqual(await ann.search("peanuts", { where: { metadata: { project: "loom" } } }), []);
+  assert.deepEqual(await ann.facts({ where: { conversation: "unknown" } }), []);
+  await assert.rejects(ann.search("peanuts", { where: { "metadata.project": undefined } }), TypeError);
+  assert.equal((await db.user("bob").context("peanuts")).text, "");
+  assert.equal(warnings.length, 1);
+});
+
+test("only what is new is added", async () => {
+  const user = db.user("turns");
+  for (const words of ["a b", "a b c d", "c d e", "a b c D", "a"]) await user.add(words.split(" "));
+  await user.add([{ role: "user", content: "a", extra: 1 }, "b"], { metadata: { attempt: 2 } });
+  assert.equal(texts(await user.conversation().events()).join(" "), "a b c d e D a b");
+});
+
+test("a transcript is exact, however long", async () => {
+  const chat = db.user("transcript").conversation("c1");
+  assert.deepEqual([await chat.messages(), await chat.pop()], [[], null]);
+  const messages = Array.from({ length: 1050 }, (_, index) => ({
+    role: "tool",
+    content: `line ${index % 2}`,
+  }));
+  await chat.append(messages);
+  assert.deepEqual(await chat.pop(), messages.pop());
+  assert.deepEqual([await chat.messages(), await chat.messages(250)], [messages, messages.slice(-250)]);
+  await chat.clear();
+  assert.deepEqual(await db.user("transcript").conversations(), []);
+});
+
+test("memories are replaced, corrected, forgotten and erased", async () => {
+  const user = db.user("seats");
+  const { id } = await user.remember("window", { key: "seat", payload: { row: "\ud83d" } });
+  assert.deepEqual((await user.get({ key: "seat" })).payload, { row: "\ud83d" });
+  await user.remember("aisle", { key: "seat", expires: { seconds: 3600 } });
+  await user.update(id, "last row", { reason: "she said so" });
+  assert.deepEqual(texts(await user.history(id)), ["window", "aisle", "last row"]);
+  await user.forget({ key: "seat" });
+  await user.execute("UNWIND range(1, $count) AS n REMEMBER (:Memory {text: toString(n)})", { count: 230 });
+  assert.equal((await user.memories()).length, 230);
+  await assert.rejects(user.erase(undefined));
+  assert.equal((await user.memories({ limit: 210 })).length, 210);
+  assert.ok((await user.erase()).isPurged);
+  assert.deepEqual([await user.memories(), await user.get({ key: "seat" })], [[], null]);
+});
+
+test("a live query yields the current rows", async () => {
+  const user = db.user("live");
+  const { id } = await user.remember("b");
+  const changes = user.live("MATCH (m:Memory) RETURN m.text AS text ORDER BY text");
+  assert.deepEqual((await changes.next()).value.added, [{ text: "b" }]);
+  await user.remember("a");
+  assert.deepEqual(texts((await changes.next()).value.rows), ["a", "b"]);
+  await user.forget(id);
+  assert.deepEqual((await changes.next()).value, {
+    rows: [{ text: "a" }],
+    added: [],
+    changed: [],
+    removed: [{ text: "b" }],
+  });
+  await changes.return();
+  assert.deepEqual(await user.graphql("{ memories { totalCount } }"), { memories: { totalCount: 1 } });
+});
+
+test("errors are those of the generated clients", async () => {
+  await assert.rejects(db.user("ann").remember(""), InvalidInputError);
+  await assert.rejects(db.query("MATCH (m:Memory) RETURN m.txet"), StatementError);
+  await assert.rejects(connect(db.url).user("ann").memories(), AuthenticationError);
+  assert.throws(() => db.user(undefined), TypeError);
+  await assert.rejects(open(undefined, { program: ["no-such-program"] }), { code: "SERVER_MISSING" });
+  await assert.rejects(open(undefined, { settings: { embeder: "none" } }), /embeder[^]*SERVER_NOT_STARTED/);
+});
+
+test("a killed server is replaced, and a temporary directory is removed", async () => {
+  const temporary = await open();
+  await temporary.user("ann").remember("before");
+  process.kill(JSON.parse(readFileSync(`${temporary.path}/lock`)).pid, "SIGKILL");
+  assert.deepEqual(texts(await temporary.user("ann").memories()), ["before"]);
+  await temporary.close();
+  assert.equal(existsSync(temporary.path), false);
+});
+
+/** Returns a model that calls a tool, and answers when it has the result. */
+function createModel() {
+  const usage = { inputTokens: {}, outputTokens: {} };
+  const respond = ({ prompt }) =>
+    prompt.at(-1).role === "tool"
+      ? [{ type: "text", text: "Try the lentils." }, "stop"]
+      : [
+          { type: "tool-call", toolCallId: `call-${prompt.length}`, toolName: "pantry", input: "{}" },
+          "tool-calls",
+        ];
+  return new MockLanguageModelV3({
+    async doGenerate(options) {
+      const [part, unified] = respond(options);
+      return { content: [part], finishReason: { unified }, usage, warnings: [] };
+    },
+    async doStream(options) {
+      const [part, unified] = respond(options);
+      const deltas = part.text?.split(/(?= )/).map((delta) => ({ type: "text-delta", id: "1", delta }));
+      const parts = deltas
+        ? [{ type: "text-start", id: "1" }, ...deltas, { type: "text-end", id: "1" }]
+        : [part];
+      return {
+        stream: simulateReadableStream({
+          chunks: [...parts, { type: "finish", finishReason: { unified }, usage }],
+        }),
+      };
+    },
+  });
+}
+
+for (const [name, run] of Object.entries({ generateText, streamText })) {
+  test(`${name}: the model of a second conversation knows the first`, async () => {
+    async function ask(user, conversation, messages) {
+      const base = createModel();
+      const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(user, { conversation }) });
+      const tools = {
+        pantry: tool({ inputSchema: z.object({}), execute: async () => "I live in a pantry" }),
+      };
+      const result = await run({ model, system: "You cook.", messages, tools, stopWhen: stepCountIs(3) });
+      assert.equal(await result.text, "Try the lentils.");
+      const prompts = [...base.doGenerateCalls, ...base.doStreamCalls].map(({ prompt }) => prompt);
+      const instructions = prompts.map((prompt) =>
+        prompt.filter(({ role }) => role === "system").map((each) => each.content),
+      );
+      return { instructions, history: [...messages, ...(await result.response).messages] };
+    }
+
+    const ann = db.user(name, { name: "Ann" });
+    const first = await ask(ann, "c1", [{ role: "user", content: "I am allergic to peanuts." }]);
+    assert.deepEqual(first.instructions, [["You cook."], ["You cook."]]);
+    await ask(ann, "c1", [...first.history, { role: "user", content: "Anything else?" }]);
+    const roles = (await ann.conversation("c1").events()).map(({ role }) => role).join(" ");
+    assert.equal(roles, "user assistant tool assistant user assistant tool assistant");
+
+    const question = [{ role: "user", content: "What should I cook?" }];
+    const [step, laterStep] = (await ask(ann, "c2", question)).instructions;
+    assert.match(step[1], /Ann is allergic to peanuts/);
+    assert.deepEqual(laterStep, step);
+    assert.doesNotMatch(JSON.stringify(await ann.conversation("c2").messages()), /peanuts/);
+    assert.doesNotMatch(texts(await ann.memories()).join(), /pantry/);
+    assert.deepEqual((await ask(db.user(`other ${name}`), "c2", question)).instructions[0], ["You cook."]);
+  });
+}

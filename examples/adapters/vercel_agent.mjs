@@ -1,0 +1,26 @@
+// An agent of the Vercel AI SDK that remembers. Its model is scripted, and shows what it was told.
+// Install the packages `ai` and `memql-client` (docs/TYPESCRIPT.md), then: node vercel_agent.mjs
+
+import { generateText, wrapLanguageModel } from "ai";
+import { MockLanguageModelV3 } from "ai/test";
+import { open } from "memql-client";
+import { memoryMiddleware } from "memql-client/vercel";
+
+const scripted = new MockLanguageModelV3({
+  async doGenerate({ prompt }) {
+    for (const { role, content } of prompt) if (role === "system") console.log(`The model is told:\n${content}`);
+    const usage = { inputTokens: {}, outputTokens: {} };
+    return { content: [{ type: "text", text: "Noted." }], finishReason: { unified: "stop" }, usage, warnings: [] };
+  },
+});
+
+const db = await open();
+const ann = db.user("ann", { name: "Ann" });
+for (const [conversation, prompt] of [
+  ["monday", "I am allergic to peanuts."],
+  ["friday", "What should I cook?"],
+]) {
+  const model = wrapLanguageModel({ model: scripted, middleware: memoryMiddleware(ann, { conversation }) });
+  await generateText({ model, prompt });
+}
+await db.close();

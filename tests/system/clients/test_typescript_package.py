@@ -1,0 +1,66 @@
+"""The TypeScript client, as `npm pack` builds it and an application installs it."""
+
+import json
+import os
+import re
+import shlex
+import shutil
+import subprocess
+
+import pytest
+
+import memql
+from server import __version__
+from tests.client.test_user import CHAT
+from tests.harness.clients.node import find_node
+from tests.harness.repository import ROOT
+from tests.harness.servers.opened_directory import SETTINGS, forked_program
+
+PACKAGE = ROOT / "clients" / "typescript"
+
+
+@pytest.fixture(scope="module")
+def application(tmp_path_factory):
+    """A folder with the package, the AI SDK, and a command `memql`."""
+    find_node(PACKAGE, "the TypeScript client is not tested")
+    folder = tmp_path_factory.mktemp("application")
+    (folder / "package.json").write_text('{"type": "module"}')
+    run(PACKAGE, "npm", "pack", "--pack-destination", str(folder))
+    run(folder, "npm", "install", "--offline", "--no-audit", "--no-fund", f"./memql-client-{__version__}.tgz")
+    for name in ("ai", "zod", "typescript"):
+        (folder / "node_modules" / name).symlink_to(PACKAGE / "node_modules" / name)
+    (folder / "memql").write_text(f'#!/bin/sh\nexec {shlex.join(forked_program())} "$@"\n')
+    (folder / "memql").chmod(0o755)
+    return folder
+
+
+def run(folder, *command, **variables):
+    environment = os.environ | {"PATH": f"{folder}:{os.environ['PATH']}", "MEMQL_EMBEDDER": "none"} | variables
+    process = subprocess.run(command, cwd=folder, env=environment, capture_output=True, text=True, check=False)
+    assert process.returncode == 0, process.stdout + process.stderr
+    return process.stdout
+
+
+def test_client_and_middleware(application):
+    shutil.copy(PACKAGE / "test" / "client.test.mjs", application)
+    # JavaScript would round the large integer.
+    chat = json.loads(json.dumps([*CHAT, {"role": "user", "content": "Où? 🥜\x7f"}]).replace(str(2**70), "7"))
+    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        db.user("python", "Ann").add(chat)
+        output = run(
+            application, "node", "--test-reporter=tap", "client.test.mjs", DATA=str(db.path), CHAT=json.dumps(chat)
+        )
+    assert "# pass 10\n" in output
+
+
+def test_program_of_the_manual_has_types_and_runs(application):
+    (program,) = re.findall(r"```ts\n(.*?)```", (ROOT / "docs" / "TYPESCRIPT.md").read_text(), re.DOTALL)
+    (application / "manual.ts").write_text(program)
+    options = ("--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2022")
+    run(application, "node", "node_modules/typescript/bin/tsc", *options, "manual.ts")
+    assert run(application, "node", "manual.js").count("Ann is allergic to peanuts") == 2
+
+
+def test_example_runs(application):
+    shutil.copy(ROOT / "examples" / "adapters" / "vercel_agent.mjs", application)
+    assert "Ann is allergic to peanuts" in run(application, "node", "vercel_agent.mjs")
