@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import aclosing
 from typing import Any, Self
@@ -36,7 +37,9 @@ class AsyncConnection(Transport):
         self.principal: str | None = None
         url = server if isinstance(server, str) else "http://127.0.0.1"
         if http is None and all(_is_local(each) for each in url.split(",")):
-            http = httpx.AsyncClient(trust_env=False)  # A proxy can't reach this machine's own addresses.
+            # A proxy can't reach this machine's own addresses. Without TLS, the time to load certificates is saved.
+            verify = True if self.local_server else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            http = httpx.AsyncClient(trust_env=False, verify=verify)
         token = (lambda: state.key or "") if self.local_server else key
         super().__init__(url, token=token, tenant=tenant, timeout=timeout, retries=retries, http=http)
 

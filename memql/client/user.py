@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from types import EllipsisType
 from typing import Any
 
 from . import operations
@@ -110,10 +111,11 @@ class AsyncUser(AsyncQueries):
         fields = to_reference(id, key) | without_none(reason=reason)
         await self._connection.execute(operations.FORGET, {"input": fields})
 
-    async def erase(self, ids: str | Sequence[str] | None = None, *, reason: str | None = None) -> Erased:
+    async def erase(self, ids: str | Sequence[str] | EllipsisType = ..., *, reason: str | None = None) -> Erased:
         """Erase everything of this user, or some items, with their history and all that was derived from them. This
         can't be undone."""
-        selection = {"owner": self.id} if ids is None else {"ids": [ids] if isinstance(ids, str) else list(ids)}
+        # The default is not None, which an ID may be by mistake.
+        selection = {"owner": self.id} if ids is ... else {"ids": [ids] if isinstance(ids, str) else list(ids)}
         erased: dict[str, None] = {}
         while True:  # One request erases a limited number of items.
             fields = without_none(selection=selection, reason=reason)

@@ -153,6 +153,8 @@ def test_erasing_a_user_leaves_the_others(memql_db, ann):
     ann.add(CHAT)
     memql_db.user("bob").remember("Bob likes figs")
     assert ann.erase(ann.remember("Prefers aisle seats").id).is_purged
+    with pytest.raises(TypeError):
+        ann.erase(None)
     assert len(ann.memories()) == 2
     assert ann.erase().is_purged
     assert [row["m.text"] for row in memql_db.query("MATCH (m:Memory) RETURN m.text")] == ["Bob likes figs"]

@@ -136,6 +136,14 @@ def check_demo(user: User) -> None:
         check_console(re.search(r"serves (\S+)graphql", output)[1])
 
 
+def check_client(user: User) -> None:
+    """The README's program runs, and leaves a sound directory."""
+    program = re.search(r"```python file=(\S+)\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
+    (user.folder / program[1]).write_text(program[2])
+    require("[P1] Ann is allergic to peanuts" in user.run(user.python, program[1]), "the README's program to work")
+    user.run(user.memql, "verify", "--data", "memory")
+
+
 def check_console(url: str) -> None:
     opener = build_opener(ProxyHandler({}))
     with opener.open(url, timeout=60) as response:
@@ -167,6 +175,7 @@ def main() -> None:
         install(user, source)
         check_start_without_model(user)
         check_demo(user)
+        check_client(user)
         check_missing_extra(user)
     print("The installed package works.")
 

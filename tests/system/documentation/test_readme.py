@@ -123,7 +123,7 @@ def split_commands(text: str) -> Iterator[str]:
 def command_variants(statement: str) -> list[str]:
     """Return a command as the page shows it; for one of MemQL also with the other way to start it, unless it can't be
     repeated."""
-    if " restore " in statement:
+    if " restore " in statement or statement.startswith("./run python "):
         return [statement]
     for program, other_program in (("./run ", "memql "), ("memql ", "./run ")):
         if statement.startswith(program):
