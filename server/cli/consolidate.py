@@ -76,7 +76,7 @@ async def _consolidate(
     client: "Client", after: str | None, max_model_calls: int, *, dry_run: bool
 ) -> "_Progress | Refusal":
     """Read all events after the one with the id `after`, or as many as can be read now."""
-    from server.cli.importers.recorder import wait_for_memories
+    from server.importers.recorder import wait_for_memories
 
     response = await client.execute("{ position }")
     if not isinstance(response, dict):

@@ -21,14 +21,15 @@ import orjson
 from memql.errors import Refusal
 from server.auth.startup import requires_local_key
 from server.cli.connection import connect_to_url, read_key
-from server.cli.importers.jsonl import Line, RefusedLine, read_jsonl
-from server.cli.importers.recorder import ImportAbortedError, LineRecorder, wait_for_memories
 from server.cli.output import abbreviate_home
 from server.config import log_format
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
 from server.http.serving import RunningCheck
 from server.http.welcome import key_header_option
+from server.importers.jsonl import read_jsonl
+from server.importers.lines import Line, RefusedLine
+from server.importers.recorder import ImportAbortedError, LineRecorder, wait_for_memories
 from server.installation import program_name
 
 TENANT = "demo"

@@ -6,12 +6,14 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from server.cli.import_ import DateOrderOption, EncodingOption, SourceFormatOption, create_read_options
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import FormatOption, print_note, print_rows, summarize_item
 
 if TYPE_CHECKING:
     from memql.errors import Refusal
     from server.cli.connection import Client
+    from server.importers.sources import ReadOptions
 
 MAX_EFFECTS = 1_000
 """Effects that a dry run lists: as many rows as a tenant returns by default."""
@@ -65,6 +67,9 @@ def erase(
     time_zone: Annotated[
         str | None, typer.Option(metavar="ZONE", help="With --import: the --time-zone with which it was imported.")
     ] = None,
+    date_order: DateOrderOption = None,
+    encoding: EncodingOption = None,
+    source_format: SourceFormatOption = None,
     derived: Annotated[
         bool, typer.Option("--derived-from-erased", help="Erase what earlier erasures left because they could not.")
     ] = False,
@@ -80,7 +85,8 @@ def erase(
     This includes memories, insights, entities that no remaining text names, relations, vectors and old versions. What
     has other sources stays. Afterwards no file of the tenant holds the content, apart from backups. It can't be undone.
 
-    With [bold]--import[/bold], give the file that was imported, with the same --stream, --owner and --time-zone.
+    With [bold]--import[/bold], give the file that was imported, with the same options for reading it and the same
+    --owner.
 
     Exit codes: 0 done · 1 refused, or nothing matches · 2 wrong usage · 4 something stays that you may not erase,
     or a file still holds it.
@@ -106,7 +112,8 @@ def erase(
 
         arguments: dict[str, Any] = {"selection": selection, "keepMentionedEntities": bool(imported)}
         if imported:
-            imported_ids = await _find_imported_items(client, connection, imported, stream, owner, time_zone)
+            options = create_read_options(connection, stream, owner, time_zone, date_order, encoding, source_format)
+            imported_ids = await _find_imported_items(client, imported, options)
             if isinstance(imported_ids, Refusal):
                 return imported_ids
             if not imported_ids:
@@ -140,22 +147,17 @@ class _Erasure:
     unpurged_places: Sequence[str] = ()
 
 
-async def _find_imported_items(
-    client: "Client",
-    connection: ConnectionOptions,
-    files: list[str],
-    stream: str | None,
-    owner: str | None,
-    zone: str | None,
-) -> "list[str] | Refusal":
+async def _find_imported_items(client: "Client", files: list[str], options: "ReadOptions") -> "list[str] | Refusal":
     """Return the IDs of the items that were imported from these files."""
-    from server.cli.import_ import get_line_limits, parse_zone
+    from dataclasses import replace
+    from datetime import UTC
+
     from server.cli.importers.imported_items import find_imported_items
     from server.cli.importers.input_files import InputFiles
 
-    inputs = InputFiles(files, stream, parse_zone(zone or "+00:00"), get_line_limits(connection))
+    inputs = InputFiles(files, replace(options, zone=options.zone or UTC))
     inputs.check_readable()
-    return await find_imported_items(client, inputs.read_valid_lines(), owner, has_time_zone=bool(zone))
+    return await find_imported_items(client, inputs.read_valid_lines(), options.owner, has_time_zone=bool(options.zone))
 
 
 async def _erase_all(client: "Client", input_: Mapping[str, Any], erasure: _Erasure) -> "_Erasure | Refusal":

@@ -20,7 +20,7 @@ from server.text_files import read_text
 if TYPE_CHECKING:
     from memql.errors import Refusal
     from server.cli.connection import Client
-    from server.cli.importers.jsonl import Location
+    from server.importers.lines import Location
 
 RECALL_RANKS = (1, 3, 5, 10, 20)
 """For each of these numbers of hits, the command prints how many of the expected memories are among them."""
@@ -135,7 +135,7 @@ async def _evaluate(
     client: "Client", questions: Sequence[Question], search_input: Mapping[str, Any]
 ) -> "list[dict[str, Any]] | Refusal":
     """Search for each question. Return a row for each expected memory."""
-    from server.cli.importers.recorder import wait_for_memories
+    from server.importers.recorder import wait_for_memories
 
     response = await client.execute("{ position }")
     if not isinstance(response, dict):
@@ -173,7 +173,8 @@ def _read_questions(name: str) -> list[Question]:
 
 
 def _parse_questions(source: BinaryIO, name: str) -> tuple[list[Question], list[str]]:
-    from server.cli.importers.jsonl import RefusedLine, read_objects
+    from server.importers.json_objects import read_objects
+    from server.importers.lines import RefusedLine
 
     questions: list[Question] = []
     problems: list[str] = []

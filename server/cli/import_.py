@@ -2,7 +2,7 @@
 
 import sys
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any, Literal
 
@@ -10,25 +10,43 @@ import typer
 
 from server.cli.consolidation import show_consolidation
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
-from server.cli.output import FormatOption, create_progress_bar, print_rows
+from server.cli.output import FormatOption, create_progress_bar, print_note, print_rows, replace_control_characters
 
 if TYPE_CHECKING:
-    from datetime import tzinfo
-
-    from engine.limits import Limits
     from memql.errors import Refusal
     from server.cli.connection import Client
-    from server.cli.importers.input_files import InputFile, InputFiles
-    from server.cli.importers.recorder import ImportCounts, LineRecorder
+    from server.cli.importers.input_files import InputFiles
+    from server.importers.inputs import InputFile
+    from server.importers.recorder import ImportCounts, LineRecorder
+    from server.importers.sources import DateOrder, ReadOptions
 
 COLUMNS = ("file", "recorded", "known", "refused", "position")
 PROGRESS_SECONDS = 10.0
 """Seconds between two lines of progress if there is no terminal."""
 
+SourceFormatOption = Annotated[
+    str | None,
+    typer.Option(
+        "--from",
+        metavar="FORMAT",
+        help="Format of the imported files, such as whatsapp, csv or notes. Default: recognized by their content.",
+    ),
+]
+DateOrderOption = Annotated[
+    Literal["dmy", "mdy", "ymd"] | None,
+    typer.Option(help="Order of day, month and year in imported dates such as 04/05/26, if a file leaves it open."),
+]
+EncodingOption = Annotated[
+    str | None,
+    typer.Option(metavar="NAME", help="Encoding of imported texts and tables that are not Unicode, such as cp1251."),
+]
+
 
 def import_files(
     connection: ConnectionOptions,
-    files: Annotated[list[str], typer.Argument(metavar="FILE...", help="Files to import; - is standard input.")],
+    files: Annotated[
+        list[str], typer.Argument(metavar="FILE...", help="Files, .zip files or folders; - is standard input.")
+    ],
     stream: Annotated[
         str | None,
         typer.Option(metavar="KEY", help="Stream of lines that name none. Default: the file name without its suffix."),
@@ -44,8 +62,13 @@ def import_files(
         str | None,
         typer.Option(metavar="ZONE", help="Time zone of times that name none, such as Europe/Berlin or +01:00."),
     ] = None,
+    date_order: DateOrderOption = None,
+    encoding: EncodingOption = None,
+    source_format: SourceFormatOption = None,
     strict: Annotated[bool, typer.Option("--strict", help="Import nothing if any line has an error.")] = False,
-    dry_run: Annotated[bool, typer.Option("--dry-run", help="Read and check all lines, but import nothing.")] = False,
+    dry_run: Annotated[
+        bool, typer.Option("--dry-run", help="Show the format and the first records, and check all; import nothing.")
+    ] = False,
     wait: Annotated[
         bool | None,
         typer.Option(
@@ -55,10 +78,13 @@ def import_files(
     ] = None,
     output_format: FormatOption = "table",
 ) -> None:
-    """Import conversations from JSONL files or ChatGPT exports, or a tenant from [bold]memql export[/bold].
+    """Import chats, transcripts, tables, notes and other systems' memories, or a tenant from [bold]memql export[/bold].
 
-    A ChatGPT export is conversations.json, or the .zip that contains it, also inside another .zip. Each line of JSONL
-    is an event; only its content is required:
+    The format of a file, a .zip or a folder is recognized by its content: exports of ChatGPT, Claude, Slack, Telegram
+    and WhatsApp; transcripts of Claude Code and Codex; OpenAI messages and ShareGPT; CSV and TSV; Markdown and text;
+    WebVTT and SRT; records of mem0 and of the MCP memory server. What is skipped is counted.
+
+    MemQL's own format is JSONL, or a JSON list. Each line is an event; only its content is required:
 
       {"stream": "tea", "content": "I only drink green tea.",
        "author": "Ada", "role": "user", "occurredAt": "2026-03-14T09:26:53Z",
@@ -77,8 +103,8 @@ def import_files(
     that was imported before adds its aliases to it. A line with an error is reported with its place, and the others
     are imported.
 
-    Times need a time zone, as in the example, or --time-zone, which is also that of ChatGPT's times (default: UTC).
-    Files may be UTF-8 or UTF-16.
+    Times need a time zone, as in the example, or --time-zone, which also gives exported times their offset (default:
+    UTC). Files may be UTF-8 or UTF-16; tables and texts also Windows-1252.
 
     An export of [bold]memql export[/bold] makes a tenant of its own, with the same ids, times and history. It is
     imported completely or not at all, beside the data directory's server if one is running.
@@ -89,32 +115,36 @@ def import_files(
 
     [bold]memql import chatgpt-export.zip --dry-run[/bold]
 
+    [bold]memql import "WhatsApp Chat - Ben.zip" --time-zone Europe/Lisbon --date-order dmy[/bold]
+
     [bold]memql import tea.jsonl --tenant tea[/bold]
     """
-    from server.cli.importers.input_files import InputFiles, print_refused_line
+    from server.cli.importers.input_files import InputFiles, count_lines, print_preview, print_refused_line
 
-    inputs = InputFiles(files, stream, parse_zone(time_zone), get_line_limits(connection))
+    options = create_read_options(connection, stream, owner, time_zone, date_order, encoding, source_format)
+    inputs = InputFiles(files, options)
     inputs.check_readable()
     if exports := inputs.find_exports():
-        if len(files) > 1 or stream or owner or domain or time_zone:
+        if len(files) > 1 or stream or owner or domain or time_zone or date_order or encoding or source_format:
             message = "an export makes a tenant as it is: import it alone, without options for conversations"
             raise typer.BadParameter(message, param_hint=exports[0])
         from server.cli.importers.export_file import import_export
 
         print_rows([import_export(connection, exports[0], dry_run=dry_run, wait=wait)], output_format)
         return
-    rows: list[dict[str, Any]] = []
 
     async def record(client: "Client") -> "tuple[list[dict[str, Any]], Refusal | None]":
-        from server.cli.importers.recorder import LineRecorder
+        from server.importers.recorder import LineRecorder
 
         recorder = LineRecorder(client, print_refused_line, owner, domain and domain.upper(), strict)
         return await _record_files(recorder, inputs, client.is_in_process if wait is None else wait)
 
     with inputs.copy_stdin(strict):
-        if strict or dry_run:
-            rows = inputs.check_lines(strict=strict)
+        previews = inputs.check_lines(strict=strict) if strict or dry_run else []
         if dry_run:
+            for input_file, preview in previews:
+                print_preview(input_file, preview, to_stderr=output_format != "table")
+            rows = [count_lines(*each) for each in previews]
             print_rows(rows, output_format, ("file", "events", "entities", "goals", "tasks", "streams", "refused"))
             raise typer.Exit(ExitCode.PARTLY if any(row["refused"] for row in rows) else ExitCode.OK)
         try:
@@ -127,28 +157,43 @@ def import_files(
     raise typer.Exit(ExitCode.PARTLY if any(row["refused"] for row in rows) else ExitCode.OK)
 
 
-def parse_zone(name: str | None) -> "tzinfo | None":
-    """Return the time zone of the option --time-zone: a name, or an offset from UTC."""
-    from datetime import datetime
-    from zoneinfo import ZoneInfo
+def create_read_options(
+    connection: ConnectionOptions,
+    stream: str | None,
+    owner: str | None,
+    zone_name: str | None,
+    date_order: "DateOrder | None",
+    encoding: str | None,
+    source_format: str | None,
+) -> "ReadOptions":
+    """Check the options that say how to read the files, and return them with the limits."""
+    from server.importers.formats import FORMATS
+    from server.importers.sources import ReadOptions, is_encoding
+    from server.importers.times import parse_zone
 
-    if not name:
-        return None
-    try:
-        return datetime.strptime(name, "%z").tzinfo if name[0] in "+-" else ZoneInfo(name)
-    except (OSError, ValueError, LookupError):
-        message = (
-            f"there is no time zone {name!r}: use a name such as UTC or Europe/Berlin, or an offset such as +01:00"
-        )
-        raise typer.BadParameter(message, param_hint="--time-zone") from None
-
-
-def get_line_limits(connection: ConnectionOptions) -> "Limits":
-    """Return the limits to check lines against. Those of a server at a URL are unknown, so it checks them itself."""
+    zone = parse_zone(zone_name) if zone_name else None
+    if zone_name and not zone:
+        hint = "use a name such as UTC or Europe/Berlin, or an offset such as +01:00"
+        raise typer.BadParameter(f"there is no time zone {zone_name!r}: {hint}", param_hint="--time-zone")
+    if encoding and not is_encoding(encoding):
+        message = f"there is no encoding {encoding!r}: use a name such as cp1251, iso8859-2 or shift_jis"
+        raise typer.BadParameter(message, param_hint="--encoding")
+    if source_format and source_format not in FORMATS:
+        message = f"there is no format {source_format!r}: use one of {', '.join(FORMATS)}"
+        raise typer.BadParameter(message, param_hint="--from")
     limits = connection.settings.limits
-    if connection.url is None:
-        return limits
-    return limits.model_copy(update={"text_characters": sys.maxsize, "name_characters": sys.maxsize})
+    if connection.url:  # The limits of that server are unknown, so it checks them itself.
+        limits = limits.model_copy(update={"text_characters": sys.maxsize, "name_characters": sys.maxsize})
+    return ReadOptions(
+        stream,
+        zone,
+        date_order,
+        encoding,
+        source_format,
+        owner,
+        limits=limits,
+        import_limits=connection.settings.imports,
+    )
 
 
 async def _record_files(
@@ -156,13 +201,17 @@ async def _record_files(
 ) -> "tuple[list[dict[str, Any]], Refusal | None]":
     """Record the lines of all files and return the counts of each. With `waits`, also wait until they are consolidated
     into memories, and return the refusal if that fails."""
-    from server.cli.importers.recorder import ImportAbortedError
+    from server.cli.importers.input_files import print_remarks
+    from server.importers.recorder import EDITED_MESSAGES, ImportAbortedError
 
     rows: list[dict[str, Any]] = []
     try:
         for input_file in inputs.open_files():
             with _show_progress(input_file) as on_progress:
                 counts = await recorder.record_lines(input_file.read_lines(), on_progress)
+            if counts.edited_lines:
+                input_file.skipped[EDITED_MESSAGES] = counts.edited_lines
+            print_remarks(input_file)
             rows.append(
                 {
                     "file": input_file.name,
@@ -174,7 +223,7 @@ async def _record_files(
             )
     except ImportAbortedError as error:
         if recorder.counts.total_lines:
-            typer.echo(f"{input_file.name}: {_format_counts(recorder.counts)}", err=True)
+            print_note(f"{input_file.name}: {_format_counts(recorder.counts)}")
         next_steps = [] if recorder.strict else ["what was imported stays; run the same command again to continue"]
         exit_with_problems([*error.refusal.problems, *next_steps])
     return rows, await _wait_for_memories(recorder) if waits else None
@@ -187,6 +236,7 @@ def _format_counts(counts: "ImportCounts") -> str:
 @contextmanager
 def _show_progress(input_file: "InputFile") -> "Iterator[Callable[[ImportCounts], None]]":
     """Show a progress bar on a terminal, or else print a line from time to time."""
+    from rich.markup import escape
     from rich.progress import TaskProgressColumn, TextColumn, TimeElapsedColumn
 
     from engine.clock import SystemClock
@@ -194,23 +244,23 @@ def _show_progress(input_file: "InputFile") -> "Iterator[Callable[[ImportCounts]
     clock = SystemClock()
     started_at = printed_at = clock.monotonic()
     with create_progress_bar(TaskProgressColumn(), TextColumn("{task.fields[counts]}"), TimeElapsedColumn()) as bar:
-        task = bar.add_task(Path(input_file.name).name, total=input_file.size, counts="")
+        task = bar.add_task(
+            escape(replace_control_characters(Path(input_file.name).name)), total=input_file.size, counts=""
+        )
 
         def update(counts: "ImportCounts") -> None:
             nonlocal printed_at
             text = _format_counts(counts)
-            with suppress(OSError, ValueError):  # a pipe has no position
-                bar.update(task, completed=input_file.file.tell())
-            bar.update(task, counts=text)
+            bar.update(task, completed=input_file.read_bytes, counts=text)
             now = clock.monotonic()
             if bar.disable and now - printed_at >= PROGRESS_SECONDS:
                 printed_at = now
-                typer.echo(f"{input_file.name}: {text} in {now - started_at:.0f} s", err=True)
+                print_note(f"{input_file.name}: {text} in {now - started_at:.0f} s")
 
         yield update
 
 
 async def _wait_for_memories(recorder: "LineRecorder") -> "Refusal | None":
-    from server.cli.importers.recorder import wait_for_memories
+    from server.importers.recorder import wait_for_memories
 
     return await show_consolidation(recorder.client.execute, wait_for_memories(recorder.client, recorder.position))

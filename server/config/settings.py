@@ -33,6 +33,7 @@ from engine.limits import Limits
 from memql.errors import Problem, Reason, Refusal, suggest_name
 from server.config.auth_settings import Auth, Tls
 from server.config.cluster_settings import ClusterSettings
+from server.config.import_limits import ImportLimits
 from server.config.llm_settings import LanguageModelSettings
 from server.config.request_limits import RequestLimits
 from server.text_files import read_text
@@ -166,6 +167,8 @@ class Settings(BaseSettings):
     """Limits on what a tenant, a command or a read may use."""
     requests: RequestLimits = RequestLimits()
     """Limits on what one request may use."""
+    imports: ImportLimits = ImportLimits()
+    """Limits on the files that are imported."""
 
     @classmethod
     def settings_customise_sources(

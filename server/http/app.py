@@ -45,6 +45,7 @@ from server.http.console import PAGE, Console
 from server.http.forwarding import STALENESS_HEADER, TENANT_HEADER
 from server.http.graphql_http import Endpoint
 from server.http.health import livez, readyz
+from server.http.imports import ImportEndpoint
 from server.http.metrics import MetricsEndpoint, RequestStatistics
 from server.http.responses import error_response
 from server.http.session import SessionEndpoint
@@ -110,6 +111,7 @@ def make_app(
             Route("/readyz", readyz),
             Route("/metrics", metrics.respond),
             Route("/session", sessions.respond, methods=["GET", "POST", "DELETE"]),
+            Route("/imports", ImportEndpoint(endpoint, settings).respond, methods=["POST"]),
         ],
         exception_handlers={HTTPException: _respond_to_error},
         lifespan=lifespan,

@@ -93,7 +93,7 @@ class Endpoint(GraphQL[Context, None]):
         self._default_tenant = tenant
         self._limits = limits
         self._rankings = RankingCache(limits.rankings)
-        self._body_limiter = BodyLimiter(limits)
+        self.body_limiter = BodyLimiter(limits)
         self.credentials = CredentialMonitor(tenants.keys, tenants.registry.clock, limits.recheck_seconds)
         self.forwarder = RequestForwarder(tenants, self.schema.documents, tenants.registry.clock)
         self.streams = OperationStreams(self.schema, self._format_result, tenants, limits, self._rankings)
@@ -102,7 +102,7 @@ class Endpoint(GraphQL[Context, None]):
         if scope["type"] == "websocket":
             await self._serve_websocket(WebSocket(scope, receive, send))
             return
-        body = RequestBody(receive, self._body_limiter)
+        body = RequestBody(receive, self.body_limiter)
         request = Request(scope, body.receive)
         request_id = request.state.request_id
         try:
@@ -123,15 +123,21 @@ class Endpoint(GraphQL[Context, None]):
             body.close()
         await response(scope, receive, send)
 
-    async def _respond(self, request: Request) -> Response:
+    async def identify(self, request: Request) -> tuple[Identity, str] | Refusal:
+        """Return who sends a request, and the tenant that it is for."""
         identity = await self._authenticate(request, None)
         if isinstance(identity, Identity):
             identity = act_as(identity, read_principal(request.headers))
         if isinstance(identity, Refusal):
-            return refusal_response(identity, request.state.request_id)
+            return identity
         tenant = self._resolve_tenant(identity, request.headers.get(TENANT_HEADER))
-        if isinstance(tenant, Refusal):
-            return refusal_response(tenant, request.state.request_id)
+        return tenant if isinstance(tenant, Refusal) else (identity, tenant)
+
+    async def _respond(self, request: Request) -> Response:
+        caller = await self.identify(request)
+        if isinstance(caller, Refusal):
+            return refusal_response(caller, request.state.request_id)
+        identity, tenant = caller
         # Refused rather than supported: a compressed body can be a thousand times as long as its limit.
         if (encoding := request.headers.get("content-encoding", "identity").lower()) != "identity":
             message = f"a body with the Content-Encoding {encoding[:40]} is not supported; send it uncompressed"

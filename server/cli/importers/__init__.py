@@ -1,1 +1,1 @@
-"""Read files to import: JSONL and ChatGPT exports."""
+"""The parts of an import that belong to the command line: its arguments, exports, and erasing what was imported."""

@@ -18,11 +18,12 @@ from memql.errors import Refusal, conflict
 from server.cli.connection import Client
 from server.cli.data_directory import show_progress
 from server.cli.importers.input_files import print_refused_line
-from server.cli.importers.jsonl import Location, RefusedLine, read_objects
-from server.cli.importers.recorder import POLL_SECONDS
 from server.cli.options import ConnectionOptions, ExitCode
 from server.cli.restore import describe_journal, install_tenant
 from server.graphql.types.mutations import journal_command_name
+from server.importers.json_objects import read_objects
+from server.importers.lines import Location, RefusedLine
+from server.importers.recorder import POLL_SECONDS
 
 WORKERS_QUERY = "{ operations { workers { name lag } } }"
 LINE_BYTES = 268_435_456

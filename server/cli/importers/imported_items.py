@@ -8,8 +8,8 @@ from collections.abc import Iterable, Mapping, Sequence
 
 from memql.errors import Refusal, invalid
 from server.cli.connection import Client
-from server.cli.importers.jsonl import EventLine, ItemLine, Line
-from server.cli.importers.stored_items import find_by_keys, find_principal, find_stored_items
+from server.importers.lines import EventLine, ItemLine, Line
+from server.importers.stored_items import find_by_keys, find_principal, find_stored_items
 
 EVENT_COUNT_QUERY = """
     query ($stream: ItemReference!) {

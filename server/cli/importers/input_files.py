@@ -1,91 +1,61 @@
-"""Open the files of an import, and check their lines without a server."""
+"""Open the files and folders that a command names, and check their lines without a server."""
 
-import io
-import re
 import shutil
 import sys
 import tempfile
-import zipfile
-from collections import Counter
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager
-from dataclasses import dataclass
-from datetime import UTC, tzinfo
-from pathlib import Path
+from collections.abc import Iterator
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from dataclasses import astuple
+from pathlib import Path, PurePosixPath
 from typing import Any, BinaryIO
 
 import typer
 
-from engine.export.change_format import FORMAT
-from engine.limits import Limits
-from server.cli.importers.archives import SIGNATURES, ArchiveReader, Member
-from server.cli.importers.chatgpt import read_chatgpt
-from server.cli.importers.jsonl import (
-    ITEM_TYPES,
-    EventLine,
-    ItemLine,
-    Line,
-    RefusedLine,
-    add_time_zone,
-    check_line,
-    read_jsonl,
-)
 from server.cli.options import ExitCode, exit_with_problems
-from server.cli.output import replace_control_characters
-from server.text_files import open_as_utf8
+from server.cli.output import print_note, replace_control_characters
+from server.importers.formats import FORMATS, TENANT_EXPORT, recognize_format
+from server.importers.inputs import KNOWN_FORMATS, InputFile, create_source, open_file, open_folder
+from server.importers.lines import EventLine, ItemLine, RefusedLine
+from server.importers.previews import Preview
+from server.importers.sources import HEAD_BYTES, ReadOptions, Source
 
-_HEAD_BYTES = 512
-"""Bytes from which the format of a file is recognized."""
-_EXPORT = re.compile(rb'\s*\{\s*"format"\s*:\s*"%s"' % FORMAT.encode())
-"""The beginning of an export."""
-
-
-@dataclass(frozen=True, slots=True)
-class InputFile:
-    """A file to import, or one inside a .zip, open for reading. `size` is its length in bytes, or None if it is
-    unknown."""
-
-    name: str
-    file: BinaryIO
-    size: int | None
-    read_lines: Callable[[], Iterator[Line]]
+_COUNT_COLUMNS = {"events": "event", "entities": "entity", "goals": "goal", "tasks": "task"}
 
 
 class InputFiles:
     """The files of one import. Standard input can be read only once, so it is copied to disk if it has to be read
     twice."""
 
-    def __init__(self, files: list[str], stream: str | None, zone: tzinfo | None, limits: Limits) -> None:
+    def __init__(self, files: list[str], options: ReadOptions) -> None:
         self._files = files
-        self._stream = stream
-        self._zone = zone
-        self._limits = limits
+        self._options = options
         self._stdin_copy: BinaryIO | None = None
 
     def check_readable(self) -> None:
         """Exit if a file can't be read, before anything is imported."""
         problems: list[str] = []
         for file in self._files:
-            if file != "-" and not Path(file).is_file():
-                reason = "is a directory" if Path(file).is_dir() else "there is no such file"
-                problems.append(f"NO_FILE: {file}: {reason}")
-            elif file != "-":
-                try:
+            try:
+                if file == "-" or Path(file).is_dir():
+                    continue
+                if Path(file).is_file():
                     Path(file).open("rb").close()
-                except OSError:
-                    problems.append(f"NO_FILE: {file}: it can't be read")
+                else:
+                    problems.append(f"NO_FILE: {file}: there is no such file")
+            except OSError:
+                problems.append(f"NO_FILE: {file}: it can't be read")
         if problems:
             exit_with_problems(problems, ExitCode.USAGE)
 
     def find_exports(self) -> list[str]:
         """Return the files that `memql export` has written. Nothing is read from standard input."""
-        return [file for file in self._files if _EXPORT.match(_to_utf8(_read_head(file)))]
+        return [file for file in self._files if TENANT_EXPORT.match(self._create_source(file).head)]
 
     @contextmanager
     def copy_stdin(self, is_read_twice: bool) -> Iterator[None]:
-        """Copy standard input to a temporary file while the context is open, if it has to be read twice or is a
-        .zip, which is read from its end."""
-        if "-" not in self._files or not (is_read_twice or _read_head("-").startswith(SIGNATURES)):
+        """Copy standard input to a temporary file while the context is open, unless it has MemQL's own lines and is
+        read once: these are recorded as they arrive. Other formats need more than the first bytes to be recognized."""
+        if "-" not in self._files or (not is_read_twice and recognize_format(self._create_source("-")) == "events"):
             yield
             return
         with tempfile.TemporaryFile() as copy:
@@ -94,41 +64,32 @@ class InputFiles:
             yield
 
     def open_files(self) -> Iterator[InputFile]:
+        """Yield the inputs of all files. Exit at a folder or .zip that has none."""
         for file in self._files:
-            if file != "-":
-                path = Path(file)
-                with path.open("rb") as source:
-                    stream = self._stream or path.name.split(".")[0]
-                    yield from self._open_source(str(path), source, path.stat().st_size, stream)
-            elif self._stdin_copy:
-                yield from self._open_source("stdin", self._stdin_copy, None, self._stream or "")
+            is_folder, input_file = file != "-" and Path(file).is_dir(), None
+            if is_folder:
+                inputs = open_folder(Path(file), self._options)
             else:
-                yield self._create_input("stdin", sys.stdin.buffer, None, self._stream or "")
+                inputs = open_file(self._create_source(file), self._options)
+            for input_file in inputs:
+                yield input_file
+            if input_file is None:
+                code, name = "NO_FILE" if is_folder else "NO_EXPORT", "stdin" if file == "-" else file
+                exit_with_problems([f"{code}: {name}: it contains nothing to import; {KNOWN_FORMATS}"], ExitCode.USAGE)
 
-    def _open_source(self, name: str, source: BinaryIO, size: int | None, stream: str) -> Iterator[InputFile]:
-        is_zip = zipfile.is_zipfile(source)
-        source.seek(0)
-        if not is_zip and not _peek(source).startswith(SIGNATURES):
-            yield self._create_input(name, source, size, stream)
-            return
-        member: Member | RefusedLine | None = None
-        for member in ArchiveReader(self._limits).open_members(source, name):
-            if isinstance(member, Member):
-                yield self._create_input(member.name, member.file, member.size, "")
-            else:
-                yield InputFile(member.location.file, source, size, [member].__iter__)
-        if member is None:
-            exit_with_problems([f"NO_EXPORT: {name}: it contains no conversations.json"], ExitCode.USAGE)
+    def _create_source(self, file: str) -> Source:
+        if file != "-":
+            return create_source(Path(file))
+        stdin = self._stdin_copy or sys.stdin.buffer
 
-    def _create_input(self, name: str, file: BinaryIO, size: int | None, stream: str) -> InputFile:
-        def read_lines() -> Iterator[Line]:
-            is_list = _to_utf8(_peek(file)).lstrip().startswith(b"[")
-            lines = read_chatgpt(file, name, self._zone or UTC) if is_list else read_jsonl(file, name, stream)
-            if zone := self._zone:
-                lines = (add_time_zone(line, zone) for line in lines)
-            return (check_line(line, self._limits) for line in lines)
+        def open_() -> AbstractContextManager[BinaryIO]:
+            if self._stdin_copy:
+                stdin.seek(0)
+            return nullcontext(stdin)
 
-        return InputFile(name, file, size, read_lines)
+        with open_():
+            head = _peek(stdin)
+        return Source("stdin", PurePosixPath(), None, open_, lambda: head)
 
     def read_valid_lines(self) -> Iterator[EventLine | ItemLine]:
         """Yield the lines of all files, and print those that have an error instead."""
@@ -140,51 +101,57 @@ class InputFiles:
                     else:
                         yield line
 
-    def check_lines(self, *, strict: bool) -> list[dict[str, Any]]:
-        """Check all lines without a server, and return the counts for each file. With `strict`, exit if a line has an
+    def check_lines(self, *, strict: bool) -> list[tuple[InputFile, Preview]]:
+        """Check all lines without a server, and return what each input has. With `strict`, exit if a line has an
         error."""
-        rows: list[dict[str, Any]] = []
+        previews = []
         for input_file in self.open_files():
-            events = refused_lines = 0
-            items = Counter(dict.fromkeys(ITEM_TYPES, 0))
-            streams: set[str] = set()
+            preview = Preview()
             for line in input_file.read_lines():
-                match line:
-                    case RefusedLine():
-                        refused_lines += 1
-                        print_refused_line(line)
-                    case ItemLine():
-                        items[line.type] += 1
-                    case EventLine():
-                        events += 1
-                        streams.add(line.stream)
-            item_counts = {"entities": items["entity"], "goals": items["goal"], "tasks": items["task"]}
-            counts = {"events": events, **item_counts, "streams": len(streams), "refused": refused_lines}
-            rows.append({"file": input_file.name, **counts})
-        if strict and any(row["refused"] for row in rows):
+                preview.add(line)
+                if isinstance(line, RefusedLine):
+                    print_refused_line(line)
+            previews.append((input_file, preview))
+        if strict and any(preview.counts["refused"] for _, preview in previews):
             exit_with_problems(["STRICT: lines have errors, so nothing was recorded"], ExitCode.PARTLY)
-        return rows
-
-
-def _read_head(file: str) -> bytes:
-    """Return the beginning of a file. That of standard input can be read again."""
-    if file == "-":
-        return _peek(sys.stdin.buffer)
-    with Path(file).open("rb") as source:
-        return source.read(_HEAD_BYTES)
+        return previews
 
 
 def _peek(file: BinaryIO) -> bytes:
-    """Return the first bytes of a file, and leave them to be read."""
-    if hasattr(file, "peek"):
-        return bytes(file.peek(_HEAD_BYTES)[:_HEAD_BYTES])
-    head = file.read(_HEAD_BYTES)
-    file.seek(0)
+    """Return the first bytes of a file, and leave them to be read. A pipe has only those that have arrived."""
+    if hasattr(file, "peek") and not file.seekable():
+        return bytes(file.peek(HEAD_BYTES))
+    position, head = file.tell(), file.read(HEAD_BYTES)
+    file.seek(position)
     return head
 
 
-def _to_utf8(head: bytes) -> bytes:
-    return open_as_utf8(io.BytesIO(head)).read()
+def count_lines(input_file: InputFile, preview: Preview) -> dict[str, Any]:
+    """Return the row of a dry run."""
+    counts = {column: preview.counts[kind] for column, kind in _COUNT_COLUMNS.items()}
+    memories = {"memories": preview.counts["memory"]} if preview.counts["memory"] else {}
+    totals = {"streams": len(preview.streams), "refused": preview.counts["refused"]}
+    return {"file": input_file.name, **counts, **totals, **memories}
+
+
+def print_preview(input_file: InputFile, preview: Preview, *, to_stderr: bool) -> None:
+    """Print the format of an input and its first lines."""
+    if input_file.format:
+        files = f", {len(input_file.sources):,} files" if len(input_file.sources) > 1 else ""
+        heading = f"{input_file.name}: {FORMATS[input_file.format].title}{files}: {preview.describe_counts()}"
+        rows = ["  " + " · ".join(filter(None, astuple(row)[row.kind == "event" :])) for row in preview.rows]
+        for text in [heading, *rows]:
+            typer.echo(replace_control_characters(text.replace("\n", " ")), err=to_stderr)
+    print_remarks(input_file)
+
+
+def print_remarks(input_file: InputFile) -> None:
+    """Print to stderr how an input was read, and what was skipped."""
+    for notice in input_file.notices:
+        print_note(f"{input_file.name}: {notice}")
+    if input_file.skipped:
+        counts = "; ".join(f"{reason}: {count:,}" for reason, count in input_file.skipped.most_common())
+        print_note(f"{input_file.name}: skipped {counts}")
 
 
 def print_refused_line(line: RefusedLine) -> None:

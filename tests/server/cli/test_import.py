@@ -24,11 +24,12 @@ from engine.model.commands import Principal
 from engine.model.key_scopes import item_scope
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
-from server.cli.importers.chatgpt import read_chatgpt
-from server.cli.importers.jsonl import EventLine, ItemLine, Line, RefusedLine, check_line, read_jsonl
-from server.cli.importers.recorder import BATCH_EVENTS
 from server.cli.main import app
 from server.cli.options import ExitCode
+from server.importers.jsonl import read_jsonl
+from server.importers.lines import EventLine, ItemLine, Line, RefusedLine, check_line
+from server.importers.readers.chatgpt import read_chatgpt
+from server.importers.recorder import BATCH_EVENTS
 from tests.harness.servers.forked_process import ForkedProcess, shared_fork_server
 from tests.harness.waiting import wait_until
 

@@ -8,10 +8,11 @@ from zoneinfo import ZoneInfo
 import pytest
 
 from engine.limits import Limits
-from server.cli.importers.chatgpt import read_chatgpt
 from server.cli.importers.input_files import InputFiles
-from server.cli.importers.jsonl import EventLine, RefusedLine
 from server.cli.options import ExitCode
+from server.importers.lines import EventLine, RefusedLine
+from server.importers.readers.chatgpt import read_chatgpt
+from server.importers.sources import ReadOptions
 from tests.server.cli.test_import import conversation, counts, message
 from tests.server.cli.test_import import memql as memql_fixture
 
@@ -136,7 +137,7 @@ MESSAGES = ["First", "Second", "Third"]
 
 def read_archive(tmp_path, content, **limits):
     (tmp_path / "my export.zip").write_bytes(content)
-    inputs = InputFiles([str(tmp_path / "my export.zip")], None, None, Limits(**limits))
+    inputs = InputFiles([str(tmp_path / "my export.zip")], ReadOptions(limits=Limits(**limits)))
     return [line for file in inputs.open_files() for line in file.read_lines()]
 
 

@@ -8,11 +8,13 @@ import pytest
 from memql.errors import Refusal
 from server.cli.connection import read_key
 from server.cli.importers.input_files import InputFiles
-from server.cli.importers.jsonl import RefusedLine, read_jsonl
 from server.cli.options import ExitCode
 from server.cli.query_files import is_query_file
 from server.config.settings import Settings, load_settings
 from server.graphql.execution.documents import _read_manifest
+from server.importers.jsonl import read_jsonl
+from server.importers.lines import RefusedLine
+from server.importers.sources import ReadOptions
 from server.text_files import decode_text, open_as_utf8
 from tests.server.cli.test_import import memql as memql_fixture
 
@@ -67,9 +69,9 @@ def test_files_to_import_are_recognized_and_read(encode, tmp_path):
     for name, text in texts.items():
         (tmp_path / name).write_bytes(encode(text))
     *paths, export = (str(tmp_path / name) for name in texts)
-    lines = InputFiles(paths, None, None, Settings().limits).read_valid_lines()
+    lines = InputFiles(paths, ReadOptions()).read_valid_lines()
     assert [line.event["content"] for line in lines] == ["Olá"] * 3
-    assert InputFiles([*paths, export], None, None, Settings().limits).find_exports() == [export]
+    assert InputFiles([*paths, export], ReadOptions()).find_exports() == [export]
 
 
 @pytest.mark.parametrize(

@@ -40,12 +40,12 @@ from memql.functions import versions as histories
 from memql.limits import FIXED_LIMITS
 from server.cli.connection import Client
 from server.cli.demo import TENANT, _example_files, _read_lines
-from server.cli.importers.recorder import LineRecorder, wait_for_memories
 from server.cli.query import print_result, run_statement
 from server.config.fact_extractor_choice import choose_fact_extractor, create_parser
 from server.config.setting_descriptions import setting_descriptions
 from server.config.settings import Settings
 from server.http.app import make_app
+from server.importers.recorder import LineRecorder, wait_for_memories
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT

@@ -14,8 +14,8 @@ from typing import Any
 from engine.model.item_names import normalize_name
 from memql.errors import Refusal
 from memql.types.values import parse_instant
-from server.cli.connection import Client
-from server.cli.importers.jsonl import ITEM_TYPES, TIME_FIELDS, ItemLine
+from server.graphql_responses import GraphQLClient
+from server.importers.lines import ITEM_TYPES, TIME_FIELDS, ItemLine
 
 KEYS_PER_REQUEST = 200
 """External keys in one request: with the histories of their items, well within the cost that a request may have."""
@@ -61,13 +61,15 @@ class StoredItem:
         return str(self.node["id"])
 
 
-async def find_principal(client: Client) -> str | Refusal:
+async def find_principal(client: GraphQLClient) -> str | Refusal:
     """Return the principal of the requests, who owns what is imported unless another owner is given."""
     response = await client.execute("{ me { principal } }")
     return response if isinstance(response, Refusal) else str(response["me"]["principal"])
 
 
-async def find_stored_items(client: Client, lines: Sequence[ItemLine], owner: str) -> list[StoredItem | None] | Refusal:
+async def find_stored_items(
+    client: GraphQLClient, lines: Sequence[ItemLine], owner: str
+) -> list[StoredItem | None] | Refusal:
     """Return for each line the item with its distinct key, or else with its external key, or None. `owner` is that of
     the lines that name none."""
     scopes = [(ITEM_TYPES[line.type].kind, line.item.get("owner", owner)) for line in lines]
@@ -96,7 +98,7 @@ async def find_stored_items(client: Client, lines: Sequence[ItemLine], owner: st
 
 
 async def find_by_keys(
-    client: Client, kind: str, owner: str, keys: Sequence[str], selection: str
+    client: GraphQLClient, kind: str, owner: str, keys: Sequence[str], selection: str
 ) -> AsyncIterator[Node | Refusal]:
     """Yield the items of one kind and owner with these external keys, also those that are forgotten or not valid now.
     A refusal is the last value."""
@@ -170,7 +172,7 @@ def find_entity_additions(entity: Mapping[str, Any], properties: Mapping[str, An
     return {name: value for name, value in merged.items() if value and value != properties.get(name)}
 
 
-async def _compare_relations(client: Client, line: ItemLine, node: Node) -> list[str] | Refusal:
+async def _compare_relations(client: GraphQLClient, line: ItemLine, node: Node) -> list[str] | Refusal:
     """Return the fields in which the relations that an item was created with differ from those of a line."""
     if "partOf" not in ITEM_TYPES[line.type].fields:
         return []

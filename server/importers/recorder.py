@@ -13,9 +13,9 @@ from typing import Any
 
 from engine.model.references import parse_reference
 from memql.errors import Problem, Reason, Refusal
-from server.cli.connection import ERROR_FIELDS, Client, parse_refusal, to_problem
-from server.cli.importers.jsonl import ITEM_TYPES, EventLine, ItemLine, Line, RefusedLine, to_line_field
-from server.cli.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
+from server.graphql_responses import ERROR_FIELDS, GraphQLClient, parse_refusal, to_problem
+from server.importers.lines import ITEM_TYPES, EventLine, ItemLine, Line, RefusedLine, to_line_field
+from server.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
 
 BATCH_EVENTS = 500
 """Events in one command: half of what a tenant accepts by default."""
@@ -57,6 +57,9 @@ CONSOLIDATION_QUERY = """
 POLL_SECONDS = 0.25
 """Seconds between two checks whether all events are consolidated."""
 
+EDITED_MESSAGES = "changes to messages that were imported before"
+"""How to name `ImportCounts.edited_lines` among what was skipped."""
+
 _KEY_TAKEN = "EXTERNAL_KEY_TAKEN"
 _INDEX = re.compile(r"events\[(\d+)\]")
 
@@ -68,6 +71,8 @@ class ImportCounts:
     recorded_lines: int = 0
     known_lines: int = 0
     refused_lines: int = 0
+    edited_lines: int = 0
+    """The known lines whose text or author is not the recorded one anymore."""
     position: int = 0
     """A position at which every line that was recorded can be read."""
 
@@ -89,7 +94,7 @@ class LineRecorder:
     """Records lines on one server. `on_refused` is called for each line that is refused; with `strict`, the first one
     aborts the import."""
 
-    client: Client
+    client: GraphQLClient
     on_refused: Callable[[RefusedLine], None]
     owner: str | None = None
     domain: str | None = None
@@ -174,6 +179,8 @@ class LineRecorder:
                     line, problem = batch[skipped["index"]], to_problem(skipped["problems"][0])
                     if problem.code == _KEY_TAKEN and line.earlier_content:
                         earlier_lines.append(_with_earlier_content(line))
+                    elif problem.code == _KEY_TAKEN and line.is_editable:
+                        self._count_edited(1)
                     else:
                         self._report_refused(_to_refused_line(line, problem))
                 await self._record_events(stream, earlier_lines)
@@ -187,6 +194,9 @@ class LineRecorder:
         if any(batch[index].earlier_content for index in taken):
             lines = [_with_earlier_content(line) if index in taken else line for index, line in enumerate(batch)]
             await self._record_events(stream, lines)
+        elif edited := {index for index in taken if batch[index].is_editable}:
+            self._count_edited(len(edited))
+            await self._record_events(stream, [line for index, line in enumerate(batch) if index not in edited])
         elif match_ := _INDEX.match(problem.place):
             self._report_refused(_to_refused_line(batch[int(match_[1])], problem))
         elif problem.place == "stream" or len(batch) == 1:
@@ -198,6 +208,10 @@ class LineRecorder:
                 self._max_events = max(1, half)
             await self._record_events(stream, batch[:half])
             await self._record_events(stream, batch[half:])
+
+    def _count_edited(self, count: int) -> None:
+        self.counts.known_lines += count
+        self.counts.edited_lines += count
 
     # Entities and streams
 
@@ -342,7 +356,7 @@ def _concerns_all_lines(refusal: Refusal) -> bool:
     return refusal.reason is Reason.UNAVAILABLE or refusal.problems[0].place == "tenant"
 
 
-async def wait_for_memories(client: Client, position: int) -> Refusal | None:
+async def wait_for_memories(client: GraphQLClient, position: int) -> Refusal | None:
     """Wait until all events up to `position` are consolidated into memories that can be searched. Return a refusal if
     that will not happen by itself."""
     while isinstance(response := await client.execute(CONSOLIDATION_QUERY, position=position), Refusal):

@@ -6,43 +6,31 @@ branches; the one that ends at `current_node` is what the user sees, and it is t
 read is reported, and the others are imported.
 """
 
-import codecs
-import json
-import math
-import re
 from collections.abc import Iterator, Mapping
-from contextlib import suppress
 from dataclasses import replace
 from datetime import UTC, datetime, tzinfo
 from typing import Any, BinaryIO
 
 from memql.errors import Problem
-from server.cli.importers.chatgpt_text import (
+from server.config.import_limits import ImportLimits
+from server.importers.conversations import MAX_TITLE_CHARACTERS
+from server.importers.json_objects import read_elements
+from server.importers.lines import EventLine, Location, Record, RefusedLine, Skipped
+from server.importers.readers.chatgpt_text import (
     MalformedMessageError,
     join_parts,
     remove_control_characters,
     remove_markers,
     replace_surrogates,
 )
-from server.cli.importers.jsonl import EventLine, Line, Location, RefusedLine
-from server.text_files import open_as_utf8
-
-CHUNK_BYTES = 262_144
-"""Bytes to read at first. Conversations that need more are read in growing chunks."""
-MAX_CONVERSATION_CHARACTERS = 268_435_456
-"""Maximum characters of one conversation; if there are more, the file is damaged."""
-MAX_TITLE_CHARACTERS = 120
-"""Characters of a title that become the name of the stream."""
-
-_MAX_SECONDS = 1e11
-"""A time in the year 5138. Larger numbers count milliseconds, microseconds or nanoseconds."""
-_DECODER = json.JSONDecoder(strict=False)
-_SEPARATOR = re.compile(r"[\s,]*")
+from server.importers.times import parse_timestamp
 
 
-def read_chatgpt(file: BinaryIO, name: str, zone: tzinfo = UTC) -> Iterator[Line]:
+def read_chatgpt(file: BinaryIO, name: str, zone: tzinfo = UTC, limits: ImportLimits | None = None) -> Iterator[Record]:
     """Yield the messages of a file of an export, conversation by conversation, with their times in `zone`."""
-    for number, conversation in enumerate(_read_elements(open_as_utf8(file)), 1):
+    # One damaged byte should not cost a whole conversation.
+    for number, element in enumerate(read_elements(file, limits or ImportLimits(), errors="replace"), 1):
+        conversation = element if isinstance(element, Problem) else element.value
         location = Location(name, part=f"conversation {number}")
         if isinstance(conversation, Problem):
             yield RefusedLine(location, conversation)
@@ -55,70 +43,36 @@ def read_chatgpt(file: BinaryIO, name: str, zone: tzinfo = UTC) -> Iterator[Line
             yield from _read_conversation(conversation, location, zone)
 
 
-def _read_elements(file: BinaryIO) -> Iterator[Any]:
-    """Yield the elements of the JSON list in a file, holding no more of it in memory than the longest element needs. If
-    the file has no list, yield its only value."""
-    decode = codecs.getincrementaldecoder("utf-8")(errors="replace").decode
-    text, offset, chunk_bytes = "", 0, CHUNK_BYTES
-    is_started = is_end = is_list = False
-    while True:
-        offset = separator.end() if (separator := _SEPARATOR.match(text, offset)) else offset
-        if not is_started and offset < len(text):
-            is_started, is_list = True, text[offset] == "["
-            offset += is_list
-            continue
-        if is_list and text[offset : offset + 1] == "]":
-            if text[offset + 1 :].strip() or file.read(CHUNK_BYTES).strip():
-                yield Problem(
-                    "INVALID_JSON", "the file continues after its list", "", "put each list into its own file"
-                )
-            return
-        try:
-            element, offset = _DECODER.raw_decode(text, offset)
-        except (ValueError, RecursionError):
-            if len(text) - offset > MAX_CONVERSATION_CHARACTERS or (is_end and offset < len(text)):
-                yield Problem(
-                    "INVALID_JSON", "the file is not valid JSON from here on", "", "check that it is complete"
-                )
-                return
-        else:
-            yield element
-            if not is_list:
-                return
-            continue
-        if is_end:
-            yield Problem("CUT_SHORT", "the file ends inside its list", "", "check that it is complete")
-            return
-        chunk = file.read(chunk_bytes)
-        is_end = not chunk
-        text, offset = text[offset:] + decode(chunk, final=is_end), 0
-        # Double the chunk each time, so that a long element is not parsed too often.
-        chunk_bytes = max(CHUNK_BYTES, len(text))
-
-
-def _read_conversation(conversation: Mapping[str, Any], location: Location, zone: tzinfo) -> Iterator[Line]:
+def _read_conversation(conversation: Mapping[str, Any], location: Location, zone: tzinfo) -> Iterator[Record]:
     id_ = replace_surrogates(str(conversation.get("conversation_id") or conversation.get("id") or ""))
     title = " ".join(remove_control_characters(replace_surrogates(str(conversation.get("title") or ""))).split())
     location = Location(location.file, part=f"{location.part} “{title[:40]}”" if title else location.part)
     if not id_:
         yield RefusedLine(location, Problem("NO_ID", "this conversation has no id", "conversation_id"))
         return
-    sent_at = _parse_time(conversation.get("create_time"), zone)
-    for node_id, message in _current_branch(conversation["mapping"], conversation.get("current_node")):
+    sent_at = _read_time(conversation.get("create_time"), zone)
+    branch = _current_branch(conversation["mapping"], conversation.get("current_node"))
+    other_ids = conversation["mapping"].keys() - {node_id for node_id, _ in branch}
+    if count := sum(bool(_get_message(conversation["mapping"][node_id])) for node_id in other_ids):
+        yield Skipped("messages of other branches", count)
+    for node_id, message in branch:
         key = replace_surrogates(str(node_id if isinstance(message, Problem) else message.get("id") or node_id))
         message_location = Location(location.file, part=f"{location.part}, message {key[:80]}")
         if isinstance(message, Problem):
             yield RefusedLine(message_location, message)
             continue
-        sent_at = _parse_time(message.get("create_time"), zone) or sent_at
+        sent_at = _read_time(message.get("create_time"), zone) or sent_at
         try:
             line = _to_event(message, key, sent_at, id_, message_location)
         except MalformedMessageError as error:
             hint = "correct it in the file, and import that again"
             yield RefusedLine(message_location, Problem("INVALID_TYPE", str(error), error.place, hint))
             continue
-        if line:
-            yield replace(line, stream_name=title[:MAX_TITLE_CHARACTERS] or id_)
+        yield (
+            replace(line, stream_name=title[:MAX_TITLE_CHARACTERS] or id_)
+            if line
+            else Skipped("hidden or empty messages")
+        )
 
 
 def _current_branch(nodes: Mapping[str, Any], last_id: object) -> list[tuple[str, Mapping[str, Any] | Problem]]:
@@ -151,7 +105,7 @@ def _find_latest_leaf(nodes: Mapping[str, Any]) -> str | None:
     """Return the last node of the branch with the latest message."""
 
     def get_seconds(key: str) -> float:
-        moment = _parse_time(_get_message(nodes[key]).get("create_time"), UTC)
+        moment = _read_time(_get_message(nodes[key]).get("create_time"), UTC)
         return moment.timestamp() if moment else 0
 
     leaves = [key for key, node in nodes.items() if isinstance(node, dict) and not _get_children(node)]
@@ -172,18 +126,9 @@ def _get_object(data: Mapping[str, Any], name: str) -> Mapping[str, Any]:
     return value if isinstance(value, dict) else {}
 
 
-def _parse_time(value: object, zone: tzinfo) -> datetime | None:
-    """Return the time that a number since 1970 or an ISO 8601 text stands for; None if it is neither."""
-    if not value or isinstance(value, bool) or not isinstance(value, str | int | float):
-        return None
-    with suppress(ValueError, OverflowError, OSError):
-        number = float(value)
-        seconds = next((number / unit for unit in (1, 1e3, 1e6, 1e9) if number / unit < _MAX_SECONDS), math.nan)
-        return datetime.fromtimestamp(seconds, zone)
-    with suppress(ValueError, OverflowError):
-        moment = datetime.fromisoformat(str(value))
-        return moment if moment.tzinfo else moment.replace(tzinfo=zone)
-    return None
+def _read_time(value: object, zone: tzinfo) -> datetime | None:
+    moment = parse_timestamp(value, zone)
+    return moment and (moment if moment.tzinfo else moment.replace(tzinfo=zone))
 
 
 def _to_event(
@@ -198,7 +143,7 @@ def _to_event(
     text = remove_markers(marked_text, role)
     if not text:
         return None
-    if message.get("create_time") and not _parse_time(message["create_time"], UTC):
+    if message.get("create_time") and not _read_time(message["create_time"], UTC):
         raise MalformedMessageError("create_time", "a time in seconds since 1970")
     event: dict[str, Any] = {"content": text, "role": role, "externalKey": key}
     if name := author.get("name") or ("ChatGPT" if role == "assistant" else None):

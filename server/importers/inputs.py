@@ -1,0 +1,188 @@
+"""Find what can be imported in a file, a .zip or a folder, and read it with the reader of its format."""
+
+import os
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field, replace
+from functools import partial
+from pathlib import Path, PurePosixPath
+from typing import BinaryIO
+
+from memql.errors import Problem
+from server.importers.archives import SIGNATURES, ArchiveReader
+from server.importers.formats import FORMATS, TENANT_EXPORT, assume_format, recognize_format
+from server.importers.lines import (
+    Line,
+    Location,
+    Notice,
+    Record,
+    RefusedInputError,
+    RefusedLine,
+    Skipped,
+    add_time_zone,
+    check_line,
+    create_limit_problem,
+)
+from server.importers.members import is_hidden, remove_common_folder, select_members
+from server.importers.sources import HEAD_BYTES, ReadOptions, Source
+
+KNOWN_FORMATS = "the known formats are " + ", ".join(f"{name} ({format_.title})" for name, format_ in FORMATS.items())
+
+_UNKNOWN_FORMAT = Problem(
+    "UNKNOWN_FORMAT", f"the format of this file is not known; {KNOWN_FORMATS}", "", "if it is one, name it with --from"
+)
+_TENANT_EXPORT = Problem(
+    "TENANT_EXPORT", "this file of `memql export` makes a tenant of its own", "", "give it alone to `memql import`"
+)
+
+
+@dataclass(slots=True)
+class InputFile:
+    """A file to import, or all files of one format in a folder or .zip. Without a `format`, nothing is read, and
+    `problems` says why. `skipped` and `notices` are complete when the lines have been read."""
+
+    name: str
+    options: ReadOptions
+    format: str | None = None
+    sources: Sequence[Source] = ()
+    problems: Sequence[Problem] = ()
+    skipped: Counter[str] = field(default_factory=Counter)
+    notices: dict[str, None] = field(default_factory=dict)
+    _finished_bytes: int = 0
+    _file: BinaryIO | None = None
+
+    @property
+    def size(self) -> int | None:
+        """The length of all files in bytes, or None if it is unknown."""
+        return sum(source.size or 0 for source in self.sources) or None
+
+    @property
+    def read_bytes(self) -> int:
+        with suppress(OSError, ValueError):  # a pipe has no position
+            return self._finished_bytes + (self._file.tell() if self._file else 0)
+        return self._finished_bytes
+
+    def read_lines(self) -> Iterator[Line]:
+        """Yield the lines, checked as the server would."""
+        for record in self._read_records():
+            match record:
+                case Skipped(reason, count):
+                    self.skipped[reason] += count
+                case Notice(text):
+                    self.notices[text] = None
+                case _:
+                    zone = self.options.zone
+                    yield check_line(add_time_zone(record, zone) if zone else record, self.options.limits)
+
+    def _read_records(self) -> Iterator[Record]:
+        yield from (RefusedLine(Location(self.name), problem) for problem in self.problems)
+        if self.format:
+            sources = [replace(source, open=partial(self._open, source)) for source in self.sources]
+            yield from FORMATS[self.format].read(sources, self.options)
+
+    @contextmanager
+    def _open(self, source: Source) -> Iterator[BinaryIO]:
+        with source.open() as self._file:
+            yield self._file
+        self._file = None
+        self._finished_bytes += source.size or 0
+
+
+def open_file(source: Source, options: ReadOptions) -> Iterator[InputFile]:
+    """Yield the inputs in a file that the user has given: the file, or what it contains if it is a .zip. Each can be
+    read until the next is requested. A .zip without any known format yields nothing."""
+    if source.read_head().startswith(SIGNATURES):
+        yield from _open_archive(source, options, ArchiveReader(options))
+    elif TENANT_EXPORT.match(source.head):
+        yield InputFile(source.name, options, problems=[_TENANT_EXPORT])
+    elif format_ := options.format or recognize_format(source) or assume_format(source):
+        yield InputFile(source.name, options, format_, [source])
+    else:
+        yield InputFile(source.name, options, problems=[_UNKNOWN_FORMAT])
+
+
+def open_folder(folder: Path, options: ReadOptions) -> Iterator[InputFile]:
+    """Yield the inputs in a folder and in those below it, as `open_file` does for a .zip."""
+    sources: list[Source] = []
+    skipped, errors = Counter[str](), list[OSError]()
+    for directory, folders, names in os.walk(folder, onerror=errors.append):
+        entered = sorted(name for name in folders if not is_hidden(name) and not Path(directory, name).is_symlink())
+        skipped["hidden or linked folders"] += len(folders) - len(entered)
+        folders[:] = entered
+        paths = [Path(directory, name) for name in sorted(names)]
+        sources += [create_source(path, PurePosixPath(path.relative_to(folder))) for path in paths]
+        if len(sources) > options.import_limits.files:
+            break
+    for error in errors:
+        yield InputFile(_to_text(error.filename), options, problems=[_create_read_problem(error)])
+    yield from _open_members(_to_text(folder), sources, options, None, +skipped)
+
+
+def create_source(path: Path, relative_path: PurePosixPath | None = None) -> Source:
+    """Return a file on disk as a source."""
+
+    @contextmanager
+    def open_() -> Iterator[BinaryIO]:
+        try:
+            with path.open("rb") as file:
+                yield file
+        except OSError as error:
+            raise RefusedInputError(_create_read_problem(error)) from None
+
+    def read_head() -> bytes:
+        if not os.path.isfile(path):  # noqa: PTH113  # Unlike that of Path, it raises nothing.
+            return b"\0"  # Opening a pipe would wait for ever. It counts as a file of an unknown format.
+        with open_() as file:
+            return file.read(HEAD_BYTES)
+
+    size = None
+    with suppress(OSError):
+        size = path.stat().st_size
+    return Source(_to_text(path), PurePosixPath(_to_text(relative_path or path.name)), size, open_, read_head)
+
+
+def _open_archive(source: Source, options: ReadOptions, archives: ArchiveReader) -> Iterator[InputFile]:
+    try:
+        with archives.open_members(source) as members:
+            yield from _open_members(source.name, remove_common_folder(members), options, archives, Counter())
+    except RefusedInputError as error:
+        yield InputFile(source.name, options, problems=error.problems)
+
+
+def _open_members(
+    name: str, members: Sequence[Source], options: ReadOptions, archives: ArchiveReader | None, skipped: Counter[str]
+) -> Iterator[InputFile]:
+    """Yield the inputs among the files of a folder or .zip. One of them also counts the files that are skipped."""
+    if len(members) > options.import_limits.files:
+        message = f"it contains more than {options.import_limits.files:,} files"
+        problem = create_limit_problem(message, "imports.files", "import its parts one by one")
+        yield InputFile(name, options, problems=[problem])
+        return
+    selection = select_members(members, options.format)
+    skipped += selection.skipped
+    inputs = [InputFile(source.name, options, problems=error.problems) for source, error in selection.unreadable]
+    for format_, sources in selection.groups:
+        inputs.append(InputFile(sources[0].name if len(sources) == 1 else name, options, format_, sources))
+    has_inputs = bool(inputs)
+    for source in selection.archives:
+        input_file = None
+        for input_file in _open_archive(source, options, archives or ArchiveReader(options)):
+            if not inputs:
+                input_file.skipped, skipped = input_file.skipped + skipped, Counter()
+            yield input_file
+        has_inputs |= input_file is not None
+        skipped[".zip files without a known format"] += input_file is None
+    if has_inputs and +skipped:
+        inputs = inputs or [InputFile(name, options)]
+        inputs[0].skipped += skipped
+    yield from inputs
+
+
+def _to_text(path: str | os.PathLike[str]) -> str:
+    """Return a path as text that can be stored and printed, whatever bytes its name has."""
+    return os.fsencode(path).decode(errors="replace")
+
+
+def _create_read_problem(error: OSError) -> Problem:
+    return Problem("NO_FILE", f"it can't be read: {(error.strerror or 'the disk failed').lower()}")

@@ -1,0 +1,236 @@
+"""The records that the readers of all formats yield, and their checks.
+
+A line is an event or an item to record, whatever the format of its file. `recorder` sends lines to a server.
+"""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from datetime import datetime, tzinfo
+from typing import Any, TypeAlias
+
+from engine.limits import Limits
+from engine.model.command_parsing import parse_command
+from engine.model.commands import AddTask, NameEntity, RecordEvents, Remember, SetGoal
+from engine.write.decide.validation import Validator
+from memql.catalog.catalog import Catalog
+from memql.errors import Problem, Refusal
+
+EVENT_FIELDS: Mapping[str, str] = {
+    "stream": "stream",
+    "content": "content",
+    "role": "role",
+    "author": "author",
+    "occurredAt": "occurred_at",
+    "externalKey": "external_key",
+    "importance": "importance",
+    "metadata": "metadata",
+    "replyTo": "reply_to",
+}
+"""The fields that a line may have for an event, and their names in the engine."""
+TIME_FIELDS = ("occurredAt", "validFrom", "validTo", "dueAt", "remindAt")
+"""The fields of all types of lines that contain a time."""
+
+
+@dataclass(frozen=True, slots=True)
+class ItemType:
+    """A type of item that a line can create: its kind, its command and mutation, and the name of the field with its
+    text. `fields` are those that the line may have, with their names in the engine."""
+
+    kind: str
+    command: str
+    mutation: str
+    text_field: str
+    fields: Mapping[str, str]
+
+
+_GOAL_FIELDS: Mapping[str, str] = {
+    "title": "title",
+    "description": "description",
+    "status": "status",
+    "priority": "priority",
+    "progress": "progress",
+    "dueAt": "due_at",
+    "remindAt": "remind_at",
+    "partOf": "part_of",
+    "externalKey": "external_key",
+    "metadata": "metadata",
+}
+ITEM_TYPES: Mapping[str, ItemType] = {
+    "entity": ItemType(
+        "Entity", "NameEntity", "rememberEntity", "name",
+        {"name": "name", "category": "category", "aliases": "aliases", "externalKey": "external_key",
+         "metadata": "metadata"},
+    ),
+    "memory": ItemType(
+        "Memory", "Remember", "remember", "text",
+        {"text": "text", "author": "author", "category": "category", "tags": "tags", "importance": "importance",
+         "confidence": "confidence", "validFrom": "valid_from", "validTo": "valid_to", "owner": "owner",
+         "externalKey": "external_key", "metadata": "metadata"},
+    ),
+    "goal": ItemType("Goal", "SetGoal", "rememberGoal", "title", _GOAL_FIELDS),
+    "task": ItemType(
+        "Task", "AddTask", "rememberTask", "title",
+        {**_GOAL_FIELDS, "assignee": "assignee", "result": "result", "dependsOn": "depends_on"},
+    ),
+}  # fmt: skip
+"""The types by the only field of their lines, such as `{"goal": {"title": …}}`."""
+
+
+@dataclass(frozen=True, slots=True)
+class Location:
+    """A place in a file, in the notation of compilers and editors."""
+
+    file: str
+    line: int = 0
+    column: int = 0
+    part: str = ""
+    """A place in the structure of the file, for files without meaningful line numbers."""
+
+    def __str__(self) -> str:
+        numbers = [str(number) for number in (self.line, self.column) if number]
+        return ":".join([self.file, *numbers]) + (f": {self.part}" if self.part else "")
+
+
+@dataclass(frozen=True, slots=True)
+class EventLine:
+    """An event to record in the stream with the ID or key `stream`. `size` is its approximate size in bytes. If the
+    line creates the stream, it gets the name `stream_name`. `earlier_content` is what release 0.1.0 recorded for this
+    line, if that differs: an event with it is this line's too. `is_editable` says that the message or the name of its
+    author can change between two exports: the event with its key is this line's, whatever it contains."""
+
+    location: Location
+    stream: str
+    event: Mapping[str, Any]
+    size: int
+    stream_name: str = ""
+    earlier_content: str = ""
+    is_editable: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class ItemLine:
+    """An item to create. `type` is a key of `ITEM_TYPES`.
+
+    If the line gives no external key, `item` has one that is made from its text, and `distinct_key` is the one to use
+    if a different item has that. `local_times` are the times that name no time zone, as they are written.
+    """
+
+    location: Location
+    type: str
+    item: Mapping[str, Any]
+    distinct_key: str = ""
+    local_times: Mapping[str, str] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, slots=True)
+class RefusedLine:
+    """A line that can't be recorded, and why. `problem.place` is the field in the line."""
+
+    location: Location
+    problem: Problem
+
+
+@dataclass(frozen=True, slots=True)
+class Skipped:
+    """Something in a file that is not imported on purpose. `reason` names it in the plural, such as "tool calls"."""
+
+    reason: str
+    count: int = 1
+
+
+@dataclass(frozen=True, slots=True)
+class Notice:
+    """A sentence about how a file was read."""
+
+    text: str
+
+
+Line: TypeAlias = EventLine | ItemLine | RefusedLine
+Record: TypeAlias = Line | Skipped | Notice
+"""What the reader of a format yields."""
+
+
+class RefusedInputError(Exception):
+    """A file, or the record that is being read, can't be imported."""
+
+    def __init__(self, *problems: Problem, line: int = 0) -> None:
+        super().__init__(str(problems[0]))
+        self.problems, self.line = problems, line
+
+    def to_lines(self, location: Location) -> list[RefusedLine]:
+        """Return the problems at `location`, or at the line of the error if it has one."""
+        return [RefusedLine(replace(location, line=self.line or location.line), each) for each in self.problems]
+
+
+def create_limit_problem(message: str, setting: str, remedy: str) -> Problem:
+    """Return the problem of a file beyond a limit. `setting` has its group, such as `imports.depth`."""
+    return Problem("LIMIT_EXCEEDED", f"{message} (`{setting}`)", "", f"{remedy}, or raise `{setting}`")
+
+
+def check_line(line: Line, limits: Limits) -> Line:
+    """Check a line as the engine would: its structure and each of its values. Return the line, or the first problem."""
+    match line:
+        case EventLine(location, stream, event):
+            command = parse_command(
+                "RecordEvents", {"stream": stream, "events": [_to_engine_names(event, EVENT_FIELDS)]}
+            )
+        case ItemLine(location, type_, item):
+            command = parse_command(ITEM_TYPES[type_].command, _to_engine_names(item, ITEM_TYPES[type_].fields))
+        case _:
+            return line
+    checks = Validator(Catalog(), limits)
+    match command:
+        case RecordEvents(events=[event_input]):
+            checks.check_name(command.stream.key, "stream")
+            checks.check_text(event_input.content, "content")
+            for name in ("role", "author", "external_key"):
+                checks.check_name(getattr(event_input, name), name)
+            checks.check_fraction(event_input.importance, "importance")
+        case Remember():
+            checks.check_text(command.text, "text")
+        case NameEntity():
+            checks.check_text(command.name, "name")
+            for index, alias in enumerate(command.aliases or ()):
+                checks.check_name(alias, f"aliases[{index}]")
+        case SetGoal() | AddTask():
+            checks.check_text(command.title, "title")
+    refusal = command if isinstance(command, Refusal) else checks.refusal()
+    if not refusal:
+        return line
+    problem = refusal.problems[0]
+    if "has no time zone" in problem.message:
+        problem = replace(problem, hint="or give the zone of all such times with --time-zone")
+    prefix = f"{line.type}." if isinstance(line, ItemLine) else ""
+    return RefusedLine(location, replace(problem, place=prefix + to_line_field(problem.place)))
+
+
+def add_time_zone(line: Line, zone: tzinfo) -> Line:
+    """Return a line with the offset of `zone` added to each time that names no time zone. A date alone is the start of
+    that day there."""
+    if isinstance(line, RefusedLine):
+        return line
+    values = line.event if isinstance(line, EventLine) else line.item
+    local_times = {name: values[name] for name in TIME_FIELDS if _is_local_time(values.get(name))}
+    times = {name: datetime.fromisoformat(text).replace(tzinfo=zone).isoformat() for name, text in local_times.items()}
+    if isinstance(line, EventLine):
+        return replace(line, event={**values, **times})
+    return replace(line, item={**values, **times}, local_times=local_times)
+
+
+def _is_local_time(value: object) -> bool:
+    try:
+        return isinstance(value, str) and datetime.fromisoformat(value).tzinfo is None
+    except ValueError:
+        return False  # It is refused later, with its place.
+
+
+def to_line_field(place: str) -> str:
+    """Convert a place in a command to the field of the line: `events[3].occurred_at` becomes `occurredAt`."""
+    inner = place.partition("].")[2] if place.startswith("events[") else place
+    head, dot, rest = inner.partition(".")
+    first, *words = head.split("_")
+    return first + "".join(map(str.capitalize, words)) + dot + rest
+
+
+def _to_engine_names(data: Mapping[str, Any], names: Mapping[str, str]) -> dict[str, Any]:
+    return {names[key]: value for key, value in data.items()}

@@ -1,0 +1,116 @@
+"""Read the transcripts of Claude Code and Codex: each session is a stream, with its prompts and answers.
+
+Tool calls and their results are left out. They are most of a transcript, and mostly copies of files and of the output
+of commands, with whatever secrets these contain.
+"""
+
+import re
+from collections.abc import Iterator
+
+from server.importers.conversations import Conversation
+from server.importers.fields import get_object, get_text, require_text
+from server.importers.json_objects import ObjectLine
+from server.importers.lines import Record, Skipped
+from server.importers.readers.content_parts import REASONING, join_content
+from server.importers.sources import ReadOptions, Source
+from server.importers.times import format_timestamp
+
+_BOOKKEEPING = Skipped("entries that are no messages")
+_INJECTED = Skipped("messages that the agent's program has added")
+_INJECTED_TEXT = re.compile(
+    r"\s*(?:<(?:local-command-\w+|bash-std\w+|system-reminder|task-notification|environment_context|user_instructions"
+    r"|turn_aborted|user_shell_command|ide_\w+)>|# AGENTS\.md instructions|\[Request interrupted by user)"
+)
+"""The beginning of a text that has the user's role, although the user didn't write it."""
+_COMMAND_TAG = re.compile(r"<command-(name|args)>([^<]*)</command-")
+_CODEX_REQUEST = "## My request for Codex:"
+"""In an editor, Codex puts the open files before this line, and the prompt after it."""
+_TITLE_CHARACTERS = 60
+
+
+def read_claude_code(source: Source, options: ReadOptions) -> Iterator[Record]:
+    """Yield the prompts and answers in a file of `~/.claude/projects`."""
+    sessions: dict[str, Conversation] = {}
+
+    def convert(line: ObjectLine) -> Iterator[Record]:
+        entry = line.data
+        if (role := require_text(entry, "type")) not in ("user", "assistant"):
+            yield _BOOKKEEPING
+            return
+        if entry.get("isSidechain"):  # The "user" of a subagent is the main agent.
+            yield Skipped("messages of subagents")
+            return
+        if any(entry.get(flag) for flag in ("isMeta", "isCompactSummary", "isApiErrorMessage")):
+            yield _INJECTED
+            return
+        message = get_object(entry, "message")
+        text, skipped = _read_content(message.get("content"), role)
+        yield from skipped
+        if text or not skipped:
+            id_ = get_text(entry, "sessionId") or source.stem
+            session = sessions.setdefault(id_, Conversation(id_, text[:_TITLE_CHARACTERS]))
+            yield session.create_event(
+                line.location,
+                text,
+                id_=get_text(entry, "uuid"),
+                author="Claude" if role == "assistant" else "",
+                role=role,
+                time=format_timestamp(entry.get("timestamp"), "timestamp", options.zone),
+                metadata={"directory": get_text(entry, "cwd"), "model": get_text(message, "model")},
+            )
+
+    return source.convert_objects(options, convert)
+
+
+def read_codex(source: Source, options: ReadOptions) -> Iterator[Record]:
+    """Yield the prompts and answers in a file of `~/.codex/sessions`. Early versions wrote the same items without the
+    envelope of `type` and `payload`, and a time only in the first line."""
+    session: Conversation | None = None
+    id_, directory, started_at = "", "", None
+
+    def convert(line: ObjectLine) -> Iterator[Record]:
+        nonlocal session, id_, directory, started_at
+        entry = line.data
+        item = get_object(entry, "payload") or entry
+        # Each message is there twice: as an item, and as an event for the display.
+        type_ = get_text(item, "type") if item is entry or entry.get("type") == "response_item" else ""
+        if not id_ and (entry.get("type") == "session_meta" or entry.keys() >= {"id", "instructions"}):
+            id_, directory, started_at = get_text(item, "id"), get_text(item, "cwd"), entry.get("timestamp")
+        if type_ != "message":
+            reasons = {"reasoning": REASONING, "call": Skipped("tool calls"), "output": Skipped("tool results")}
+            yield reasons.get(type_.rpartition("_")[2], _BOOKKEEPING)
+            return
+        if (role := require_text(item, "role")) not in ("user", "assistant"):
+            yield _INJECTED
+            return
+        text, skipped = _read_content(item.get("content"), role)
+        yield from skipped
+        if text or not skipped:
+            session = session or Conversation(id_ or source.stem, text[:_TITLE_CHARACTERS])
+            yield session.create_event(
+                line.location,
+                text,
+                author="Codex" if role == "assistant" else "",
+                role=role,
+                time=format_timestamp(entry.get("timestamp") or started_at, "timestamp", options.zone),
+                metadata={"directory": directory},
+            )
+
+    return source.convert_objects(options, convert)
+
+
+def _read_content(content: object, role: str) -> tuple[str, list[Skipped]]:
+    """Return what the user or the agent has written, and what is left out."""
+    parts = content if isinstance(content, list) else [content or ""]
+    own_parts = [part for part in parts if role != "user" or not _is_injected(part)]
+    text, skipped = join_content(own_parts, keeps_tools=False)
+    if text.startswith("<command-"):
+        text = " ".join(value for _, value in _COMMAND_TAG.findall(text))
+    elif text.startswith("# Context from my IDE setup"):
+        text = text.partition(_CODEX_REQUEST)[2] or text
+    return text.strip(), skipped + [_INJECTED] * (len(parts) - len(own_parts))
+
+
+def _is_injected(part: object) -> bool:
+    text = part.get("text") if isinstance(part, dict) else part
+    return isinstance(text, str) and _INJECTED_TEXT.match(text) is not None

@@ -1,0 +1,113 @@
+"""Read lists of messages: MemQL's own lines, OpenAI's `messages`, and ShareGPT.
+
+One reader has all three, because a file of plain messages looks like MemQL's lines until its first tool call, and its
+events must have the same keys before and after that.
+"""
+
+from collections import Counter
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import replace
+from itertools import islice
+from typing import Any
+
+from server.importers.conversations import Conversation, digest, join_paragraphs
+from server.importers.fields import Data, convert_each, get_list, get_objects, get_text, to_object
+from server.importers.json_objects import ObjectLine
+from server.importers.jsonl import read_line
+from server.importers.lines import Location, Record, RefusedInputError, Skipped
+from server.importers.readers.content_parts import REASONING, describe_tool_call, join_content
+from server.importers.sources import ReadOptions, Source
+from server.importers.times import format_timestamp
+
+MESSAGE_FIELDS = frozenset(
+    "name tool_calls tool_call_id function_call refusal annotations audio weight reasoning_content".split()
+)
+"""The fields that a message of OpenAI may have beside `role` and `content`."""
+LIST_FIELDS = ("messages", "conversations", "conversation")
+"""The names under which a conversation has its messages."""
+
+_SHAREGPT_ROLES = {
+    "human": "user", "gpt": "assistant", "chatgpt": "assistant", "bing": "assistant", "bard": "assistant",
+    "function_call": "assistant", "observation": "tool", "user": "user", "assistant": "assistant", "system": "system",
+    "tool": "tool",
+}  # fmt: skip
+
+
+def read_messages(source: Source, options: ReadOptions) -> Iterator[Record]:
+    """Yield the records of a file whose objects are lines of MemQL, single messages, or whole conversations."""
+    key_counts, opening_counts = Counter[bytes](), Counter[str]()
+
+    def convert(line: ObjectLine) -> Iterator[Record]:
+        if field := next((name for name in LIST_FIELDS if isinstance(line.data.get(name), list)), None):
+            yield from _read_conversation(line, get_list(line.data, field), opening_counts, options)
+            return
+        if "role" in line.data and (isinstance(line.data.get("content"), list) or MESSAGE_FIELDS & line.data.keys()):
+            fields, skipped = _read_message(line.data)
+            yield from skipped
+            if not fields["content"].strip():
+                yield Skipped("messages without text")
+                return
+            others = {name: value for name, value in line.data.items() if name not in MESSAGE_FIELDS}
+            line = replace(line, data=others | {name: value for name, value in fields.items() if value})
+        yield read_line(line, options.stream or source.stem, key_counts)
+
+    return source.convert_objects(options, convert)
+
+
+def _read_conversation(
+    line: ObjectLine, messages: list[Any], opening_counts: Counter[str], options: ReadOptions
+) -> Iterator[Record]:
+    """Most such files have no ids, or merely number their conversations. A stream is therefore identified by how it
+    opens, which stays the same when the conversation goes on or the file is renamed."""
+    id_ = get_text(line.data, "id", "conversation_id", "session_id", "thread_id")
+    opening = list(islice(_read_spoken_texts(messages), 1 if id_ else 2))
+    key = digest(id_, *opening)
+    opening_counts[key] += 1
+    key = f"chat:{key}" + (f":{opening_counts[key]}" if opening_counts[key] > 1 else "")
+    conversation = Conversation(key, get_text(line.data, "title") or id_ or "".join(opening[:1])[:60])
+
+    def convert(message: Data, location: Location) -> Iterator[Record]:
+        fields, skipped = _read_message(message)
+        yield from skipped
+        time_field = next((name for name in ("occurredAt", "timestamp", "created_at") if name in message), "")
+        time = format_timestamp(message.get(time_field), time_field, options.zone)
+        yield conversation.create_event(location, **fields, time=time)
+
+    if system := get_text(line.data, "system"):
+        yield conversation.create_event(line.location, system, role="system")
+    if not messages:
+        yield Skipped("conversations without messages")
+    if line.data.keys() & {"chosen", "rejected"}:
+        yield Skipped("pairs of a chosen and a rejected answer")
+    yield from convert_each(messages, line.location, "message", convert)
+
+
+def _read_spoken_texts(messages: list[Any]) -> Iterator[str]:
+    for message in messages:
+        with suppress(RefusedInputError):  # It is reported when its event is made.
+            fields, _ = _read_message(to_object(message))
+            if fields["content"] and fields["role"] not in ("system", "developer"):
+                yield fields["content"]
+
+
+def _read_message(message: Data) -> tuple[dict[str, Any], list[Skipped]]:
+    """Return the content, role, author and metadata of a message, and its parts that are left out."""
+    speaker = get_text(message, "from")
+    text, skipped = join_content(message.get("content", message.get("value", message.get("text"))))
+    calls = [*get_objects(message, "tool_calls")]
+    if function_call := message.get("function_call"):
+        calls.append(to_object(function_call, "function_call"))
+    if speaker == "function_call":
+        text, calls = "", [{"arguments": text}]
+    if message.get("reasoning_content"):
+        skipped.append(REASONING)
+    role = get_text(message, "role") or _SHAREGPT_ROLES.get(speaker.lower(), "")
+    call_id = get_text(message, "tool_call_id")
+    metadata = to_object(message.get("metadata") or {}, "metadata")
+    return {
+        "content": join_paragraphs(text, get_text(message, "refusal"), *map(describe_tool_call, calls)),
+        "role": role,
+        "author": get_text(message, "author", "name") or ("" if speaker.lower() in _SHAREGPT_ROLES else speaker),
+        "metadata": {**metadata, "toolCallId": call_id} if call_id else metadata,
+    }, skipped
