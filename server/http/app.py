@@ -45,13 +45,15 @@ from server.http.console import PAGE, Console
 from server.http.forwarding import STALENESS_HEADER, TENANT_HEADER
 from server.http.graphql_http import Endpoint
 from server.http.health import livez, readyz
-from server.http.imports import ImportEndpoint
 from server.http.metrics import MetricsEndpoint, RequestStatistics
 from server.http.responses import error_response
 from server.http.session import SessionEndpoint
 from server.processes.server_process import ServerProcess
 
 log = structlog.get_logger("memql")
+
+CONCURRENT_IMPORTS = 2
+"""Files of the console whose records one process holds in memory. Further ones wait."""
 
 _REQUEST_ID = re.compile(r"[\w.:-]{1,100}\Z", re.ASCII)
 _MONITORING_PATHS = frozenset({"/livez", "/readyz", "/metrics"})
@@ -89,6 +91,13 @@ def make_app(
     statistics = RequestStatistics()
     metrics = MetricsEndpoint(statistics, tenants, endpoint.streams)
 
+    import_slots = asyncio.Semaphore(CONCURRENT_IMPORTS)
+
+    async def import_file(request: Request) -> Response:
+        from server.http.imports import ImportEndpoint  # The readers and their libraries would delay every start.
+
+        return await ImportEndpoint(endpoint, settings, import_slots).respond(request)
+
     @asynccontextmanager
     async def lifespan(app: Starlette) -> AsyncIterator[None]:
         # Reads that wait for a position occupy a thread each, more than Python's default pool has.
@@ -111,7 +120,7 @@ def make_app(
             Route("/readyz", readyz),
             Route("/metrics", metrics.respond),
             Route("/session", sessions.respond, methods=["GET", "POST", "DELETE"]),
-            Route("/imports", ImportEndpoint(endpoint, settings).respond, methods=["POST"]),
+            Route("/imports", import_file, methods=["POST"]),
         ],
         exception_handlers={HTTPException: _respond_to_error},
         lifespan=lifespan,

@@ -45,8 +45,6 @@ from server.importers.recorder import EDITED_MESSAGES, ImportAbortedError, Impor
 from server.importers.sources import HEAD_BYTES, DateOrder, ReadOptions, Source, is_encoding
 from server.importers.times import parse_zone
 
-CONCURRENT_IMPORTS = 2
-"""Files that one process holds in memory as records. Further ones wait."""
 MAX_PROBLEMS = 50
 """Problems of one input that a response lists. All are counted."""
 
@@ -72,12 +70,12 @@ class _Upload:
 
 
 class ImportEndpoint:
-    """Responds to requests of `/imports`."""
+    """Responds to requests of `/imports`. Each holds one of the `slots` while it has records in memory."""
 
-    def __init__(self, graphql: Endpoint, settings: Settings) -> None:
+    def __init__(self, graphql: Endpoint, settings: Settings, slots: asyncio.Semaphore) -> None:
         self._graphql = graphql
         self._settings = settings
-        self._slots = asyncio.Semaphore(CONCURRENT_IMPORTS)
+        self._slots = slots
 
     async def respond(self, request: Request) -> Response:
         body, request_id = RequestBody(request.receive, self._graphql.body_limiter), request.state.request_id

@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import PurePosixPath
 
-from server.importers.formats import FORMATS, assume_format, recognize_format
+from server.importers.formats import FORMATS, recognize_format
 from server.importers.lines import RefusedInputError
 from server.importers.sources import Source
 
@@ -86,7 +86,7 @@ def _find_exports(recognized: Sequence[tuple[Source, str | None]]) -> Mapping[Pu
 
 def _recognize_member(member: Source) -> str | None:
     # A folder may have tables and JSON about anything, but subtitles that are not recognized are damaged.
-    return recognize_format(member) or (assume_format(member) if member.path.suffix in (".srt", ".vtt") else None)
+    return recognize_format(member) or ("subtitles" if member.path.suffix.lower() in (".srt", ".vtt") else None)
 
 
 def _is_archive(member: Source) -> bool:

@@ -2,9 +2,10 @@
 
 import math
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from datetime import UTC, date, datetime, timedelta, tzinfo
+from typing import cast
 from zoneinfo import ZoneInfo
 
 from dateutil import parser
@@ -110,7 +111,7 @@ def _parse_words(text: str) -> date | datetime | None:
     text = re.sub(r"(?:UTC|GMT)(?=[+-]\d)", "", text)
     text = re.sub(r"(?i)\b([ap])\. ?m\.", r"\1m", text)
     try:
-        first, second = (parser.parse(text, default, tzinfos=_find_zone) for default in _DEFAULTS)
+        first, second = (parser.parse(text, default=default, tzinfos=_find_zone) for default in _DEFAULTS)
         first.isoformat()  # An offset of more than a day fails only here.
     except (ValueError, ArithmeticError):
         return None
@@ -152,28 +153,34 @@ def create_zone_problem(example: str) -> Problem:
     return Problem("NO_TIME_ZONE", message, "", "give it with --time-zone, such as Europe/Berlin or UTC")
 
 
-def _find_date_order(dates: dict[str, int], requested: DateOrder | None) -> tuple[DateOrder, list[Problem]]:
-    """A date that exists in one order only, such as 14/05/2026, decides for the whole file. A year of two digits is
-    taken to be last."""
+def _find_date_order(dates: Mapping[str, int], requested: DateOrder | None) -> tuple[DateOrder, list[Problem]]:
+    """A date that exists in one order only, such as 14/05/2026, decides for the whole file."""
     readings = {text: (parse_date(text, "dmy"), parse_date(text, "mdy")) for text in dates}
-    day_first = next((text for text, (dmy, mdy) in readings.items() if dmy and not mdy), None)
-    month_first = next((text for text, (dmy, mdy) in readings.items() if mdy and not dmy), None)
-    ambiguous = next((text for text, (dmy, mdy) in readings.items() if dmy and mdy and dmy != mdy), None)
-    evident: DateOrder | None = None if bool(day_first) == bool(month_first) else "dmy" if day_first else "mdy"
-    if requested and evident and requested not in (evident, "ymd"):
-        text = day_first or month_first or ""
-        message = f"{_quote(text, dates[text])} is no date in the order {requested}"
-        hint = f"this file needs --date-order {evident}"
-    elif requested or evident or not (ambiguous or day_first):
-        return requested or evident or "dmy", []
+    day_first = next((text for text, (dmy, mdy) in readings.items() if dmy and not mdy), "")
+    month_first = next((text for text, (dmy, mdy) in readings.items() if mdy and not dmy), "")
+    ambiguous = next((text for text, (dmy, mdy) in readings.items() if dmy and mdy and dmy != mdy), "")
+    evidence, order = day_first or month_first, cast("DateOrder", "mdy" if month_first else "dmy")
+    hint = "say which comes first: --date-order dmy for the day, mdy for the month, ymd for the year"
+    if requested:
+        if requested in (order, "ymd") or bool(day_first) == bool(month_first):
+            return requested, []
+        message = f"{_quote(evidence, dates[evidence])} is no date in the order {requested}"
+    elif day_first and month_first:
+        message = f"{_quote(day_first, dates[day_first])} begins with the day, but `{month_first}` doesn't"
+    elif ambiguous and not evidence:
+        message = "{} may be {} or {}".format(_quote(ambiguous, dates[ambiguous]), *readings[ambiguous])
+    elif _measure_period(dates, "ymd") < _measure_period(dates, order):
+        # Most dates with a year of two digits exist with the year first too, but then they are years apart.
+        message = f"dates such as {_quote(*next(iter(dates.items())))} may begin with the year"
     else:
-        if day_first and month_first:
-            message = f"{_quote(day_first, dates[day_first])} begins with the day, but `{month_first}` doesn't"
-        else:
-            assert ambiguous
-            message = "{} may be {} or {}".format(_quote(ambiguous, dates[ambiguous]), *readings[ambiguous])
-        hint = "say which comes first: --date-order dmy for the day, mdy for the month, ymd for the year"
-    return "dmy", [Problem("AMBIGUOUS_DATE", f"{message}, so nothing was read from this file", "", hint)]
+        return order, []
+    return order, [Problem("AMBIGUOUS_DATE", f"{message}, so nothing was read from this file", "", hint)]
+
+
+def _measure_period(dates: Collection[str], order: DateOrder) -> timedelta:
+    """Return the time from the first date to the last, or the longest time there is if one doesn't exist."""
+    days = [day for text in dates if (day := parse_date(text, order))]
+    return max(days) - min(days) if days and len(days) == len(dates) else timedelta.max
 
 
 def _quote(text: str, line: int) -> str:

@@ -4,6 +4,7 @@ import { auditRoute } from "./pages/audit/route";
 import { changesRoute } from "./pages/changes/route";
 import { graphRoute } from "./pages/graph/route";
 import { homeRoute } from "./pages/home/route";
+import { importRoute } from "./pages/import/route";
 import { itemRoute } from "./pages/item/route";
 import { itemsRoute } from "./pages/items/route";
 import { liveRoute } from "./pages/live/route";
@@ -23,6 +24,7 @@ const routeTree = rootRoute.addChildren([
   liveRoute,
   changesRoute,
   reviewRoute,
+  importRoute,
   auditRoute,
   operateRoute,
   clusterRoute,

@@ -105,7 +105,10 @@ def _read_content(content: object, role: str) -> tuple[str, list[Skipped]]:
     own_parts = [part for part in parts if role != "user" or not _is_injected(part)]
     text, skipped = join_content(own_parts, keeps_tools=False)
     if text.startswith("<command-"):
-        text = " ".join(value for _, value in _COMMAND_TAG.findall(text))
+        tags = dict(_COMMAND_TAG.findall(text))
+        if not tags.get("args", "").strip():
+            return "", [Skipped("commands without a prompt")]
+        text = f"{tags.get('name', '')} {tags['args']}"
     elif text.startswith("# Context from my IDE setup"):
         text = text.partition(_CODEX_REQUEST)[2] or text
     return text.strip(), skipped + [_INJECTED] * (len(parts) - len(own_parts))

@@ -22,7 +22,7 @@ def parse_front_matter(text: str, limits: ImportLimits) -> dict[str, Any] | None
     except (yaml.YAMLError, ValueError, OverflowError) as error:
         mark = getattr(error, "problem_mark", None)
         hint = "correct it; a value with a colon or with braces needs quotes"
-        problem = Problem("INVALID_YAML", "the front matter is not valid YAML, so the note was not read", "", hint)
+        problem = Problem("INVALID_YAML", "the front matter is not valid YAML, and is left out", "", hint)
         raise RefusedInputError(problem, line=mark.line + 2 if mark else 1) from None
     return value if isinstance(value, dict) else None if text.strip() else {}
 

@@ -10,7 +10,7 @@ from typing import Any
 from markdown_it import MarkdownIt
 
 from server.importers.conversations import Conversation
-from server.importers.lines import Record, Skipped
+from server.importers.lines import Record, RefusedInputError, Skipped
 from server.importers.readers.front_matter import FRONT_MATTER, parse_front_matter
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import choose_date_order, format_written_time, parse_written_time
@@ -22,14 +22,20 @@ _TIME_PROPERTIES = ("date", "created", "created_at")
 
 
 def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
-    """Yield the paragraphs of a note. Its front matter gives the title, author and time; the rest is metadata."""
+    """Yield the paragraphs of a note. Its front matter gives the title, author and time; the rest is metadata.
+    Front matter that can't be read is reported, and the note is read without it."""
     text, notices = source.read_text(options)
     yield from notices
     properties: dict[str, Any] = {}
-    match = FRONT_MATTER.match(text)
-    if match and (parsed := parse_front_matter(match[1], options.import_limits)) is not None:
-        properties = {name: value for name, value in parsed.items() if value}
-        text = "\n" * match[0].count("\n") + text[match.end() :]
+    if match := FRONT_MATTER.match(text):
+        parsed: dict[str, Any] | None = {}
+        try:
+            parsed = parse_front_matter(match[1], options.import_limits)
+        except RefusedInputError as error:
+            yield from error.to_lines(source.locate(1))
+        if parsed is not None:
+            properties = {name: value for name, value in parsed.items() if value}
+            text = "\n" * match[0].count("\n") + text[match.end() :]
     title = _take_text(properties, "title") or source.path.stem
     author, time = _take_text(properties, "author"), _take_time(properties, source, options)
     conversation = Conversation(options.stream or source.path_key, options.stream or title)

@@ -32,7 +32,13 @@ _SPACES = str.maketrans("\u00a0\u202f", "  ")
 _DIRECTION_MARKS = str.maketrans("", "", "\u200e\u200f")
 _AUTHOR = re.compile(r"([^:\n\"“„«]{1,100}):(?: |$|(?=\W))", re.MULTILINE)
 """The beginning of a person's message. A system line may have a colon too, in the quoted name of a group."""
-_OMITTED_MEDIA = re.compile(r"<[^<>:\n]{1,40}>|null")
+_PLACEHOLDER = re.compile(
+    r"\A(?:<[^<>:\n]{1,40}>|null|\u200e?[\w-]{1,80}\.\w{2,4} \([^()\n]{1,30}\))(?:\n|\Z)"
+    r"|\u200e(?:<[^<>\n]{1,200}>|\w{1,20} omitted)\Z| <This message was edited>\Z"
+)
+"""What stands for a picture or a file, before its caption on Android and behind it on iOS. An export with media has
+other words there than one without."""
+_ENCRYPTION_NOTICE = re.compile(r"Messages (?:and calls|to this \w+)[^\n]{0,40} end-to-end encrypt")
 _MARK = "\u200e"
 
 
@@ -69,7 +75,9 @@ def read_whatsapp(source: Source, options: ReadOptions) -> Iterator[Record]:
             continue
         content = body[author.end() :].strip()
         # iOS begins with this mark what the program has written in somebody's name, such as "image omitted".
-        if (content.startswith(_MARK) and message.header["bracket"]) or _OMITTED_MEDIA.fullmatch(content):
+        is_generated = (content.startswith(_MARK) and message.header["bracket"]) or _ENCRYPTION_NOTICE.match(content)
+        content = _PLACEHOLDER.sub("", content).strip()
+        if is_generated or not content:
             yield Skipped("system messages and placeholders of media")
         elif not (moment := _read_time(message.header, order)):
             yield from create_time_error(message.header[0].strip("[]-: "), "").to_lines(location)

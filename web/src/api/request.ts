@@ -60,12 +60,19 @@ function send<Result, Variables>(
     ...extraHeaders,
     "content-type": "application/json",
     accept,
+    ...callerHeaders(tenant),
+  };
+  const body = JSON.stringify({ query: operation.text, operationName: operation.name, variables });
+  return fetchResponse(GRAPHQL_URL, { method: "POST", headers, body, signal });
+}
+
+/** Return the headers that say who sends a request, and for which tenant. */
+export function callerHeaders(tenant: string | undefined): Record<string, string> {
+  return {
     ...authorizationHeaders(),
     ...(tenant && { "x-memql-tenant": tenant }),
     ...(viewedPrincipal && { "x-memql-principal": encodeHeader(viewedPrincipal) }),
   };
-  const body = JSON.stringify({ query: operation.text, operationName: operation.name, variables });
-  return fetchResponse(GRAPHQL_URL, { method: "POST", headers, body, signal });
 }
 
 /** Returns a character for each byte of the text in UTF-8, since `fetch` sends a byte for each character. */

@@ -3,6 +3,7 @@ import { Suspense, useState } from "react";
 import { TenantContext } from "../api/tenant";
 import { Skeleton } from "../ui/States";
 import { Connection } from "./Connection";
+import { FileDrop } from "./FileDrop";
 import { Header } from "./Header";
 import { Navigation } from "./Navigation";
 import { Overlays, type Overlay } from "./Overlays";
@@ -39,6 +40,7 @@ export function Shell() {
           )}
         </main>
       </div>
+      <FileDrop />
       <Overlays open={overlay} onOpen={setOverlay} tenants={tenants} />
     </TenantContext>
   );

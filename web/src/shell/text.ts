@@ -1,5 +1,6 @@
 /** Texts of the frame around all pages. */
 export const text = {
+  dropFile: "Drop the file to see what it would import",
   product: "MemQL",
   skip: "Skip to content",
   pages: "Pages",

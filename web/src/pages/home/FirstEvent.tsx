@@ -1,7 +1,8 @@
+import { Link } from "@tanstack/react-router";
 import { useState } from "react";
 import { useTenant } from "../../api/tenant";
 import { LANGUAGES, firstEventProgram, type Language } from "../../domain/firstEvent";
-import { useSession } from "../../shell/session";
+import { useScope, useSession } from "../../shell/session";
 import { Button } from "../../ui/Button";
 import { Tabs } from "../../ui/Tabs";
 import styles from "./home.module.css";
@@ -11,6 +12,7 @@ import { text } from "./text";
 export function FirstEvent() {
   const tenant = useTenant() ?? "";
   const { authorization } = useSession();
+  const mayWrite = useScope("WRITE");
   const [language, setLanguage] = useState<Language>("curl");
   const command = readCommandName();
   const program = firstEventProgram(language, {
@@ -26,6 +28,11 @@ export function FirstEvent() {
       <Tabs label={text.languages} tabs={LANGUAGES} selected={language} onSelect={setLanguage}>
         <Program key={language} program={program} />
       </Tabs>
+      {mayWrite && (
+        <p>
+          <Link to="/import">{text.importFile}</Link>
+        </p>
+      )}
       <p>{text.example}</p>
       <Program program={text.exampleCommand(command)} />
     </div>

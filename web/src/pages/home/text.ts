@@ -30,6 +30,7 @@ export const text = {
   languages: "Languages",
   copy: "Copy",
   copied: "Copied",
+  importFile: "Or import chats, notes or tables that you have.",
   example: "Or look around in example data, the records of a small railway:",
   exampleCommand: (command: string) => `${command} serve --demo`,
 } as const;

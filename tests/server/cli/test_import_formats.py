@@ -1,0 +1,65 @@
+"""`memql import` with the files of other programs, on real stores. `tests/unit/server/importers` tests the readers."""
+
+import json
+
+from server.cli.options import ExitCode
+from tests.harness.import_samples import SAMPLES, TELEGRAM_CHAT, build, to_bytes
+from tests.server.cli.test_import import counts
+from tests.server.cli.test_import import memql as memql_fixture
+
+memql = memql_fixture
+
+
+def write(memql, name, content):
+    path = memql.folder / "files" / name
+    path.parent.mkdir(parents=True, exist_ok=True)
+    path.write_bytes(build(name, content))
+    return path
+
+
+def add_counts(rows):
+    return tuple(map(sum, zip(*map(counts, rows), strict=True)))
+
+
+def test_every_format_is_imported_once_and_can_be_erased(memql):
+    for index, (name, content) in enumerate(SAMPLES.items()):
+        write(memql, f"{index}/{name}", content)
+    arguments = (memql.folder / "files", "--time-zone", "Europe/Lisbon")
+    assert add_counts(memql.import_files(*arguments)) == (32, 0, 0)
+    assert add_counts(memql.import_files(*arguments)) == (0, 32, 0)
+    query = "MATCH (e:Event) WHERE e.author = 'Ben Okafor' RETURN e.valid_from AS time"
+    assert memql.run("query", query, "--format", "csv").stdout == "time\n2026-05-14T08:00:00Z\n"
+    assert memql.run("erase", "--import", *arguments, "--yes").exit_code == ExitCode.OK
+    assert json.loads(memql.run("query", "MATCH (e:Event) RETURN e", "--format", "json").stdout)["rows"] == []
+
+
+def test_later_export_with_an_edited_message_adds_only_the_new_one(memql):
+    """With --strict too, where the server refuses a whole batch."""
+    memql.import_files("-", stdin=to_bytes(TELEGRAM_CHAT))
+    *messages, last = TELEGRAM_CHAT["messages"]
+    path = write(
+        memql, "later.json", {**TELEGRAM_CHAT, "messages": [*messages, {**last, "text": "Sold."}, {**last, "id": 4}]}
+    )
+    result = memql.run("import", path, "--strict", "--no-wait", "--format", "json")
+    assert counts(json.loads(result.stdout)[0]) == (1, 2, 0)
+    assert "skipped system messages: 1; changes to messages that were imported before: 1" in result.stderr
+    assert counts(memql.import_files(path)[0]) == (0, 3, 0)
+
+
+def test_dry_run_asks_for_what_is_missing_and_then_shows_the_first_records(memql):
+    path = write(memql, "chat.txt", "04/05/26, 09:00 - Ben: \x1b[2J[bold]Tin?\n04/05/26, 09:01 - Ben left\n")
+    result = memql.run("import", path, "--dry-run")
+    assert result.exit_code == ExitCode.PARTLY
+    assert ["--date-order" in result.stderr, "--time-zone" in result.stderr] == [True, True]
+    result = memql.run("import", path, "--dry-run", "--date-order", "dmy", "--time-zone", "+02:00")
+    assert result.stdout.splitlines()[:2] == [
+        f"{path}: WhatsApp chat: 1 event in 1 stream", "  chat · 2026-05-04T09:00:00+02:00 · Ben · ␛[2J[bold]Tin?",
+    ]  # fmt: skip
+    assert (result.exit_code, result.stderr) == (ExitCode.OK, f"{path}: skipped system messages: 1\n")
+    assert not memql.data.exists()
+
+
+def test_wrong_option_is_a_usage_error(memql):
+    for option, value in (("--from", "word"), ("--encoding", "base64"), ("--date-order", "dym")):
+        result = memql.run("import", "-", option, value)
+        assert (result.exit_code, option in result.stderr) == (ExitCode.USAGE, True)
