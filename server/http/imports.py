@@ -47,6 +47,8 @@ from server.importers.times import parse_zone
 
 MAX_PROBLEMS = 50
 """Problems of one input that a response lists. All are counted."""
+QUOTA_ATTEMPTS = 5
+"""Attempts at an operation for which the caller's quota of the minute has too little left."""
 
 _OPTIONS = {
     "--time-zone": "timeZone", "--date-order": "dateOrder", "--encoding": "encoding", "--from": "from",
@@ -201,11 +203,12 @@ class _CallerClient:
     async def execute(self, document: str, /, **variables: Any) -> dict[str, Any] | Refusal:
         """Run an operation and return its data, or a refusal. Wait if the caller has used up the cost of a minute."""
         body = orjson.dumps({"query": document, "variables": variables, "extensions": {"atLeast": self._position}})
-        status, response = await self._post(body)
-        errors = response.get("errors")
-        if errors and status == 429 and (wait_ms := errors[0]["extensions"].get("retryAfterMs")):
-            await asyncio.sleep(wait_ms / 1_000)
-            return await self.execute(document, **variables)
+        for attempt in range(1, QUOTA_ATTEMPTS + 1):
+            status, response = await self._post(body)
+            errors = response.get("errors")
+            if status != 429 or attempt == QUOTA_ATTEMPTS:
+                break
+            await asyncio.sleep(response["errors"][0]["extensions"].get("retryAfterMs", 0) / 1_000)
         if errors and status not in (200, 413):  # such as a key that was revoked: every further line would fail too
             raise ImportAbortedError(replace(parse_errors(errors), reason=Reason.UNAVAILABLE))
         self._position = max(self._position, response.get("extensions", {}).get("position", 0))

@@ -37,7 +37,7 @@ class ArchiveReader:
         if options.is_upload:
             self._max_bytes, self._setting = options.import_limits.upload_bytes, "imports.upload_bytes"
         self._is_upload = options.is_upload
-        self._unpacked_bytes = 0
+        self._unpacked_bytes = self._head_bytes = 0
         self._depth = 0
 
     @contextmanager
@@ -54,6 +54,9 @@ class ArchiveReader:
             try:
                 with archive:
                     infos = sorted(archive.infolist(), key=lambda info: info.filename)
+                    # The beginning of every file is unpacked to recognize it, which many small files can multiply.
+                    self._head_bytes += sum(min(info.file_size, HEAD_BYTES) for info in infos)
+                    self._check_bytes(self._head_bytes)
                     yield [self._to_source(archive, info, source.name) for info in infos if not _is_folder(info)]
             finally:
                 self._depth -= 1
@@ -88,10 +91,13 @@ class ArchiveReader:
 
     def _count_bytes(self, info: ZipInfo) -> None:
         # The library never returns more bytes than the archive declares.
-        if self._unpacked_bytes + info.file_size > self._max_bytes:
+        self._check_bytes(self._unpacked_bytes + info.file_size)
+        self._unpacked_bytes += info.file_size
+
+    def _check_bytes(self, count: int) -> None:
+        if count > self._max_bytes:
             message = f"at most {self._max_bytes:,} bytes are unpacked from one .zip"
             raise RefusedInputError(create_limit_problem(message, self._setting, "unpack it yourself"))
-        self._unpacked_bytes += info.file_size
 
 
 @contextmanager

@@ -1,5 +1,6 @@
 """Make the events of a conversation, with keys that are the same in every export of it."""
 
+import unicodedata
 from collections import Counter
 from collections.abc import Mapping
 from hashlib import blake2b
@@ -64,7 +65,9 @@ class Conversation:
 
 
 def digest(*texts: str) -> str:
-    return blake2b("\0".join(texts).encode(), digest_size=12).hexdigest()
+    """Return a digest of texts that doesn't depend on their white space, or on how their accents are composed."""
+    words = unicodedata.normalize("NFC", " ".join("\0".join(texts).split()))
+    return blake2b(words.encode(), digest_size=12).hexdigest()
 
 
 def join_paragraphs(*texts: str) -> str:

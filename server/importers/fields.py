@@ -18,6 +18,8 @@ def get_text(data: Data, *names: str) -> str:
         value = data.get(name)
         if isinstance(value, dict | list | bool):
             raise create_type_error("text", name)
+        if isinstance(value, float) and value.is_integer():
+            return str(int(value))  # pandas writes 2.0 in a column with missing values.
         if value is not None and value != "":
             return str(value)
     return ""

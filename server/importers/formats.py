@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from datetime import UTC
 
 from engine.export.change_format import FORMAT
+from server.importers.jsonl import FIELD_ALIASES
 from server.importers.lines import EVENT_FIELDS, ITEM_TYPES, Record, RefusedInputError
 from server.importers.readers import claude, slack
 from server.importers.readers.chatgpt import read_chatgpt
@@ -82,6 +83,7 @@ _JSON = re.compile(r'\s*(?:\[\s*)?\{\s*["}]|\s*\[\s*\]\s*\Z')
 _OBJECT_LINE = re.compile(r'^\{\s*"', re.MULTILINE)
 _TOKEN = re.compile(r'"((?:[^"\\\n]++|\\.)*+)"?([ \t]*:)?|\n\{|[\[\]{}]')
 _BINARY = re.compile(r"[\x00-\x08\x0e-\x1a]")
+_JSONL_SUFFIXES = (".jsonl", ".ndjson")
 _NOTE_SUFFIXES = (".md", ".markdown", ".mdx", ".txt", ".text")
 _CLAUDE_CODE_TYPES = ("summary", "file-history-snapshot", "queue-operation")
 
@@ -94,19 +96,19 @@ def recognize_format(source: Source) -> str | None:
         return format_
     if re.fullmatch(CONVERSATIONS_FILE, source.path.name):
         return "chatgpt"  # Its reader says what is wrong with it.
-    if is_json or len(_BINARY.findall(head[:4_096])) > len(head[:4_096]) // 100:
+    if len(_BINARY.findall(head[:4_096])) > max(1, len(head[:4_096]) // 100):
+        return None
+    if suffix in (".md", ".markdown"):
+        return "notes"
+    if is_json:
         return None
     if is_subtitles(head):
         return "subtitles"
-    if suffix in (".md", ".markdown"):
-        return "notes"
     if is_whatsapp(head):
         return "whatsapp"
     if (header := find_header(head)) and (suffix in (".csv", ".tsv") or (len(header.columns) > 1 and not header.line)):
         return "csv"
-    if (line := _OBJECT_LINE.search(head)) and (
-        suffix in (".jsonl", ".ndjson") or head.count("\n", 0, line.start()) < 2
-    ):
+    if (line := _OBJECT_LINE.search(head)) and (suffix in _JSONL_SUFFIXES or head.count("\n", 0, line.start()) < 2):
         return _recognize_json(head[line.start() :])  # The first line is damaged.
     return "notes" if suffix in _NOTE_SUFFIXES or (not suffix and FRONT_MATTER.match(head)) else None
 
@@ -114,11 +116,10 @@ def recognize_format(source: Source) -> str | None:
 def assume_format(source: Source) -> str | None:
     """Return the format whose reader can best say what is wrong with a file that was not recognized."""
     suffix, head = source.path.suffix.lower(), source.head.lstrip()
-    if (
-        suffix in (".jsonl", ".ndjson")
-        or not head
-        or (re.match(r"\{[^\n]*\}[ \t]*(?:\n|\Z)", head) and suffix != ".json")
-    ):
+    names = {name for fields in _outline_objects(head) for name in fields} if _JSON.match(head) else set()
+    has_own_field = any(name in EVENT_FIELDS or name in ITEM_TYPES for name in names)
+    has_text = any(FIELD_ALIASES.get(name.lower(), name) == "content" for name in names)
+    if not head or has_text or (has_own_field and suffix != ".json") or (not names and suffix in _JSONL_SUFFIXES):
         return "events"
     return {".csv": "csv", ".tsv": "csv", ".srt": "subtitles", ".vtt": "subtitles"}.get(suffix)
 

@@ -32,6 +32,7 @@ KNOWN_FORMATS = "the known formats are " + ", ".join(f"{name} ({format_.title})"
 _UNKNOWN_FORMAT = Problem(
     "UNKNOWN_FORMAT", f"the format of this file is not known; {KNOWN_FORMATS}", "", "if it is one, name it with --from"
 )
+_NO_JSON = Problem("INVALID_JSON", "the file doesn't begin with [ or {", "", "remove what stands before the JSON")
 _TENANT_EXPORT = Problem(
     "TENANT_EXPORT", "this file of `memql export` makes a tenant of its own", "", "give it alone to `memql import`"
 )
@@ -98,6 +99,8 @@ def open_file(source: Source, options: ReadOptions) -> Iterator[InputFile]:
         yield InputFile(source.name, options, problems=[_TENANT_EXPORT])
     elif format_ := options.format or recognize_format(source) or assume_format(source):
         yield InputFile(source.name, options, format_, [source])
+    elif source.path.suffix.lower() == ".json" and not source.head.lstrip().startswith(("[", "{")):
+        yield InputFile(source.name, options, problems=[_NO_JSON])
     else:
         yield InputFile(source.name, options, problems=[_UNKNOWN_FORMAT])
 

@@ -21,7 +21,6 @@ CHUNK_BYTES = 262_144
 """Bytes of a list to read at first. Elements that need more are read in growing chunks."""
 
 _NO_OBJECT = Problem("NO_OBJECT", "an object is expected", "", 'such as {"content": "…"}')
-_DECODER = json.JSONDecoder(strict=False)
 _SEPARATOR = re.compile(r"[\s,]*")
 _INVALID_BYTE = re.compile("[\udc80-\udcff]")
 _ESCAPED_SURROGATE = re.compile(r"\\u[dD][89a-fA-F]")
@@ -101,6 +100,7 @@ def read_elements(file: BinaryIO, limits: ImportLimits, errors: str = "surrogate
     """Yield the elements of the JSON list in a file, holding no more of it in memory than the longest element needs. If
     the file has no list, yield its values. An element that is not UTF-8 is a problem, unless `errors` is "replace"."""
     file, decode = open_as_utf8(file), codecs.getincrementaldecoder("utf-8")(errors).decode
+    decoder = json.JSONDecoder(strict=False, parse_int=_parse_integer)
     text, offset, chunk_bytes, passed_lines = "", 0, CHUNK_BYTES, 0
     is_started = is_end = is_list = False
     while True:
@@ -116,7 +116,7 @@ def read_elements(file: BinaryIO, limits: ImportLimits, errors: str = "surrogate
                 )
             return
         try:
-            value, end = _DECODER.raw_decode(text, offset)
+            value, end = decoder.raw_decode(text, offset)
         except RecursionError:
             yield create_depth_problem(limits.depth)
             return
@@ -166,6 +166,11 @@ def _check_element(value: object, text: str, limits: ImportLimits) -> Element | 
     if _ESCAPED_SURROGATE.search(text):  # A text may have been cut in the middle of an emoji, which UTF-8 can't encode.
         value = json.loads(json.dumps(value, ensure_ascii=False).encode("utf-8", "replace"))
     return Element(value, len(text))
+
+
+def _parse_integer(digits: str) -> int | float:
+    """Return an integer beyond 64 bits as a float, as the parser of lines does. No request could contain it."""
+    return int(digits) if len(digits) <= 20 and -(2**63) <= int(digits) < 2**64 else float(digits)
 
 
 def _exceeds_depth(value: object, max_depth: int) -> bool:

@@ -46,10 +46,6 @@ def read_jsonl(file: BinaryIO, name: str, stream: str) -> Iterator[Line]:
 def read_line(line: ObjectLine, stream: str, key_counts: Counter[bytes]) -> Line:
     """Convert an object to a line. `key_counts` has the events of its file so far, to tell identical ones apart."""
     location, data = line.location, line.data
-    try:
-        orjson.dumps(data)
-    except orjson.JSONEncodeError:  # Lists are read by a parser that accepts such numbers.
-        return RefusedLine(location, Problem("INVALID_VALUE", "a number has more than 64 bits", "", "write it as text"))
     if type_ := next((name for name in ITEM_TYPES if name in data), None):
         return read_item(type_, data, location)
     if problem := _check_fields(data, EVENT_FIELDS):

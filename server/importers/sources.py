@@ -100,6 +100,10 @@ class Source:
         if max(len(data), self.size or 0) > max_bytes:
             message = f"the file has more than {max_bytes:,} bytes"
             raise RefusedInputError(create_limit_problem(message, "imports.document_bytes", "split it"))
+        max_lines = options.import_limits.upload_lines
+        if options.is_upload and max(data.count(b"\n"), data.count(b"\r")) > max_lines:
+            message = f"the file has more than {max_lines:,} lines"
+            raise RefusedInputError(create_limit_problem(message, "imports.upload_lines", "use `memql import`"))
         try:
             return decode_text(data), []
         except UnicodeDecodeError as error:
@@ -111,7 +115,7 @@ class Source:
             text.encode()  # Some codecs let halves of characters pass.
         except UnicodeError as error:
             raise _create_encoding_error(error) from None
-        notice = Notice("it is not UTF-8 and was read as Windows-1252; if letters are wrong, name its --encoding")
+        notice = Notice("it is not UTF-8 and was read as Windows-1252; if letters are wrong, save it as UTF-8")
         return text, [] if options.encoding else [notice]
 
     def locate(self, line: int = 0, part: str = "") -> Location:

@@ -5,7 +5,6 @@ import re
 from collections.abc import Collection, Iterable, Mapping
 from contextlib import suppress
 from datetime import UTC, date, datetime, timedelta, tzinfo
-from typing import cast
 from zoneinfo import ZoneInfo
 
 from dateutil import parser
@@ -159,7 +158,8 @@ def _find_date_order(dates: Mapping[str, int], requested: DateOrder | None) -> t
     day_first = next((text for text, (dmy, mdy) in readings.items() if dmy and not mdy), "")
     month_first = next((text for text, (dmy, mdy) in readings.items() if mdy and not dmy), "")
     ambiguous = next((text for text, (dmy, mdy) in readings.items() if dmy and mdy and dmy != mdy), "")
-    evidence, order = day_first or month_first, cast("DateOrder", "mdy" if month_first else "dmy")
+    evidence = day_first or month_first
+    order: DateOrder = "mdy" if month_first else "dmy"
     hint = "say which comes first: --date-order dmy for the day, mdy for the month, ymd for the year"
     if requested:
         if requested in (order, "ymd") or bool(day_first) == bool(month_first):

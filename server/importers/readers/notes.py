@@ -10,12 +10,13 @@ from typing import Any
 from markdown_it import MarkdownIt
 
 from server.importers.conversations import Conversation
-from server.importers.lines import Record, RefusedInputError, Skipped
+from server.importers.lines import Record, RefusedInputError, Skipped, create_limit_problem
 from server.importers.readers.front_matter import FRONT_MATTER, parse_front_matter
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import choose_date_order, format_written_time, parse_written_time
 
-_PARSER = MarkdownIt("commonmark").disable(["inline", "text_join", "reference"])
+_PARSER = MarkdownIt("commonmark").disable(["inline", "text_join", "reference", "list", "blockquote", "code"])
+"""Finds the outermost blocks only. Lists and quotes count as paragraphs, so a line takes few tokens, however nested."""
 _WIKI_LINK = re.compile(r"(?<!!)\[\[(?:[^\[\]|\n]*\|)?([^\[\]|\n]+)\]\]")
 _DAY_IN_NAME = re.compile(r"\d{4}-\d\d-\d\d")
 _TIME_PROPERTIES = ("date", "created", "created_at")
@@ -26,6 +27,9 @@ def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
     Front matter that can't be read is reported, and the note is read without it."""
     text, notices = source.read_text(options)
     yield from notices
+    if text.count("\n") > (max_lines := options.import_limits.note_lines):
+        message = f"the note has more than {max_lines:,} lines"
+        raise RefusedInputError(create_limit_problem(message, "imports.note_lines", "split it"))
     properties: dict[str, Any] = {}
     if match := FRONT_MATTER.match(text):
         parsed: dict[str, Any] | None = {}
@@ -65,7 +69,7 @@ def _split_paragraphs(text: str) -> Iterator[tuple[int, str, str]]:
             continue
         block = "\n".join(lines[slice(*token.map)]).strip("\n")
         start = start if parts else token.map[0] + 1
-        parts.append(block if token.type in ("fence", "code_block") else _remove_links(block))
+        parts.append(block if token.type == "fence" else _remove_links(block))
         if token.type == "heading_open":
             section = _remove_links(tokens[index + 1].content)[:200]
         elif not block.rstrip().endswith(":"):

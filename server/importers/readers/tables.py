@@ -162,7 +162,9 @@ def _to_event(row: Sequence[str], header: Header, order: DateOrder) -> dict[str,
 
 
 def _parse_metadata(cell: str) -> dict[str, Any]:
-    with suppress(orjson.JSONDecodeError):
-        if isinstance(value := orjson.loads(cell), dict):
+    with suppress(orjson.JSONDecodeError, orjson.JSONEncodeError):
+        value = orjson.loads(cell)
+        orjson.dumps([[[[[[value]]]]]])  # as deep as in a request
+        if isinstance(value, dict):
             return value
     return {"metadata": cell}

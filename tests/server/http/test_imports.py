@@ -56,7 +56,8 @@ async def test_import_has_the_permissions_and_limits_of_any_request(open_server)
 
         foreign_line = b'{"memory": {"text": "Tin", "owner": "ada"}}'
         assert (await upload(caller, "a.jsonl", member, foreign_line)).json()["inputs"][0]["refused"] == 1
-        assert (await upload(caller, "mem0.json", member)).json()["inputs"][0]["recorded"] == 1
+        session = {"authorization": (await caller.http.post("/session", headers=member)).json()["authorization"]}
+        assert (await upload(caller, "mem0.json", session)).json()["inputs"][0]["recorded"] == 1
         query = {"query": "{ events { totalCount } memories { nodes { owner } } }"}
         data = (await caller.http.post("/graphql", json=query, headers=member)).json()["data"]
         assert data == {"events": {"totalCount": 0}, "memories": {"nodes": [{"owner": "ben"}]}}

@@ -56,12 +56,32 @@ def test_folder_may_have_every_format(tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("name", "content"), [("a.py", "# tin\nprint(1)\n"), ("a.json", {"name": "x"}), ("a.txt", b"\x89PNG\0\0\0\r\0\0")]
+    ("name", "content"),
+    [
+        ("a.py", "# tin\nprint(1)\n"),
+        ("a.json", {"name": "x"}),
+        ("a.jsonl", ({"id": 1}, {"id": 2})),
+        ("a.txt", b"\x89PNG\0\0\0\r\0\0"),
+    ],
 )
 def test_unknown_format_gets_one_message_with_the_known_ones(name, content):
     (line,) = read(name, content)[1]
     assert line.problem.code == "UNKNOWN_FORMAT"
     assert all(format_ in line.problem.message for format_ in FORMATS)
+
+
+@pytest.mark.parametrize(
+    ("name", "content", "hint"),
+    [("a.json", [{"text": "Tin."}], "did you mean `content`?"), ("a.json", "// events\n[\n]", "before the JSON")],
+)
+def test_nearly_known_format_gets_its_cause(name, content, hint):
+    (line,) = read(name, content)[1]
+    assert hint in line.problem.hint
+
+
+def test_integer_beyond_64_bits_is_the_same_in_json_and_jsonl():
+    event = {"content": "Tin.", "metadata": {"a": 10**30, "b": 2**62}}
+    assert read("a.json", [event])[1][0].event == read("a.jsonl", (event,))[1][0].event
 
 
 def test_format_can_be_named():
@@ -83,6 +103,11 @@ DEEP = "[" * 100_000 + "]" * 100_000
         ("a.jsonl", f'{{"content": "a", "metadata": {"[" * 300}{"]" * 300}}}', {}, "imports.depth"),
         ("a.csv", SAMPLES["table.csv"], SMALL_DOCUMENTS, "imports.document_bytes"),
         ("a.json", SAMPLES["result.json"], SMALL_DOCUMENTS, "imports.document_bytes"),
+        ("a.md", "a\n" * 3, {"import_limits": ImportLimits(note_lines=2)}, "imports.note_lines"),
+        ("a.csv", SAMPLES["table.csv"], {"is_upload": True, "import_limits": ImportLimits(upload_lines=2)},
+         "imports.upload_lines"),
+        ("a.zip", {f"{n}.png": b"\0" * 100 for n in range(9)}, {"limits": Limits(import_zip_bytes=500)},
+         "limits.import_zip_bytes"),
         ("a.zip", VAULT, {"import_limits": ImportLimits(files=2)}, "imports.files"),
         ("a.zip", {"a.md": "a" * 10**6}, {"limits": Limits(import_zip_bytes=10**5)}, "limits.import_zip_bytes"),
         ("a.zip", {"a.md": "a" * 10**6}, {"is_upload": True, "import_limits": ImportLimits(upload_bytes=10**5)},

@@ -50,7 +50,10 @@ export function InputReport({ input }: { input: Input }) {
         <ul className={styles.problems} aria-label={text.refused(input.refused)}>
           {input.problems.map(({ location, place, message, hint, option }, index) => (
             <li key={index}>
-              <code>{place ? `${location}: ${place}` : location}</code> <CodeText>{message}</CodeText>
+              {(place || location !== input.name) && (
+                <code>{place ? `${location}: ${place}` : location}: </code>
+              )}
+              <CodeText>{message}</CodeText>
               {/* The hint would name an option of the command line; here a field asks for it. */}
               {hint && !option && <CodeText>{` (${hint})`}</CodeText>}
             </li>

@@ -10,8 +10,7 @@ export const text = {
     "memory server. Pack a folder into a .zip.",
   oneFile: "The console takes one file at a time. Pack a folder, or several files, into a .zip.",
   notAllowed: "You may not write to this tenant.",
-  tooLarge: "This file is too large for the console.",
-  useCommand: "`memql import` takes files of any size.",
+  tooLarge: "This file is too large for the console. Import it with the command `memql import`.",
 
   questions: "The file doesn't say everything",
   options: {

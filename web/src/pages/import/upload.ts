@@ -52,7 +52,7 @@ export async function uploadFile(
   if (body.inputs) return body.inputs;
   const error = body.errors?.[0];
   if (response.status === 413) {
-    const problem = { code: "LIMIT_EXCEEDED", message: error?.message ?? "", hint: text.useCommand };
+    const problem = { code: "LIMIT_EXCEEDED", message: error?.message ?? text.tooLarge };
     throw new ApiError(text.tooLarge, problem.code, [problem]);
   }
   throw new ApiError(error?.message ?? response.statusText, error?.extensions.code ?? "ERROR");
