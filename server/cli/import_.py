@@ -88,7 +88,8 @@ def import_files(
 
       {"stream": "tea", "content": "I only drink green tea.",
        "author": "Ada", "role": "user", "occurredAt": "2026-03-14T09:26:53Z",
-       "externalKey": "m1", "replyTo": "m0", "importance": 0.8, "metadata": {}}
+       "externalKey": "m1", "replyTo": "m0", "importance": 0.8, "metadata": {},
+       "validTo": "2027-01-01T00:00:00Z", "payload": "any text", "consolidate": true}
 
     or an entity, so that texts that mention it are linked to it, or a memory of another system, a goal or a task:
 

@@ -40,9 +40,10 @@ class Conversation:
         time: str | None = None,
         reply_to: str = "",
         metadata: Mapping[str, Any] | None = None,
+        consolidate: bool = True,
     ) -> EventLine | Skipped:
         """Return the event of a message. Without an `id_`, its key is made from its content, its author and role,
-        and `identity`."""
+        and `identity`. Without `consolidate`, it becomes no memory."""
         if not (content := content.strip()):
             return Skipped("messages without text")
         author = clean_name(author)
@@ -54,6 +55,7 @@ class Conversation:
         metadata = {name: value for name, value in (metadata or {}).items() if value is not None and value != ""}
         fields = {"author": author, "role": role, "occurredAt": time, "replyTo": reply_to, "metadata": metadata}
         event = {"content": content, "externalKey": key} | {name: value for name, value in fields.items() if value}
+        event |= {} if consolidate else {"consolidate": False}
         size = len(content.encode()) + len(str(metadata)) + _EVENT_BYTES
         return EventLine(location, self.key, event, size, self.title, is_editable=bool(id_))
 

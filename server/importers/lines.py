@@ -25,6 +25,9 @@ EVENT_FIELDS: Mapping[str, str] = {
     "importance": "importance",
     "metadata": "metadata",
     "replyTo": "reply_to",
+    "validTo": "valid_to",
+    "payload": "payload",
+    "consolidate": "consolidate",
 }
 """The fields that a line may have for an event, and their names in the engine."""
 TIME_FIELDS = ("occurredAt", "validFrom", "validTo", "dueAt", "remindAt")
@@ -181,9 +184,11 @@ def check_line(line: Line, limits: Limits) -> Line:
     checks = Validator(Catalog(), limits)
     match command:
         case RecordEvents(events=[event_input]):
-            checks.check_name(command.stream.key, "stream")
-            checks.check_text(event_input.content, "content")
-            for name in ("role", "author", "external_key"):
+            checks.check_key(command.stream.key, "stream")
+            checks.check_key(event_input.external_key, "external_key")
+            if event_input.content or event_input.payload is None:
+                checks.check_text(event_input.content, "content")
+            for name in ("role", "author"):
                 checks.check_name(getattr(event_input, name), name)
             checks.check_fraction(event_input.importance, "importance")
         case Remember():

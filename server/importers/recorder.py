@@ -49,6 +49,11 @@ CORRECT_MUTATION = f"""
     }}
 """
 POSITION_QUERY = "{ position }"
+STREAM_QUERY = """
+    query ($id: ID, $key: String, $owner: String, $domain: Domain) {
+        stream(id: $id, key: $key, owner: $owner, domain: $domain) { retiredAt }
+    }
+"""
 CONSOLIDATION_QUERY = """
     query ($position: Position!) {
         search(input: {text: "everything", atLeast: $position, waitForMemories: true}, first: 1) { position }
@@ -61,6 +66,9 @@ EDITED_MESSAGES = "changes to messages that were imported before"
 """How to name `ImportCounts.edited_lines` among what was skipped."""
 
 _KEY_TAKEN = "EXTERNAL_KEY_TAKEN"
+_FORGOTTEN_STREAM = Problem(
+    "RETIRED", "this stream was forgotten", "stream", "undo the forgetting, or import into another stream"
+)
 _INDEX = re.compile(r"events\[(\d+)\]")
 
 
@@ -109,6 +117,7 @@ class LineRecorder:
     _max_events: int = BATCH_EVENTS
     _principal: str = ""
     _named_streams: set[str] = field(default_factory=set)
+    _forgotten_streams: dict[str, bool] = field(default_factory=dict)
 
     async def record_lines(self, lines: Iterable[Line], on_progress: Callable[[ImportCounts], None]) -> ImportCounts:
         """Record all lines, batch by batch."""
@@ -142,6 +151,10 @@ class LineRecorder:
 
         async def send(stream: str, lines: list[EventLine]) -> None:
             async with semaphore:
+                if await self._is_forgotten(stream):
+                    for line in lines:
+                        self._report_refused(RefusedLine(line.location, _FORGOTTEN_STREAM))
+                    return
                 if lines[0].stream_name and stream not in self._named_streams:
                     await self._create_stream(lines[0])
                 await self._record_events(stream, lines)
@@ -158,6 +171,14 @@ class LineRecorder:
         await self._record_items([line for line in items if line.type != "entity"])
 
     # Events
+
+    async def _is_forgotten(self, stream: str) -> bool:
+        """Return whether a key names a forgotten stream. Recording would start a new one, with the forgotten events."""
+        if stream not in self._forgotten_streams:
+            response = await self.client.execute(STREAM_QUERY, **self._refer_to_stream(stream))
+            node = response["stream"] if isinstance(response, dict) else None
+            self._forgotten_streams[stream] = bool(node and node["retiredAt"])
+        return self._forgotten_streams[stream]
 
     async def _record_events(self, stream: str, lines: Sequence[EventLine]) -> None:
         """Record the lines of one stream. Lines with an error are skipped; with `strict`, none of their batch is

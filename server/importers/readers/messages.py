@@ -49,7 +49,8 @@ def read_messages(source: Source, options: ReadOptions) -> Iterator[Record]:
                 yield Skipped("messages without text")
                 return
             others = {name: value for name, value in line.data.items() if name not in MESSAGE_FIELDS}
-            line = replace(line, data=others | {name: value for name, value in fields.items() if value})
+            given = {name: value for name, value in fields.items() if value and name != "consolidate"}
+            line = replace(line, data=others | given | ({} if fields["consolidate"] else {"consolidate": False}))
         yield read_line(line, options.stream or source.stem, key_counts)
 
     return source.convert_objects(options, convert)
@@ -75,7 +76,7 @@ def _read_conversation(
         yield conversation.create_event(location, **fields, time=time)
 
     if system := get_text(line.data, "system"):
-        yield conversation.create_event(line.location, system, role="system")
+        yield conversation.create_event(line.location, system, role="system", consolidate=False)
     if not messages:
         yield Skipped("conversations without messages")
     if line.data.keys() & {"chosen", "rejected"}:
@@ -110,4 +111,5 @@ def _read_message(message: Data) -> tuple[dict[str, Any], list[Skipped]]:
         "role": role,
         "author": get_text(message, "author", "name") or ("" if speaker.lower() in _SHAREGPT_ROLES else speaker),
         "metadata": {**metadata, "toolCallId": call_id} if call_id else metadata,
+        "consolidate": bool(text) and role not in ("tool", "function", "system", "developer"),
     }, skipped

@@ -33,6 +33,19 @@ def test_every_format_is_imported_once_and_can_be_erased(memql):
     assert json.loads(memql.run("query", "MATCH (e:Event) RETURN e", "--format", "json").stdout)["rows"] == []
 
 
+def test_only_what_was_said_becomes_a_memory(memql):
+    """In a file of single messages, and in one of conversations."""
+    messages = [
+        {"role": "user", "content": [{"type": "text", "text": "What does tin cost?"}]},
+        {"role": "assistant", "content": None, "tool_calls": [{"function": {"name": "price", "arguments": "{}"}}]},
+        {"role": "tool", "tool_call_id": "c1", "content": "Tin costs 14 euros a sheet."},
+    ]
+    paths = memql.write_file("single.jsonl", *messages), memql.write_file("whole.jsonl", {"messages": messages})
+    assert memql.run("import", *paths, "--wait").exit_code == ExitCode.OK
+    texts = memql.run("query", "MATCH (m:Memory) RETURN m.text AS text", "--format", "csv").stdout.splitlines()
+    assert texts == ["text", "What does tin cost?", "What does tin cost?"]
+
+
 def test_later_export_with_an_edited_message_adds_only_the_new_one(memql):
     """With --strict too, where the server refuses a whole batch."""
     memql.import_files("-", stdin=to_bytes(TELEGRAM_CHAT))

@@ -87,6 +87,27 @@ def test_corrected_or_forgotten_item_stays_known(memql):
     assert counts(memql.import_files(path)[0]) == (0, 2, 0)
 
 
+def test_forgotten_stream_and_memory_do_not_come_back(memql):
+    """Their keys are free again for other writes."""
+    path = memql.write_file("chat.jsonl", {"stream": "s", "content": "The code is 4711."}, {"memory": {"text": "tea"}})
+    memql.import_files(path)
+    query(memql, "MATCH (s:Stream) FORGET s")
+    query(memql, "MATCH (m:Memory) FORGET m")
+    result = memql.run("import", path, "--format", "json")
+    assert (result.exit_code, "stream: RETIRED: this stream was forgotten" in result.stderr) == (ExitCode.PARTLY, True)
+    assert query(memql, "MATCH (n) WHERE n:Event OR n:Memory RETURN n") == []
+
+
+def test_lines_can_be_part_of_a_transcript_only(memql):
+    lines = [
+        {"content": "", "payload": "{}"},
+        {"content": "ok", "consolidate": False, "validTo": "2999-01-01T00:00:00Z"},
+    ]
+    assert memql.run("import", memql.write_file("calls.jsonl", *lines), "--wait").exit_code == ExitCode.OK
+    assert len(query(memql, "MATCH (e:Event) WHERE e.payload = '{}' OR e.valid_to IS NOT NULL RETURN e")) == 2
+    assert query(memql, "MATCH (m:Memory) RETURN m") == []
+
+
 def test_given_key_of_another_item_is_reported(memql):
     """So is an item that exists in another domain than the one that is asked for."""
     path = memql.write_file("tasks.jsonl", *({"task": {**line["task"], "externalKey": "t1"}} for line in (KIM, LOU)))
