@@ -19,7 +19,7 @@ Messages: TypeAlias = str | Mapping[str, Any] | Iterable[Any] | object
 
 _ROLES = {
     "human": "user", "ai": "assistant", "model": "assistant", "function": "tool", "developer": "system",
-    "AIMessageChunk": "assistant", "HumanMessageChunk": "user",
+    "AIMessageChunk": "assistant", "HumanMessageChunk": "user", "SystemMessageChunk": "system",
 }  # fmt: skip
 _TEXT_PARTS = (None, "text", "input_text", "output_text", "refusal")
 _CALL_IDS = ("id", "call_id", "tool_call_id", "tool_use_id")
@@ -75,6 +75,11 @@ def to_payload(value: object) -> str:
     return json.dumps(value, separators=(",", ":"), default=_to_plain)
 
 
+def to_printable(text: str) -> str:
+    """Return a text without the characters that the server refuses."""
+    return _UNPRINTABLE.sub("", text)
+
+
 def _is_pair(value: object) -> bool:
     """Return whether this is LangChain's short form of a message, such as `("human", "Hello")`."""
     roles = ("user", "assistant", "tool", "system", *_ROLES)
@@ -116,7 +121,7 @@ def _read_message(original: Mapping[str, Any], index: int) -> Message:
     parts: list[Any] = content if isinstance(content, list) else [content]
     role = _read_role(fields, parts, index)
     results = [part.get("content") for part in parts if _is_tool_result(part)] if role == "tool" else []
-    text = _UNPRINTABLE.sub("", _read_text([*parts, *results, fields.get("refusal")]))
+    text = to_printable(_read_text([*parts, *results, fields.get("refusal")]))
     calls = [*(fields.get("tool_calls") or ()), *parts, {**fields, "id": None}]
     call_ids = {str(call[name]) for call in calls if isinstance(call, dict) for name in _CALL_IDS if call.get(name)}
     author = None if role == "tool" else fields.get("author") or fields.get("name")
@@ -141,11 +146,17 @@ def _read_role(fields: Mapping[str, Any], parts: Sequence[Any], index: int) -> s
     if isinstance(kind, str):
         # Any other type is an item of OpenAI's Responses API, such as `function_call` or `reasoning`.
         return _ROLES.get(kind, kind) if kind in (*_ROLES, "system") else "tool"
+    if "parts" in fields:  # Gemini's default.
+        return "user"
+    if fields.get("id") and fields.keys() <= {"id", "type"}:  # That API's reference to an item needs no type.
+        return "tool"
     raise ValueError(f"messages[{index}] has no `role`; add one, such as `user` or `assistant`")
 
 
 def _is_tool_result(part: Any) -> bool:
-    return isinstance(part, dict) and (part.get("type") == "tool_result" or bool(part.get("function_response")))
+    if not isinstance(part, dict):
+        return False
+    return part.get("type") == "tool_result" or bool(part.get("function_response") or part.get("functionResponse"))
 
 
 def _read_text(part: Any) -> str:

@@ -33,6 +33,7 @@ class Turn:
         ({"role": "assistant", "content": None, "refusal": "I can't."}, "assistant", "I can't.", True),
         ({"role": "tool", "tool_call_id": "call_1", "content": "\x1b[31mfailed\x00"}, "tool", "failed", False),
         ({"type": "function_call", "call_id": "c", "name": "weather", "arguments": "{}"}, "tool", "", False),
+        ({"id": "msg_1"}, "tool", "", False),
         ({"type": "function_call_output", "call_id": "c", "output": "rain"}, "tool", "rain", False),
         ({"role": "assistant", "content": [{"type": "output_text", "text": "Rain."}]}, "assistant", "Rain.", True),
         (
