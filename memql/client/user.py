@@ -106,7 +106,7 @@ class AsyncUser(AsyncQueries):
 
     async def forget(self, id: str | None = None, *, key: str | None = None, reason: str | None = None) -> None:
         """Forget an item, or the memory with a key. No read finds it any more; it stays in the history, and can be
-        undone. Raise `NotFoundError` if there is none."""
+        undone. Raise `NotFoundError` if there is none, and `ConflictError` if it is forgotten already."""
         fields = to_reference(id, key) | without_none(reason=reason)
         await self._connection.execute(operations.FORGET, {"input": fields})
 
@@ -182,9 +182,10 @@ class AsyncUser(AsyncQueries):
         return [self.conversation(stream.key or stream.text) for stream in streams]
 
     async def get(self, id: str | None = None, *, key: str | None = None) -> Item | None:
-        """Return the current version of an item, or of the memory with a key; None if there is none."""
+        """Return the current version of an item, or of the memory with a key; None if there is none, or it was
+        forgotten."""
         node = (await self._connection.execute(operations.ITEM, to_reference(id, key)))["result"]
-        return Item.parse(node) if node else None
+        return Item.parse(node) if node and not node["retiredAt"] else None
 
     async def history(self, id: str) -> list[Item]:
         """Return all versions of an item, the oldest first, with who wrote each and why; none if there is no item."""

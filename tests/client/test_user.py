@@ -121,6 +121,7 @@ def test_the_same_key_replaces_a_memory(ann):
     assert history[1:] == [("Prefers aisle seats", "ann", None), ("Prefers the last row", "ann", "she said so")]
     ann.forget(key="seat")
     assert (ann.get(key="seat"), ann.memories(), len(ann.history(first.id))) == (None, [], 3)
+    assert ann.get(first.id) is None
     assert ann.remember("Takes the train", key="seat").id != first.id
 
 
