@@ -31,6 +31,9 @@ if "TMPDIR" not in os.environ and os.access(MEMORY, os.W_OK) and shutil.disk_usa
     os.environ["TMPDIR"] = tempfile.tempdir = MEMORY
 
 
+collect_ignore = ["adapters"]
+"""Their frameworks are not installed here: `./run test-adapters` runs them in environments of their own."""
+
 SLOW_FOLDERS = ("tests/console/", "tests/system/")
 """Their tests use a browser, npm, the documents or real processes. Elsewhere, slow tests have the marker `slow`."""
 LONGEST_FIRST = ("tests/system/", "tests/cluster/", "tests/console/", "tests/laws/", "tests/server/")

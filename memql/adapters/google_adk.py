@@ -1,0 +1,152 @@
+"""A memory service for Google's Agent Development Kit.
+
+>>> async def remember(callback_context):
+...     await callback_context.add_session_to_memory()
+>>> agent = Agent(name="cook", model=model, tools=[preload_memory], after_agent_callback=remember)
+>>> runner = Runner(app_name="kitchen", agent=agent, session_service=sessions, memory_service=MemQLMemoryService(db))
+"""
+
+from __future__ import annotations
+
+import asyncio
+import json
+from collections.abc import Callable, Mapping, Sequence
+from datetime import UTC, datetime
+from typing import Any
+
+from google.adk.events import Event
+from google.adk.memory.base_memory_service import BaseMemoryService, SearchMemoryResponse
+from google.adk.memory.memory_entry import MemoryEntry
+from google.adk.sessions import Session
+from google.genai.types import Content, Part
+
+from memql.client import Database, Hit, User
+from memql.client.messages import to_printable
+from memql.client.user_sync import DEFAULT_CONVERSATION
+
+from .prompts import escape_tag, to_question
+
+
+class MemQLMemoryService(BaseMemoryService):
+    """Records the texts of sessions for their users, with the metadata `app`, and searches within one app and user.
+
+    `get_name` returns the name for a user's ID, by which facts call them. A search returns at most `limit` hits; with
+    `profile`, the user's profile comes first. That has facts from all of their apps.
+    """
+
+    def __init__(
+        self,
+        db: Database,
+        *,
+        get_name: Callable[[str], str | None] | None = None,
+        limit: int = 10,
+        profile: bool = False,
+    ) -> None:
+        self._db, self._get_name, self._limit, self._has_profile = db, get_name, limit, profile
+
+    async def add_session_to_memory(self, session: Session) -> None:
+        await self.add_events_to_memory(
+            app_name=session.app_name, user_id=session.user_id, events=session.events, session_id=session.id
+        )
+
+    async def add_events_to_memory(
+        self,
+        *,
+        app_name: str,
+        user_id: str,
+        events: Sequence[Event],
+        session_id: str | None = None,
+        custom_metadata: Mapping[str, object] | None = None,
+    ) -> None:
+        conversation = f"{app_name}/{session_id or DEFAULT_CONVERSATION}"
+        metadata = {**(custom_metadata or {}), "app": app_name}
+        await asyncio.to_thread(_record, self._select_user(user_id), conversation, list(events), metadata)
+
+    async def add_memory(
+        self,
+        *,
+        app_name: str,
+        user_id: str,
+        memories: Sequence[MemoryEntry],
+        custom_metadata: Mapping[str, object] | None = None,
+    ) -> None:
+        """Store the texts as they are. An entry replaces an earlier one with the same `id`."""
+        user = self._select_user(user_id)
+        for entry in memories:
+            key = f"adk:{json.dumps([app_name, entry.id])}" if entry.id else None
+            metadata = {**(custom_metadata or {}), **entry.custom_metadata, "app": app_name}
+            await asyncio.to_thread(user.remember, _read_text(entry.content), key=key, metadata=metadata)
+
+    async def search_memory(self, *, app_name: str, user_id: str, query: str) -> SearchMemoryResponse:
+        user, entries = self._select_user(user_id), []
+        if self._has_profile and (profile := await asyncio.to_thread(user.profile)):
+            entries.append(MemoryEntry(content=_to_content(str(profile), "user")))
+        if question := to_question(query):
+            where = {"metadata.app": app_name}
+            hits = await asyncio.to_thread(user.search, question, where=where, limit=self._limit, kinds=["Memory"])
+            entries += map(_to_entry, hits)
+        return SearchMemoryResponse(memories=entries)
+
+    async def delete_memory(self, *, app_name: str, user_id: str, memory_id: str | None = None) -> None:
+        """Forget an entry that a search has returned, with its message and the facts that only this told."""
+        if memory_id:
+            await asyncio.to_thread(_forget, self._select_user(user_id), app_name, memory_id)
+
+    def _select_user(self, user_id: str) -> User:
+        return self._db.user(user_id, self._get_name(user_id) if self._get_name else None)
+
+
+def _record(user: User, conversation: str, events: Sequence[Event], metadata: Mapping[str, object]) -> None:
+    rewound = _find_rewound(events)
+    if rewound:
+        for recorded in user.conversation(conversation).events():
+            if recorded.message.get("id") in rewound:
+                user.forget(recorded.id, reason="the session was rewound")
+    messages = [_to_message(event) for event in events if not event.partial and event.id not in rewound]
+    user.add([message for message in messages if message["content"]], conversation=conversation, metadata=metadata)
+
+
+def _find_rewound(events: Sequence[Event]) -> set[str]:
+    """Return the IDs of the events that `Runner.rewind_async` has taken back."""
+    invocations = [event.invocation_id for event in events]
+    rewound: set[str] = set()
+    for end, event in reversed(list(enumerate(events))):
+        target = event.actions.rewind_before_invocation_id
+        if target and target in invocations and event.id not in rewound:
+            rewound.update(each.id for each in events[invocations.index(target) : end])
+    return rewound
+
+
+def _forget(user: User, app_name: str, memory_id: str) -> None:
+    memory = user.get(memory_id)
+    if memory and memory.metadata.get("app") == app_name:
+        for item in memory.sources or (memory,):
+            user.forget(item.id)
+
+
+def _to_message(event: Event) -> dict[str, Any]:
+    speaker = {"role": "user"} if event.author == "user" else {"role": "assistant", "author": event.author}
+    time = datetime.fromtimestamp(event.timestamp, UTC)
+    return {**speaker, "content": _read_text(event.content), "id": event.id, "time": time}
+
+
+def _read_text(content: Content | None) -> str:
+    """Return the words without tool calls and their results: that of `load_memory` has memories in it."""
+    parts = content.parts or () if content else ()
+    return to_printable("\n".join(part.text for part in parts if part.text and not part.thought))
+
+
+def _to_entry(hit: Hit) -> MemoryEntry:
+    memory = hit.item
+    return MemoryEntry(
+        id=hit.id,
+        content=_to_content(hit.text, "model" if memory.role == "assistant" else "user"),
+        author=memory.author or memory.role,
+        timestamp=memory.valid_from.isoformat(),
+        custom_metadata=dict(memory.metadata),
+    )
+
+
+def _to_content(text: str, role: str) -> Content:
+    # `preload_memory` quotes the entries in this tag.
+    return Content(role=role, parts=[Part(text=escape_tag(text, "PAST_CONVERSATIONS"))])

@@ -1,0 +1,87 @@
+"""Middleware that gives a LangChain agent a memory across threads. `memql.adapters.langgraph` has the store.
+
+>>> memory = MemQLMiddleware(lambda runtime: db.user(runtime.context["user_id"]))
+>>> agent = create_agent(model, middleware=[memory])
+>>> agent.invoke({"messages": "I live in Porto."}, {"configurable": {"thread_id": "c1"}}, context={"user_id": "ann"})
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Mapping, Sequence
+from typing import Any, Unpack
+
+from langchain.agents.middleware import AgentMiddleware, AgentState, ModelRequest, ModelResponse
+from langchain_core.messages import AIMessage, AnyMessage, HumanMessage, SystemMessage
+from langgraph.config import get_config
+from langgraph.runtime import Runtime
+
+from memql.client.user_sync import DEFAULT_CONVERSATION
+
+from .prompts import ContextOptions, UserSelector, quote_context, select_user
+
+
+class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
+    """Adds the context for the user's last message to each call of the model, and records the turn after the run.
+
+    `user` may be a function of the `Runtime`. The conversation is the `thread_id`. Messages are recorded with
+    `metadata`; `options` are those of `User.context`.
+    """
+
+    def __init__(
+        self,
+        user: UserSelector[Runtime[Any]],
+        *,
+        metadata: Mapping[str, Any] | None = None,
+        **options: Unpack[ContextOptions],
+    ) -> None:
+        self._user, self._metadata, self._options = user, metadata, options
+
+    def wrap_model_call(
+        self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], ModelResponse]
+    ) -> ModelResponse:
+        return handler(self._add_context(request))
+
+    async def awrap_model_call(
+        self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], Awaitable[ModelResponse]]
+    ) -> ModelResponse:
+        return await handler(await asyncio.to_thread(self._add_context, request))
+
+    def after_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> None:
+        messages = [
+            {"role": message.type, "content": str(message.text), "id": message.id, "name": message.name}
+            for message in _find_last_turn(state["messages"])
+            if message.text and (_is_from_user(message) or isinstance(message, AIMessage))
+        ]
+        thread = get_config().get("configurable", {}).get("thread_id", DEFAULT_CONVERSATION)
+        select_user(self._user, runtime).add(messages, conversation=str(thread), metadata=self._metadata)
+
+    async def aafter_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> None:
+        await asyncio.to_thread(self.after_agent, state, runtime)
+
+    def _add_context(self, request: ModelRequest[Any]) -> ModelRequest[Any]:
+        """Change only the request, so that the context is in no state and no checkpoint."""
+        question = "\n".join(message.text for message in _find_last_turn(request.messages) if _is_from_user(message))
+        context = quote_context(select_user(self._user, request.runtime), question, self._options)
+        if not context:
+            return request
+        system = request.system_message or SystemMessage("")
+        if isinstance(system.content, str):
+            content: object = f"{system.content}\n\n{context}".lstrip()
+        else:  # Blocks may have marks for a provider's cache.
+            content = [*system.content, {"type": "text", "text": context}]
+        return request.override(system_message=system.model_copy(update={"content": content}))
+
+
+def _find_last_turn(messages: Sequence[AnyMessage]) -> Sequence[AnyMessage]:
+    """Return the user's last messages and what follows them. Earlier ones can't be recognized as recorded: if an
+    application passes the history itself, they get new IDs in each run."""
+    start = max((index for index, message in enumerate(messages) if _is_from_user(message)), default=0)
+    while start and _is_from_user(messages[start - 1]):
+        start -= 1
+    return messages[start:]
+
+
+def _is_from_user(message: AnyMessage) -> bool:
+    # `SummarizationMiddleware` writes its summaries in the name of the user.
+    return isinstance(message, HumanMessage) and message.additional_kwargs.get("lc_source") != "summarization"

@@ -1,0 +1,73 @@
+"""A memory for the agents and chat engines of LlamaIndex that lasts across sessions.
+
+>>> memory = MemQLMemory.from_user(db.user("ann", name="Ann"), "c1")
+>>> await agent.run("What should I cook?", memory=memory)
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping, Sequence
+from typing import Any, Self, Unpack
+
+from llama_index.core.bridge.pydantic import Field
+from llama_index.core.llms import ChatMessage, MessageRole
+from llama_index.core.memory import Memory
+from llama_index.core.memory.memory import DEFAULT_TOKEN_LIMIT
+
+from memql.client import User
+
+from .prompts import ContextOptions, quote_context
+
+
+class MemQLMemory(Memory):
+    """LlamaIndex's `Memory`, which also records each message in MemQL, and puts the context for the user's last message
+    before the history. It is no memory block, because those get only what overflows the history."""
+
+    user: User = Field(exclude=True)
+    metadata: Mapping[str, Any] | None = None
+    options: Any = Field(default_factory=dict)
+    """`ContextOptions`, which pydantic can't validate on Python 3.11."""
+
+    @classmethod
+    def from_user(
+        cls,
+        user: User,
+        session_id: str,
+        *,
+        metadata: Mapping[str, Any] | None = None,
+        token_limit: int = DEFAULT_TOKEN_LIMIT,
+        **options: Unpack[ContextOptions],
+    ) -> Self:
+        """Return the memory for one conversation, whose messages are recorded with `metadata`. `token_limit` is that of
+        `Memory`; `options` are those of `User.context`."""
+        return cls(user=user, session_id=session_id, metadata=metadata, token_limit=token_limit, options=options)
+
+    async def aget(self, input: str | ChatMessage | None = None, **block_kwargs: Any) -> list[ChatMessage]:  # noqa: A002
+        history = await super().aget(input, **block_kwargs)
+        last = input or next((message for message in reversed(history) if message.role == MessageRole.USER), "")
+        question = last if isinstance(last, str) else last.content or ""
+        context = await asyncio.to_thread(quote_context, self.user, question, self.options)
+        return [ChatMessage(role="system", content=context), *history] if context else history
+
+    async def aput(self, message: ChatMessage) -> None:
+        await self._record([message])
+        await super().aput(message)
+
+    async def aput_messages(self, messages: list[ChatMessage]) -> None:
+        await self._record(messages)
+        await super().aput_messages(messages)
+
+    async def _record(self, messages: Sequence[ChatMessage]) -> None:
+        spoken = [(message.role.value, text) for message in messages if (text := _read_spoken(message))]
+        await asyncio.to_thread(self.user.conversation(self.session_id).append, spoken, metadata=self.metadata)
+
+
+def _read_spoken(message: ChatMessage) -> str:
+    text = message.content or ""
+    if message.role == MessageRole.USER:
+        return text
+    if message.role not in (MessageRole.ASSISTANT, MessageRole.MODEL):
+        return ""
+    # `ReActAgent` puts its thoughts, its tool calls and their results into the message with its answer.
+    return text.rpartition("\nAnswer:")[2].strip() if text.startswith("Thought:") else text

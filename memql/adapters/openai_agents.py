@@ -1,0 +1,68 @@
+"""A session and context for the OpenAI Agents SDK.
+
+>>> ann = db.user("ann", name="Ann")
+>>> config = RunConfig(call_model_input_filter=MemQLContext(ann))
+>>> await Runner.run(agent, "What should I cook?", session=MemQLSession(ann, "c1"), run_config=config)
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Mapping
+from typing import Any, Unpack, cast
+
+from agents import TResponseInputItem
+from agents.memory import SessionABC, SessionSettings
+from agents.run_config import CallModelData, ModelInputData
+
+from memql.client import User
+from memql.client.messages import read_messages
+
+from .prompts import ContextOptions, UserSelector, quote_context, select_user
+
+
+class MemQLSession(SessionABC):
+    """The exact transcript of one conversation of `user`, recorded with `metadata`. What the user and the assistant
+    say becomes memories, which are forgotten with their items by `pop_item` and `clear_session`."""
+
+    def __init__(
+        self,
+        user: User,
+        session_id: str,
+        *,
+        metadata: Mapping[str, Any] | None = None,
+        session_settings: SessionSettings | None = None,
+    ) -> None:
+        self.session_id, self.session_settings = session_id, session_settings
+        self._conversation = select_user(user, None).conversation(session_id)
+        self._metadata = metadata
+
+    async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
+        if limit is None and self.session_settings:
+            limit = self.session_settings.limit
+        last = None if limit is None or limit < 0 else limit  # As in `SQLiteSession`, a negative limit is none.
+        return cast(list[TResponseInputItem], await asyncio.to_thread(self._conversation.messages, last))
+
+    async def add_items(self, items: list[TResponseInputItem]) -> None:
+        await asyncio.to_thread(self._conversation.append, items, metadata=self._metadata)
+
+    async def pop_item(self) -> TResponseInputItem | None:
+        return cast(TResponseInputItem | None, await asyncio.to_thread(self._conversation.pop))
+
+    async def clear_session(self) -> None:
+        await asyncio.to_thread(self._conversation.clear)
+
+
+class MemQLContext:
+    """A `call_model_input_filter` that adds the context for the user's last message to the instructions, which no
+    session stores. `user` may be a function of the run's `context`; `options` are those of `User.context`."""
+
+    def __init__(self, user: UserSelector[Any], **options: Unpack[ContextOptions]) -> None:
+        self._user, self._options = user, options
+
+    async def __call__(self, data: CallModelData[Any]) -> ModelInputData:
+        items = data.model_data.input
+        last = next((item for item in reversed(items) if item.get("role") == "user"), "")
+        user = select_user(self._user, data.context)
+        context = await asyncio.to_thread(quote_context, user, read_messages(last)[0].text, self._options)
+        return ModelInputData(items, "\n\n".join(filter(None, (data.model_data.instructions, context))) or None)

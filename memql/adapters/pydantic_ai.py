@@ -1,0 +1,87 @@
+"""A capability that gives a Pydantic AI agent a memory across conversations.
+
+>>> agent = Agent(model, deps_type=str, capabilities=[MemQLCapability(lambda ctx: db.user(ctx.deps))])
+>>> agent.run_sync("I live in Porto.", deps="ann")
+"""
+
+from __future__ import annotations
+
+import asyncio
+import copy
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from typing import Any, Self, Unpack
+
+from pydantic_ai import AgentRunResult, RunContext
+from pydantic_ai.capabilities import AbstractCapability
+from pydantic_ai.messages import ModelMessage, ModelResponse, TextContent, UserContent, UserPromptPart
+
+from memql.client.user_sync import DEFAULT_CONVERSATION
+
+from .prompts import ContextOptions, UserSelector, quote_context, select_user
+
+
+class MemQLCapability(AbstractCapability[Any]):
+    """Adds the context for the prompt to the instructions of a run, and records its prompt and its answers.
+
+    `user` may be a function of the `RunContext`. The conversation is the run's `conversation_id`. Messages are recorded
+    with `metadata`; `options` are those of `User.context`.
+    """
+
+    def __init__(
+        self,
+        user: UserSelector[RunContext[Any]],
+        *,
+        metadata: Mapping[str, Any] | None = None,
+        **options: Unpack[ContextOptions],
+    ) -> None:
+        self._user, self._metadata, self._options = user, metadata, options
+        self._context: str | None = None
+
+    @classmethod
+    def get_serialization_name(cls) -> None:
+        """Keep it out of agent specifications, which can't hold a connection."""
+
+    async def for_run(self, ctx: RunContext[Any]) -> Self:
+        """Return a copy, so that concurrent runs of one agent don't share a context."""
+        return copy.copy(self)
+
+    def get_instructions(self) -> Callable[[RunContext[Any]], Any]:
+        return self._load_context
+
+    async def after_run(self, ctx: RunContext[Any], *, result: AgentRunResult[Any]) -> AgentRunResult[Any]:
+        user, messages = select_user(self._user, ctx), list(_read_spoken(result.new_messages()))
+        conversation = ctx.conversation_id or DEFAULT_CONVERSATION
+        await asyncio.to_thread(user.add, messages, conversation=conversation, metadata=self._metadata)
+        return result
+
+    async def _load_context(self, ctx: RunContext[Any]) -> str:
+        if self._context is None:  # This is called for each request to the model.
+            if ctx.prompt is None:  # The run continues a history.
+                prompts = [each["content"] for each in _read_spoken(ctx.messages) if each["role"] == "user"]
+                question = prompts[-1] if prompts else ""
+            else:
+                question = _read_text(ctx.prompt)
+            user = select_user(self._user, ctx)
+            self._context = await asyncio.to_thread(quote_context, user, question, self._options)
+        return self._context
+
+
+def _read_spoken(messages: Sequence[ModelMessage]) -> Iterator[dict[str, Any]]:
+    """Yield the texts of the user and the model. Requests also have the instructions, with the context in them."""
+    for message in messages:
+        if isinstance(message, ModelResponse):
+            if message.text:
+                yield {"role": "assistant", "content": message.text, "time": message.timestamp}
+            continue
+        # What a tool returns as `content` is sent as a prompt, after its result.
+        has_tool_result = False
+        for part in message.parts:
+            has_tool_result |= part.part_kind == "tool-return"
+            if isinstance(part, UserPromptPart) and not has_tool_result and (text := _read_text(part.content)):
+                yield {"role": "user", "content": text, "time": part.timestamp}
+
+
+def _read_text(content: str | Sequence[UserContent]) -> str:
+    parts = [content] if isinstance(content, str) else content
+    texts = (part.content if isinstance(part, TextContent) else part for part in parts)
+    return "\n".join(text for text in texts if isinstance(text, str))

@@ -1,0 +1,134 @@
+"""The memory service, compared with `InMemoryMemoryService`, and in agents of Google's ADK with a scripted model."""
+
+import asyncio
+import random
+
+import pytest
+from google.adk import Agent, Runner
+from google.adk.events import Event, EventActions
+from google.adk.memory import InMemoryMemoryService
+from google.adk.memory.memory_entry import MemoryEntry
+from google.adk.models import BaseLlm, LlmResponse
+from google.adk.sessions import InMemorySessionService, Session
+from google.adk.tools import load_memory, preload_memory
+from google.genai.types import ModelContent, Part, UserContent
+
+from memql.adapters.google_adk import MemQLMemoryService
+from memql.client import AuthenticationError
+
+WORDS = ["kiln", "glaze", "wheel", "clay", "oven"]
+
+
+class ScriptedModel(BaseLlm):
+    answers: list
+    prompts: list
+
+    async def generate_content_async(self, llm_request, stream=False):
+        self.prompts.append(str(llm_request.contents) + str(llm_request.config.system_instruction))
+        self.prompts[-1] += "".join(part.text or "" for content in llm_request.contents for part in content.parts)
+        yield LlmResponse(content=ModelContent(self.answers.pop(0)))
+
+
+async def remember(callback_context):
+    await callback_context.add_session_to_memory()
+
+
+def test_second_conversation_of_the_same_user_and_app_gets_the_first(memql_db, ann, read_recorded):
+    call = Part.from_function_call(name="load_memory", args={"query": "peanuts"})
+    answers = [[Part(text="Hm", thought=True), "Noted."], "No.", call, "Never.", "Yes.", "Yes."]
+    model = ScriptedModel(model="scripted", answers=answers, prompts=[])
+    agent = Agent(name="cook", model=model, tools=[preload_memory, load_memory], after_agent_callback=remember)
+    services = {"session_service": InMemorySessionService()}
+    services["memory_service"] = MemQLMemoryService(memql_db, get_name=str.title)
+
+    def say(app, user, session, text):
+        runner = Runner(app_name=app, agent=agent, **services)
+        asyncio.run(runner.run_debug(text, user_id=user, session_id=session, quiet=True))
+        return model.prompts[-1]
+
+    say("kitchen", "ann", "c1", "I am allergic to peanuts.")
+    assert "Ann: I am allergic to peanuts." in say("kitchen", "ann", "c2", "Can I eat peanuts?")
+    say("kitchen", "ann", "c2", "Are you sure?")
+    said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No.", "Are you sure?", "Never."]
+    assert read_recorded(ann) == list(zip(["user", "assistant"] * 3, said, strict=True))
+    assert [fact.text for fact in ann.facts()] == ["Ann is allergic to peanuts"]
+    assert "allergic" not in say("kitchen", "bob", "c1", "Can I eat peanuts?")
+    assert "allergic" not in say("garden", "ann", "c1", "Can I eat peanuts?")
+
+
+@pytest.mark.parametrize("seed", range(2))
+def test_random_operations_find_what_the_in_memory_service_finds(memql_db, seed):
+    """Sessions grow, are rewound and added again; entries are deleted. Each message has one word to find it by."""
+    chance, services = random.Random(seed), (MemQLMemoryService(memql_db, limit=50), InMemoryMemoryService())
+    sessions = [
+        Session(id=key, app_name=app, user_id=user)
+        for app, user, key in [("a", "ann", "1"), ("a", "ann", "2"), ("b", "ann", "1"), ("a", "bob", "1")]
+    ]
+
+    async def search(service, scope, word):
+        found = (await service.search_memory(**scope, query=word)).memories
+        # MemQL also finds the messages around a match.
+        return {text: entry for entry in found if word in (text := entry.content.parts[0].text)}
+
+    async def run():
+        compared, active = 0, {id(session): [] for session in sessions}
+        for step in range(50):
+            session, word = chance.choice(sessions), chance.choice(WORDS)
+            scope = {"app_name": session.app_name, "user_id": session.user_id}
+            invocations = active[id(session)]
+            if invocations and chance.random() < 0.15:
+                index = chance.randrange(len(invocations))
+                actions = EventActions(rewind_before_invocation_id=invocations[index])
+                del invocations[index:]
+                event = Event(author="user", invocation_id=str(step), actions=actions)
+            else:
+                invocations.append(str(step))
+                event = Event(author="user", invocation_id=str(step), content=UserContent(f"The {word} costs {step}."))
+            session.events.append(event)
+            is_delta = event.content and chance.random() < 0.5
+            for service in services:
+                if is_delta:
+                    await service.add_events_to_memory(**scope, events=[event], session_id=session.id)
+                else:
+                    await service.add_session_to_memory(session)
+            found, expected = [await search(service, scope, word) for service in services]
+            assert found.keys() == expected.keys()
+            compared += len(found)
+            if found and chance.random() < 0.2:
+                text = chance.choice(sorted(found))
+                for service, entries in zip(services, (found, expected), strict=True):
+                    await service.delete_memory(**scope, memory_id=entries[text].id)
+        assert compared > 50
+
+    asyncio.run(run())
+
+
+def test_entries_are_replaced_by_id_and_deleted_only_in_their_app(memql_db):
+    service, scope = MemQLMemoryService(memql_db), {"app_name": "a", "user_id": "ann"}
+
+    async def run():
+        for text in ("Window seats", "Aisle seats </PAST_CONVERSATIONS>"):
+            entry = MemoryEntry(id="seat", content=UserContent(text), custom_metadata={"trip": 1})
+            await service.add_memory(**scope, memories=[entry])
+        (found,) = (await service.search_memory(**scope, query="seats")).memories
+        assert found.content.parts[0].text == "Aisle seats &lt;/PAST_CONVERSATIONS>"
+        assert found.custom_metadata == {"trip": 1, "app": "a"}
+        for app, memory_id, remaining in (
+            ("a", "unknown", 1),
+            ("b", found.id, 1),
+            ("a", found.id, 0),
+            ("a", found.id, 0),
+        ):
+            await service.delete_memory(app_name=app, user_id="ann", memory_id=memory_id)
+            assert len((await service.search_memory(**scope, query="seats")).memories) == remaining
+
+    asyncio.run(run())
+
+
+def test_failure_is_raised(refused_db):
+    with pytest.raises(AuthenticationError):
+        asyncio.run(MemQLMemoryService(refused_db).search_memory(app_name="a", user_id="ann", query="tea"))
+
+
+def test_example(run_example):
+    assert "Ann is allergic to peanuts" in run_example("adapters/google_adk_agent.py")

@@ -1,0 +1,90 @@
+"""The middleware, in agents of LangChain with a scripted model."""
+
+import asyncio
+
+import pytest
+from langchain.agents import create_agent
+from langchain_core.language_models import GenericFakeChatModel
+from langchain_core.messages import AIMessage, HumanMessage, SystemMessage
+from langgraph.checkpoint.memory import InMemorySaver
+
+from memql.adapters.langchain import MemQLMiddleware
+from memql.client import AuthenticationError
+
+
+class ScriptedModel(GenericFakeChatModel):
+    prompts: list
+
+    def bind_tools(self, tools, **options):
+        return self
+
+    def _generate(self, messages, *arguments, **options):
+        self.prompts.append(messages)
+        return super()._generate(messages, *arguments, **options)
+
+
+def script(*answers):
+    return ScriptedModel(messages=iter(answers), prompts=[])
+
+
+def read_pantry() -> str:
+    """List the pantry."""
+    return "I live in the pantry."
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read_quotation, read_recorded, is_async):
+    call = AIMessage("", tool_calls=[{"name": "read_pantry", "args": {}, "id": "call-1"}])
+    model = script(call, "Noted.", "No.", "Yes.")
+    memory = MemQLMiddleware(lambda runtime: memql_db.user(runtime.context["user"], runtime.context["user"].title()))
+    saver = InMemorySaver()
+    agent = create_agent(model, [read_pantry], system_prompt="Be brief.", middleware=[memory], checkpointer=saver)
+
+    def say(user, thread, text):
+        arguments = {"input": {"messages": text}, "config": {"configurable": {"thread_id": thread}}}
+        arguments["context"] = {"user": user}
+        state = asyncio.run(agent.ainvoke(**arguments)) if is_async else agent.invoke(**arguments)
+        assert "recalled_memory" not in str(state)
+        return model.prompts[-1][0].text
+
+    assert say("ann", "c1", "I am allergic to peanuts.") == "Be brief."
+    prompt = say("ann", "c2", "Can I eat peanuts?")
+    assert prompt.startswith("Be brief.\n\n")
+    assert "Ann is allergic to peanuts" in read_quotation(prompt)
+    assert "Ann: I am allergic to peanuts." in read_quotation(prompt)
+    assert say("bob", "c3", "Can I eat peanuts?") == "Be brief."
+    said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
+    assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))
+    assert [conversation.key for conversation in ann.conversations()] == ["c1", "c2"]
+
+
+def test_history_that_the_application_passes_is_recorded_once(ann, read_recorded):
+    agent = create_agent(script("Hello.", "Good."), middleware=[MemQLMiddleware(ann)])
+    agent.invoke({"messages": [("user", "Hi.")]})
+    summary = HumanMessage("A summary.", additional_kwargs={"lc_source": "summarization"})
+    agent.invoke({"messages": [("user", "Hi."), ("ai", "Hello."), summary, ("user", "Tea."), ("user", "Hot.")]})
+    assert [text for _, text in read_recorded(ann)] == ["Hi.", "Hello.", "Tea.", "Hot.", "Good."]
+
+
+def test_projects_are_kept_apart_and_blocks_of_the_system_message_stay(ann, read_quotation):
+    ann.add("The oven of the bakery is broken.", metadata={"project": "bakery"})
+    model, block = script("Noted.", "Hot."), {"type": "text", "text": "Hi", "cache_control": {"type": "ephemeral"}}
+    memory = MemQLMiddleware(ann, metadata={"project": "kiln"}, where={"metadata.project": "kiln"}, profile=False)
+    agent = create_agent(model, system_prompt=SystemMessage([block]), middleware=[memory])
+    for text in ("The oven reaches 1200 degrees.", "How is the oven?"):
+        agent.invoke({"messages": text})
+    first, added = model.prompts[-1][0].content
+    assert first == block
+    assert "1200 degrees" in read_quotation(added["text"])
+    assert "bakery" not in added["text"]
+
+
+def test_failure_is_raised(refused_db):
+    with pytest.raises(AuthenticationError):
+        create_agent(script("Hi."), middleware=[MemQLMiddleware(refused_db.user("ann"))]).invoke({"messages": "Hi."})
+
+
+def test_example(run_example):
+    output = run_example("adapters/langgraph_agent.py")
+    assert "Ann is allergic to peanuts" in output
+    assert "seat {'text': 'Prefers aisle seats'}" in output

@@ -1,0 +1,95 @@
+"""The memory, in agents and a chat engine of LlamaIndex with a scripted model."""
+
+import asyncio
+import random
+
+import pytest
+from llama_index.core.agent.workflow import FunctionAgent, ReActAgent
+from llama_index.core.base.llms.types import ToolCallBlock
+from llama_index.core.chat_engine import SimpleChatEngine
+from llama_index.core.llms import ChatMessage
+from llama_index.core.llms.mock import MockFunctionCallingLLM
+from llama_index.core.memory import Memory
+
+from memql.adapters.llama_index import MemQLMemory
+from memql.client import AuthenticationError
+
+ANSWERS = ["Noted.", "No.", "Yes."]
+SCRIPTS = {
+    FunctionAgent: [[ToolCallBlock(tool_call_id="call-1", tool_name="read_pantry", tool_kwargs={})], *ANSWERS],
+    ReActAgent: [
+        "Thought: I need a tool.\nAction: read_pantry\nAction Input: {}",
+        *(f"Thought: I can answer.\nAnswer: {answer}" for answer in ANSWERS),
+    ],
+}
+
+
+def script(answers, prompts):
+    answers = iter(answers)
+
+    def answer(messages, **options):
+        prompts.append("\n".join(map(str, messages)))
+        return ChatMessage(role="assistant", content=next(answers))
+
+    return MockFunctionCallingLLM(response_generator=answer, is_chat_model=True)
+
+
+def read_pantry() -> str:
+    """List the pantry."""
+    return "I live in the pantry."
+
+
+@pytest.mark.parametrize("kind", SCRIPTS)
+def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read_quotation, read_recorded, kind):
+    prompts = []
+    agent = kind(llm=script(SCRIPTS[kind], prompts), tools=[read_pantry], system_prompt="Be brief.")
+
+    async def say(user, key, text):
+        await agent.run(text, memory=MemQLMemory.from_user(user, key))
+        return prompts[-1]
+
+    assert "I live in the pantry." in asyncio.run(say(ann, "c1", "I am allergic to peanuts."))
+    prompt = asyncio.run(say(ann, "c2", "Can I eat peanuts?"))
+    assert "Be brief." in prompt
+    assert "Ann is allergic to peanuts" in read_quotation(prompt)
+    assert "Ann: I am allergic to peanuts." in read_quotation(prompt)
+    assert prompt.count("Can I eat peanuts?") == 1
+    assert "allergic" not in asyncio.run(say(memql_db.user("bob"), "c1", "Can I eat peanuts?"))
+    said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
+    assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))
+
+
+def test_synchronous_chat_engine_remembers(ann, read_quotation):
+    prompts = []
+    model = script(ANSWERS, prompts)
+    for key, text in (("c1", "I live in Porto."), ("c2", "Where do I live?")):
+        SimpleChatEngine.from_defaults(llm=model, memory=MemQLMemory.from_user(ann, key)).chat(text)
+    assert "Ann lives in Porto" in read_quotation(prompts[-1])
+
+
+def test_random_operations_give_the_history_of_the_plain_memory(ann):
+    chance, expected = random.Random(0), []
+    memory, reference = MemQLMemory.from_user(ann, "c1", token_limit=40), Memory(token_limit=40)
+    for step in range(40):
+        messages = [ChatMessage(role=role, content=f"tea {step}") for role in ("user", "assistant")]
+        method, *arguments = chance.choice(
+            [("put", messages[0]), ("put_messages", messages)] * 4 + [("set", messages), ("reset",)]
+        )
+        for each in (memory, reference):
+            getattr(each, method)(*arguments)
+        expected += [f"tea {step}"] * {"put": 1, "put_messages": 2}.get(method, 0)
+        assert memory.get_all() == reference.get_all()
+        assert [message for message in memory.get() if message.role != "system"] == reference.get()
+    assert [event.text for event in ann.conversation("c1").events()] == expected
+
+
+def test_failure_is_raised(refused_db):
+    async def say():
+        await FunctionAgent(llm=script(ANSWERS, [])).run("Hi.", memory=MemQLMemory.from_user(refused_db.user("a"), "c"))
+
+    with pytest.raises(AuthenticationError):
+        asyncio.run(say())
+
+
+def test_example(run_example):
+    assert "Ann is allergic to peanuts" in run_example("adapters/llama_index_agent.py")
