@@ -21,7 +21,7 @@ from google.adk.sessions import Session
 from google.genai.types import Content, Part
 
 from memql.client import Database, Hit, User
-from memql.client.messages import to_printable
+from memql.client.messages import replace_surrogates
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
 from .prompts import escape_tag, to_question
@@ -133,7 +133,7 @@ def _to_message(event: Event) -> dict[str, Any]:
 def _read_text(content: Content | None) -> str:
     """Return the words without tool calls and their results: that of `load_memory` has memories in it."""
     parts = content.parts or () if content else ()
-    return to_printable("\n".join(part.text for part in parts if part.text and not part.thought))
+    return replace_surrogates("\n".join(part.text for part in parts if part.text and not part.thought))
 
 
 def _to_entry(hit: Hit) -> MemoryEntry:

@@ -33,7 +33,7 @@ from langgraph.store.base import (
 )
 
 from memql import client
-from memql.client.messages import to_printable
+from memql.client.messages import replace_surrogates
 
 from .prompts import UserSelector, select_user, to_question
 
@@ -94,7 +94,7 @@ def _put(user: client.User, op: PutOp) -> None:
     else:
         lines = [text for path in op.index or () for text in get_text_at_path(value, path)]
     expires = None if op.ttl is None else timedelta(minutes=op.ttl)
-    user.remember(to_printable("\n".join(lines)).strip(), key=key, payload=value, expires=expires)
+    user.remember(replace_surrogates("\n".join(lines)).strip(), key=key, payload=value, expires=expires)
 
 
 def _delete(user: client.User, key: str) -> None:

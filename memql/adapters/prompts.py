@@ -7,7 +7,7 @@ from collections.abc import Callable
 from typing import TypeAlias, TypedDict, TypeVar
 
 from memql.client import User
-from memql.client.messages import to_printable
+from memql.client.messages import replace_surrogates
 from memql.client.variables import Where
 
 QUESTION_CHARACTERS = 2_000
@@ -53,7 +53,7 @@ def quote_context(user: User, question: str, options: ContextOptions) -> str:
 
 def to_question(message: str) -> str:
     """Return a message as a text that the server accepts for a search."""
-    text, half = to_printable(message).strip(), QUESTION_CHARACTERS // 2
+    text, half = replace_surrogates(message).strip(), QUESTION_CHARACTERS // 2
     return text if len(text) <= QUESTION_CHARACTERS else f"{text[:half]} {text[-half:]}"
 
 
