@@ -38,7 +38,7 @@ from memql.client.messages import replace_surrogates
 from .prompts import UserSelector, select_user, to_question
 
 RANKED_ITEMS = 200
-"""The best items for a query, of which `offset` and `limit` select a page."""
+"""More than a search of the server finds. `offset` and `limit` select a page of these."""
 FILTERED_IDS = 900
 """If more items match a filter than the server takes in a condition, the filter is applied after the ranking."""
 

@@ -12,7 +12,7 @@ from memql.adapters.prompts import quote_context
 
 
 def read_blocks(path, info="python"):
-    return re.findall(rf"^```{re.escape(info)}\n(.*?)^```", path.read_text("utf-8"), re.MULTILINE | re.DOTALL)
+    return re.findall(rf"^```{re.escape(info)}[^\n]*\n(.*?)^```", path.read_text("utf-8"), re.MULTILINE | re.DOTALL)
 
 
 def run_python(folder, *arguments):
