@@ -68,6 +68,9 @@ class Limits(BaseModel):
     graph_gather_ms: int = Field(60_000, ge=0)
     """Longest time that the graph store lags behind the journal while no query could use it: each larger write rewrites
     much of a relation table. Until then queries match patterns in memory, with the same results."""
+    small_tenant_items: int = Field(500, ge=0)
+    """Up to this many records and versions of items, a tenant has no graph file until a query could use it, and no
+    vector table. They would take 24 MB, and longer to open than it takes to apply the journal again."""
     graph_idle_ms: int = Field(30_000, ge=0)
     """Time after which an unused graph store is closed. An open one takes 20 MB, and opening it again 15 ms."""
     apply_records: int = Field(2_000, ge=1)

@@ -33,6 +33,11 @@ class Projection(Protocol):
         ...
 
     @property
+    def has_files(self) -> bool:
+        """Whether the store has created its files. Until then, what it has applied is only in memory."""
+        ...
+
+    @property
     def has_stale_bytes(self) -> bool:
         """Whether the files still contain bytes of erased content. Only a rebuild removes them."""
         ...

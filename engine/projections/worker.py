@@ -4,6 +4,8 @@ If a projection cannot apply a committed record, it is cleared and rebuilt. Read
 the journal and reads from other stores are not affected.
 """
 
+from collections.abc import Callable
+
 import structlog
 
 from engine.clock import Clock
@@ -29,10 +31,17 @@ _SEAL_DELAY_FACTOR = 10
 
 
 class ProjectionWorker(Worker):
-    """Applies records to one projection."""
+    """Applies records to one projection. `is_small` says whether the tenant is so small that files for the projection
+    would cost more than applying all records again."""
 
     def __init__(
-        self, projection: Projection, journal: Journal, source: RecordSource, clock: Clock, limits: Limits
+        self,
+        projection: Projection,
+        journal: Journal,
+        source: RecordSource,
+        clock: Clock,
+        limits: Limits,
+        is_small: Callable[[], bool],
     ) -> None:
         super().__init__(f"follow-{projection.name}")
         self.projection = projection
@@ -40,10 +49,13 @@ class ProjectionWorker(Worker):
         self._source = source
         self._clock = clock
         self._limits = limits
+        self._is_small = is_small
         self._flush_delay = self._min_flush_delay = projection.flush_delay_ms / 1000
         self._unread_delay = projection.unread_delay_ms / 1000
         self._is_requested = False
         """Whether a query could have used the store since the last write."""
+        self._may_defer = self._unread_delay > self._flush_delay and not projection.has_files
+        """Whether the store may lag, and nobody has needed it yet."""
         self._idle_at: float | None = None
         """When the store releases memory, unless it is used before."""
         self._applied_position = projection.position
@@ -61,13 +73,13 @@ class ProjectionWorker(Worker):
 
     def notify(self) -> None:
         """Apply the records that were just committed, with those that follow soon."""
-        if not self._is_gathering:
+        if not self._is_gathering and not self._is_deferred():
             self.wake()
 
     def rebuild(self) -> None:
         """Clear the store and apply the whole journal again. Reads that need only other stores continue."""
         with self._condition:
-            self._must_rebuild = True
+            self._must_rebuild, self._may_defer = True, False
             self._phase = WorkerPhase.REBUILDING
             self.wake()
 
@@ -76,6 +88,7 @@ class ProjectionWorker(Worker):
         rebuild, it must first catch up with the journal. Buffered records are written early for this."""
         deadline = self._clock.monotonic() + seconds
         with self._condition:
+            self._may_defer = False
             if self._is_ready(position):
                 return True
             self._requested_position = max(self._requested_position, position, self._ready_position)
@@ -90,6 +103,7 @@ class ProjectionWorker(Worker):
     def request_flush(self) -> None:
         """Write the buffered records soon, because a query could use the store. Does not wait for it."""
         with self._condition:
+            self._may_defer = False
             self._note_use()
             if not self._is_requested and self.projection.position < self._journal.position:
                 self._is_requested = True
@@ -103,16 +117,22 @@ class ProjectionWorker(Worker):
                 self._condition.notify_all()  # The thread waits without a deadline.
 
     def status(self) -> WorkerStatus:
-        return WorkerStatus(
-            self.projection.name, self._phase, self.projection.position, self._journal.position, self._problem
-        )
+        position = self.projection.position
+        target = position if self._is_deferred() else self._journal.position
+        return WorkerStatus(self.projection.name, self._phase, position, target, self._problem)
+
+    def _is_deferred(self) -> bool:
+        """Return whether the store needs no records yet."""
+        return self._may_defer and self._is_small()
 
     def close(self) -> None:
-        """Stop after the current step and close the projection. It is sealed unless a rebuild is due."""
+        """Stop after the current step and close the projection. It is sealed, unless a rebuild is due or it is
+        not worth files."""
         super().close()
         try:
-            if self._must_rebuild:
-                self.projection.clear()  # It must be rebuilt, for example to remove erased content: do not seal it.
+            # A store that must be rebuilt may have erased content.
+            if self._must_rebuild or (not self.projection.has_files and self._is_small()):
+                self.projection.clear()
             self.projection.close()
         except (ProjectionError, OSError) as error:
             # No data is lost: records after the last seal are applied again when the tenant is next opened.
@@ -201,7 +221,8 @@ class ProjectionWorker(Worker):
         return is_awaited or self._is_requested or self._must_rebuild or self._is_closing
 
     def _has_new_records(self) -> bool:
-        return self._phase is not WorkerPhase.FAILED and self._applied_position < self._journal.position
+        is_behind = self._applied_position < self._journal.position
+        return is_behind and self._phase is not WorkerPhase.FAILED and not self._is_deferred()
 
     def _must_flush(self, buffered_since: float | None) -> bool:
         """Return whether buffered records must be written now: a reader waits for them, a rebuild is complete, or the

@@ -91,7 +91,7 @@ class Tenant:
         self.live_queries = LiveQueries(self, self.record_feed)
         projections: tuple[Projection, ...] = self.stores
         self._workers = {
-            store.name: ProjectionWorker(store, journal, self._record_source, self.clock, self.limits)
+            store.name: ProjectionWorker(store, journal, self._record_source, self.clock, self.limits, self._is_small)
             for store in projections
         }
         self._names: dict[int, str] = {}
@@ -368,6 +368,9 @@ class Tenant:
     def missing_vector_count(self) -> int:
         """Items that have no vector of the present embedding model yet."""
         return self._lifecycle.missing_vector_count
+
+    def _is_small(self) -> bool:
+        return max(self.journal.position, self.columns.count) <= self.limits.small_tenant_items
 
     def rebuild(self, stores: Iterable[Store] = STORES) -> None:
         """Delete these stores and rebuild them from the journal, in the background."""

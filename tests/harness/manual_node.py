@@ -37,7 +37,7 @@ class ManualNode:
         settings: ClusterSettings,
         environment: Environment | None = None,
     ) -> None:
-        environment = environment or Environment(clock, Limits(), consolidate=True)
+        environment = environment or Environment(clock, Limits(small_tenant_items=0), consolidate=True)
         self.membership = Membership(etcd, KEYS, clock, name, f"http://{name}", 60)
         storage = DirectoryStorage(directory / "archive")
         self.tenants = ClusterTenants(etcd, KEYS, self.membership, clock, storage, settings)

@@ -39,7 +39,7 @@ from tests.harness.store_searches import search_text, search_vector
 from tests.harness.worlds.commands import ADMIN, PEOPLE, STEPS, WORDS, CommandGenerator, Step
 
 GRAPH_ENGINE: GraphEngine = "ladybug" if os.environ.get("MEMQL_TEST_GRAPH") == "ladybug" else "kuzu"
-LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0, seal_records=7)
+LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0, seal_records=7, small_tenant_items=0)
 
 laws = settings(
     max_examples=int(os.environ.get("MEMQL_EXAMPLES", "12")),

@@ -58,7 +58,14 @@ from tests.harness.servers.forked_process import ForkedProcess, shared_fork_serv
 from tests.harness.store_searches import search_text
 
 WRITERS = 8
-LIMITS = Limits(seal_records=40, text_commit_ms=20, graph_gather_ms=5, text_commit_documents=50, apply_records=64)
+LIMITS = Limits(
+    seal_records=40,
+    text_commit_ms=20,
+    graph_gather_ms=5,
+    text_commit_documents=50,
+    apply_records=64,
+    small_tenant_items=0,
+)
 """Small limits, so that seals, checkpoints and commits of the stores happen within a trial."""
 
 WORDS = "tea coffee river stone paper lamp winter garden letter train music bread".split()

@@ -58,7 +58,7 @@ def open_tenant(
 ) -> Tenant:
     limits = Limits(
         consolidation_events=batch, consolidation_gather_ms=batch % 7, wait_ms=TIMEOUT_SECONDS * 1000,
-        seal_records=60, text_commit_ms=20, graph_gather_ms=5,
+        seal_records=60, text_commit_ms=20, graph_gather_ms=5, small_tenant_items=0,
     )  # fmt: skip
     environment = Environment(SystemClock(), limits, embedder=model, consolidate=consolidate)
     if parser:

@@ -43,7 +43,13 @@ from tests.harness.ledger import Ledger
 
 ADA, BO = Principal("usr_ada"), Principal("usr_bo")
 CURATOR, ADMIN = Principal("usr_cy", has_erase_scope=True), Principal("usr_root", admin=True)
-SETTINGS = {"consolidation_gather_ms": 0, "text_commit_ms": 0, "graph_gather_ms": 0, "wait_ms": 20_000}
+SETTINGS = {
+    "consolidation_gather_ms": 0,
+    "text_commit_ms": 0,
+    "graph_gather_ms": 0,
+    "wait_ms": 20_000,
+    "small_tenant_items": 0,
+}
 
 
 class World:

@@ -9,6 +9,7 @@ import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from functools import partial
 from pathlib import Path
 
@@ -26,6 +27,7 @@ from engine.read.read_view import ReadView
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
+from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 from tests.harness.store_searches import search_text
 from tests.harness.waiting import wait_until
@@ -321,6 +323,41 @@ def test_graph_is_written_when_a_query_could_use_it(tmp_path: Path) -> None:
         wait_until(lambda: tenant.stores.graph.position == tenant.position)
     finally:
         tenant.close()
+
+
+def test_small_tenant_has_no_files_for_graph_and_vectors(tmp_path):
+    """It answers the same after it is opened again. It gets the files when a query needs them, or when it has grown."""
+
+    def open_tenant(name):
+        environment = Environment(
+            SystemClock(), Limits(small_tenant_items=10, graph_gather_ms=1), embedder=HashEmbedder()
+        )
+        return closing(Tenant.open(name, tmp_path / name, environment))
+
+    def remember(tenant, count):
+        for number in range(count):
+            assert isinstance(asyncio.run(tenant.write(Remember(text=f"tea {number}", category="food"), ME)), Receipt)
+
+    def list_stores(name):
+        return {path.name for path in (tmp_path / name).iterdir()} & {"graph.kuzu", "vectors"}
+
+    for name in ("queried", "grown"):
+        with open_tenant(name) as tenant:
+            remember(tenant, 3)
+            wait_until(lambda: all(status.position == status.target for status in tenant.statuses()))
+        assert list_stores(name) == set()
+
+    with open_tenant("queried") as tenant:
+        tenant.request_flush("graph")
+        wait_until(lambda: tenant.stores.graph.position == tenant.stores.vectors.position == 3)
+        assert len(tenant.stores.graph.scan("Memory", {"category": "food"})) == 3
+        assert list(tenant.stores.vectors.spaces().values()) == [3]
+    assert list_stores("queried") == {"graph.kuzu"}
+
+    with open_tenant("grown") as tenant:
+        remember(tenant, 8)
+        wait_until(lambda: tenant.stores.graph.position == tenant.stores.vectors.position == 11)
+    assert list_stores("grown") == {"graph.kuzu", "vectors"}
 
 
 def test_idle_graph_releases_its_memory(tmp_path: Path) -> None:

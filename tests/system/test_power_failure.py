@@ -50,7 +50,7 @@ class Site:
 
     def start_server(self, data: Path, **settings: object) -> ServerProcess:
         """Start a server that seals its stores often: a seal then lists files that have not reached the disk."""
-        server = ServerProcess(data, **settings, **{"limits.seal_records": 20})
+        server = ServerProcess(data, **settings, **{"limits.seal_records": 20, "limits.small_tenant_items": 0})
         self._servers.append(server)
         self._stack.callback(server.kill)
         server.start()

@@ -121,8 +121,12 @@ class GraphStore:
         return self._position
 
     @property
+    def has_files(self) -> bool:
+        return self._file.path.exists()
+
+    @property
     def has_stale_bytes(self) -> bool:
-        if not self._is_loaded and self._file.path.exists():
+        if not self._is_loaded and self.has_files:
             self._file.open()
         return self._has_stale_bytes
 
@@ -132,7 +136,7 @@ class GraphStore:
     def apply(self, records: Sequence[Record]) -> None:
         """Buffer the records, and write whenever the buffer is full. `settle` writes the rest."""
         self._require_valid()
-        if not self._is_loaded and self._file.path.exists():
+        if not self._is_loaded and self.has_files:
             self._open_to_write()  # Reading events requires the declarations stored in the file.
         for record in records:
             if record.position <= self._applied_position:

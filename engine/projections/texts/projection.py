@@ -106,6 +106,7 @@ class TextIndex:
 
     name = "texts"
     idle_delay_ms: int | None = None
+    has_files = True
     has_stale_bytes = False
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:

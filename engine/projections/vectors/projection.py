@@ -117,6 +117,10 @@ class VectorIndex:
     def position(self) -> int:
         return self._position
 
+    @property
+    def has_files(self) -> bool:
+        return self._folder.exists()
+
     def apply(self, records: Sequence[Record]) -> None:
         new_events: dict[tuple[str, int], list[ItemRecorded | VectorRecorded]] = defaultdict(list)
         erased_roots: set[int] = set()

@@ -32,7 +32,7 @@ class World:
 
     def __init__(self, directory: Path, embedder: Embedder | None, parser: Parser | None = None, **limits: Any) -> None:
         settings = {"consolidation_gather_ms": 0, "text_commit_ms": 0, "graph_gather_ms": 0, "wait_ms": 20_000} | limits
-        self.directory, self.embedder, self.limits = directory, embedder, Limits(**settings)
+        self.directory, self.embedder, self.limits = directory, embedder, Limits(small_tenant_items=0, **settings)
         self.parser = parser
         self.extractor: FactExtractor = ParserFactExtractor(parser) if parser else RuleFactExtractor()
         self.tenant = self.open_tenant()

@@ -73,7 +73,7 @@ class ErasureWorld:
 
     def open(self) -> None:
         limits = Limits(
-            consolidation_gather_ms=0, text_commit_ms=0, graph_gather_ms=0, wait_ms=60_000,
+            consolidation_gather_ms=0, text_commit_ms=0, graph_gather_ms=0, wait_ms=60_000, small_tenant_items=0,
             erased_items=self.rng.choice((1, 3, 2_000)),
         )  # fmt: skip
         environment = Environment(SystemClock(), limits, embedder=HashEmbedder(), consolidate=True)

@@ -36,7 +36,7 @@ class SearchWorld:
         self, path: Path, *, hidden_items: bool = True, memories: int = 400, limits: Limits | None = None
     ) -> None:
         self.embedder = HashEmbedder()
-        limits = limits or Limits(text_commit_ms=0, graph_gather_ms=0)
+        limits = limits or Limits(text_commit_ms=0, graph_gather_ms=0, small_tenant_items=0)
         tenant = Tenant.open("t", path, Environment(SystemClock(), limits, embedder=self.embedder))
         assert isinstance(tenant, Tenant)
         self.tenant = tenant

@@ -56,7 +56,9 @@ VALUES: dict[str, tuple[Any, ...]] = {
 @contextmanager
 def open_tenant(directory: Path, engine: GraphEngine = "kuzu") -> Iterator[Tenant]:
     # Laws run many queries in one read view. On a busy machine its deadline would refuse some of them.
-    tenant = Tenant.open("t", directory, Environment(SystemClock(), Limits(read_ms=600_000), engine=engine))
+    tenant = Tenant.open(
+        "t", directory, Environment(SystemClock(), Limits(read_ms=600_000, small_tenant_items=0), engine=engine)
+    )
     assert isinstance(tenant, Tenant), tenant
     try:
         yield tenant

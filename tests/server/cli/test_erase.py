@@ -12,8 +12,9 @@ LANE = {"content": "Aunt Quibble lives at 12 Frobnicate Lane.", "author": "Ada",
 PUMP = {"content": "The pump was repaired.", "author": "Bo", "stream": "tea"}
 
 
-def test_import_is_erased_by_its_file(memql: CommandLine) -> None:
+def test_import_is_erased_by_its_file(memql: CommandLine, monkeypatch) -> None:
     """A dry run lists the items with their reasons, and erases nothing. What another file brought stays."""
+    monkeypatch.setenv("MEMQL_LIMITS__SMALL_TENANT_ITEMS", "0")  # so that all stores have files
     path, other_path = memql.write_file("talk.jsonl", LANE), memql.write_file("more.jsonl", PUMP)
     assert memql.run("import", path, other_path).exit_code == ExitCode.OK
     result = memql.run("erase", "--import", path, "--dry-run", "--format", "json")

@@ -27,7 +27,7 @@ from memql.errors import Refusal
 from tests.harness.store_searches import search_text
 from tests.harness.worlds.commands import ADMIN, CommandGenerator
 
-LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0)
+LIMITS = Limits(text_commit_ms=0, graph_gather_ms=0, small_tenant_items=0)
 STORES = {
     "graph": ["graph.kuzu", "graph.seal"],
     "vectors": ["vectors", "vectors.seal"],
