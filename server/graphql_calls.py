@@ -1,7 +1,7 @@
 """Write GraphQL operations and read their errors, for the commands and tools that call a server."""
 
-from collections.abc import Mapping
-from typing import Any
+from collections.abc import Mapping, Sequence
+from typing import Any, Protocol
 
 from memql.errors import Problem, Reason, Refusal
 
@@ -19,6 +19,13 @@ ERROR_FIELDS = "__typename ... on Error { retryable problems { code message plac
 """The selection for a field that may return an error; `parse_refusal` reads it."""
 
 
+class GraphQLClient(Protocol):
+    """Sends operations about one tenant to a server."""
+
+    async def execute(self, document: str, /, **variables: Any) -> dict[str, Any] | Refusal:
+        """Run an operation and return its data, or a refusal if it has any error."""
+
+
 def build_mutation(mutation: str, selection: str) -> str:
     """Return the document for a mutation with the variable `input`. Its payload or error is called `answer`."""
     input_type = f"{mutation[0].upper()}{mutation[1:]}Input"
@@ -28,7 +35,7 @@ def build_mutation(mutation: str, selection: str) -> str:
 def read_data(response: Mapping[str, Any]) -> dict[str, Any] | Refusal | None:
     """Return the data of a response, or a refusal if it has any error; None if it is not one of GraphQL."""
     if errors := response.get("errors"):
-        return _to_refusal(errors)
+        return parse_errors(errors)
     data = response.get("data")
     return data if isinstance(data, dict) else None
 
@@ -41,7 +48,8 @@ def parse_refusal(response: Mapping[str, Any]) -> Refusal | None:
     return Refusal(reason, tuple(map(to_problem, response["problems"])), is_temporary=response.get("retryable", False))
 
 
-def _to_refusal(errors: list[Mapping[str, Any]]) -> Refusal:
+def parse_errors(errors: Sequence[Mapping[str, Any]]) -> Refusal:
+    """Return the refusal that the `errors` of a response stand for."""
     problems: list[Problem] = []
     reason = Reason.INVALID
     for error in errors:

@@ -124,7 +124,7 @@ class Endpoint(GraphQL[Context, None]):
         await response(scope, receive, send)
 
     async def identify(self, request: Request) -> tuple[Identity, str] | Refusal:
-        """Return for whom a request acts, and in which tenant."""
+        """Return who sends a request, and the tenant that it is for."""
         identity = await self._authenticate(request, None)
         if isinstance(identity, Identity):
             identity = act_as(identity, read_principal(request.headers))

@@ -1,8 +1,7 @@
 """The route `/mcp`: the Model Context Protocol over Streamable HTTP.
 
 There are no sessions, so any process and any node can respond. A tool sends its GraphQL operations to this server's own
-endpoint, with the headers and the address of the request that called it. So it has the caller's rights, tenant and
-limits, and is forwarded like any other operation.
+endpoint, for the request that called it.
 """
 
 import asyncio
@@ -11,15 +10,15 @@ from contextvars import ContextVar
 from functools import cache
 from typing import TYPE_CHECKING, Any
 
-import orjson
 from starlette.requests import ClientDisconnect, Request
 from starlette.responses import Response
-from starlette.types import Message, Receive, Scope, Send
+from starlette.types import Receive, Scope, Send
 
 from memql.errors import Refusal
 from server.config.request_limits import RequestLimits
 from server.graphql_calls import read_data
 from server.http.graphql_http import Endpoint
+from server.http.inner_requests import post_for_caller, replay_body
 from server.http.request_body import BodyLimitError, RequestBody
 from server.http.responses import error_response, refusal_response
 from server.installation import find_missing_extra
@@ -29,7 +28,6 @@ if TYPE_CHECKING:
 
 _caller: ContextVar[tuple[Endpoint, Scope]] = ContextVar("caller")
 """The request whose tool is running."""
-_BODY_HEADERS = frozenset({b"accept", b"content-type", b"content-length", b"content-encoding", b"transfer-encoding"})
 
 
 class McpEndpoint:
@@ -44,7 +42,7 @@ class McpEndpoint:
             if response := await self._refuse(request):
                 await response(scope, receive, send)
             else:
-                await self._serve(scope, _replay(await request.body(), receive), send)
+                await self._serve(scope, replay_body(await request.body(), receive), send)
         except ClientDisconnect:
             return
         except BodyLimitError as error:
@@ -94,32 +92,7 @@ def _create_server() -> "MCPServer[Any]":
 
 async def _execute(document: str, **variables: Any) -> dict[str, Any] | Refusal:
     """Run a GraphQL operation for the caller."""
-    graphql, scope = _caller.get()
-    headers = [(name, value) for name, value in scope["headers"] if name not in _BODY_HEADERS]
-    # Without its connection, the request can only be forwarded to another process, not passed on.
-    state = {name: value for name, value in scope["state"].items() if name != "connection"}
-    path = scope["path"].removesuffix("/mcp") + "/graphql"
-    inner_scope = {
-        **scope, "path": path, "raw_path": path.encode(), "query_string": b"", "state": state,
-        "headers": [*headers, (b"content-type", b"application/json")],
-    }  # fmt: skip
-    parts: list[bytes] = []
-
-    async def collect(message: Message) -> None:
-        parts.append(message.get("body", b""))
-
-    body = orjson.dumps({"query": document, "variables": variables})
-    await graphql(inner_scope, _replay(body, asyncio.Future), collect)
-    data = read_data(orjson.loads(b"".join(parts)))
+    _, response = await post_for_caller(*_caller.get(), {"query": document, "variables": variables})
+    data = read_data(response)
     assert data is not None, "the endpoint responds with data or with errors"
     return data
-
-
-def _replay(body: bytes, receive: Receive) -> Receive:
-    """Return a function that receives this body, and then what `receive` does."""
-    messages: list[Message] = [{"type": "http.request", "body": body}]
-
-    async def replay() -> Message:
-        return messages.pop() if messages else await receive()
-
-    return replay

@@ -13,10 +13,9 @@ from typing import Any
 
 from engine.model.references import parse_reference
 from memql.errors import Problem, Reason, Refusal
-from server.cli.connection import Client
-from server.cli.importers.jsonl import ITEM_TYPES, EventLine, ItemLine, Line, RefusedLine, to_line_field
-from server.cli.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
-from server.graphql_calls import ERROR_FIELDS, parse_refusal, to_problem
+from server.graphql_calls import ERROR_FIELDS, GraphQLClient, parse_refusal, to_problem
+from server.importers.lines import ITEM_TYPES, EventLine, ItemLine, Line, RefusedLine, to_line_field
+from server.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
 
 BATCH_EVENTS = 500
 """Events in one command: half of what a tenant accepts by default."""
@@ -50,6 +49,11 @@ CORRECT_MUTATION = f"""
     }}
 """
 POSITION_QUERY = "{ position }"
+STREAM_QUERY = """
+    query ($id: ID, $key: String, $owner: String, $domain: Domain) {
+        stream(id: $id, key: $key, owner: $owner, domain: $domain) { retiredAt }
+    }
+"""
 CONSOLIDATION_QUERY = """
     query ($position: Position!) {
         search(input: {text: "everything", atLeast: $position, waitForMemories: true}, first: 1) { position }
@@ -58,7 +62,13 @@ CONSOLIDATION_QUERY = """
 POLL_SECONDS = 0.25
 """Seconds between two checks whether all events are consolidated."""
 
+EDITED_MESSAGES = "changes to messages that were imported before"
+"""How to name `ImportCounts.edited_lines` among what was skipped."""
+
 _KEY_TAKEN = "EXTERNAL_KEY_TAKEN"
+_FORGOTTEN_STREAM = Problem(
+    "RETIRED", "this stream was forgotten", "stream", "undo the forgetting, or import into another stream"
+)
 _INDEX = re.compile(r"events\[(\d+)\]")
 
 
@@ -69,6 +79,8 @@ class ImportCounts:
     recorded_lines: int = 0
     known_lines: int = 0
     refused_lines: int = 0
+    edited_lines: int = 0
+    """The known lines whose text or author is not the recorded one anymore."""
     position: int = 0
     """A position at which every line that was recorded can be read."""
 
@@ -90,7 +102,7 @@ class LineRecorder:
     """Records lines on one server. `on_refused` is called for each line that is refused; with `strict`, the first one
     aborts the import."""
 
-    client: Client
+    client: GraphQLClient
     on_refused: Callable[[RefusedLine], None]
     owner: str | None = None
     domain: str | None = None
@@ -105,6 +117,7 @@ class LineRecorder:
     _max_events: int = BATCH_EVENTS
     _principal: str = ""
     _named_streams: set[str] = field(default_factory=set)
+    _forgotten_streams: dict[str, bool] = field(default_factory=dict)
 
     async def record_lines(self, lines: Iterable[Line], on_progress: Callable[[ImportCounts], None]) -> ImportCounts:
         """Record all lines, batch by batch."""
@@ -138,6 +151,10 @@ class LineRecorder:
 
         async def send(stream: str, lines: list[EventLine]) -> None:
             async with semaphore:
+                if await self._is_forgotten(stream):
+                    for line in lines:
+                        self._report_refused(RefusedLine(line.location, _FORGOTTEN_STREAM))
+                    return
                 if lines[0].stream_name and stream not in self._named_streams:
                     await self._create_stream(lines[0])
                 await self._record_events(stream, lines)
@@ -154,6 +171,14 @@ class LineRecorder:
         await self._record_items([line for line in items if line.type != "entity"])
 
     # Events
+
+    async def _is_forgotten(self, stream: str) -> bool:
+        """Return whether a key names a forgotten stream. Recording would start a new one, with the forgotten events."""
+        if stream not in self._forgotten_streams:
+            response = await self.client.execute(STREAM_QUERY, **self._refer_to_stream(stream))
+            node = response["stream"] if isinstance(response, dict) else None
+            self._forgotten_streams[stream] = bool(node and node["retiredAt"])
+        return self._forgotten_streams[stream]
 
     async def _record_events(self, stream: str, lines: Sequence[EventLine]) -> None:
         """Record the lines of one stream. Lines with an error are skipped; with `strict`, none of their batch is
@@ -175,6 +200,8 @@ class LineRecorder:
                     line, problem = batch[skipped["index"]], to_problem(skipped["problems"][0])
                     if problem.code == _KEY_TAKEN and line.earlier_content:
                         earlier_lines.append(_with_earlier_content(line))
+                    elif problem.code == _KEY_TAKEN and line.is_editable:
+                        self._count_edited(1)
                     else:
                         self._report_refused(_to_refused_line(line, problem))
                 await self._record_events(stream, earlier_lines)
@@ -188,6 +215,9 @@ class LineRecorder:
         if any(batch[index].earlier_content for index in taken):
             lines = [_with_earlier_content(line) if index in taken else line for index, line in enumerate(batch)]
             await self._record_events(stream, lines)
+        elif edited := {index for index in taken if batch[index].is_editable}:
+            self._count_edited(len(edited))
+            await self._record_events(stream, [line for index, line in enumerate(batch) if index not in edited])
         elif match_ := _INDEX.match(problem.place):
             self._report_refused(_to_refused_line(batch[int(match_[1])], problem))
         elif problem.place == "stream" or len(batch) == 1:
@@ -199,6 +229,10 @@ class LineRecorder:
                 self._max_events = max(1, half)
             await self._record_events(stream, batch[:half])
             await self._record_events(stream, batch[half:])
+
+    def _count_edited(self, count: int) -> None:
+        self.counts.known_lines += count
+        self.counts.edited_lines += count
 
     # Entities and streams
 
@@ -343,7 +377,7 @@ def _concerns_all_lines(refusal: Refusal) -> bool:
     return refusal.reason is Reason.UNAVAILABLE or refusal.problems[0].place == "tenant"
 
 
-async def wait_for_memories(client: Client, position: int) -> Refusal | None:
+async def wait_for_memories(client: GraphQLClient, position: int) -> Refusal | None:
     """Wait until all events up to `position` are consolidated into memories that can be searched. Return a refusal if
     that will not happen by itself."""
     while isinstance(response := await client.execute(CONSOLIDATION_QUERY, position=position), Refusal):
