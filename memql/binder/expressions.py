@@ -155,7 +155,12 @@ def _bind_property(context: BindingContext, scope: VariableScope, syntax: ast.Pr
         return new_call(context, FUNCTIONS["stream"], (operand,), syntax.span)
     declared_type = property_type(context, operand.type, syntax.name, span)
     if declared_type is None:
-        return ir.StateValue(operand, syntax.name, type=parse_type(STATE[syntax.name]), span=syntax.span)
+        state = ir.StateValue(operand, syntax.name, type=parse_type(STATE[syntax.name]), span=syntax.span)
+        if not context.catalog.open:
+            return state
+        # An open catalog takes a property of any name, and the user's value wins.
+        stored = ir.Property(operand, syntax.name, type=ANY, span=syntax.span)
+        return new_call(context, FUNCTIONS["coalesce"], (stored, state), syntax.span)
     value_type = declared_type.as_nullable() if operand.type.nullable else declared_type
     return ir.Property(operand, syntax.name, type=value_type, span=syntax.span)
 

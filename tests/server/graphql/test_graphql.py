@@ -466,3 +466,13 @@ async def test_invalid_variable_is_answered_with_the_names_that_exist(
     }"""
     (error,) = await caller.errors(query, **variables)
     assert hint in error["message"]
+
+
+async def test_stored_property_wins_over_the_state_value_of_its_name(caller):
+    """Only an open catalog lets an item have such a property."""
+    await caller.do("setCatalog", open=True)
+    for properties in ({"name": "Ada", "rank": "captain", "access_count": 7}, {"name": "Ben"}):
+        await caller.do("rememberItem", kind="Sailor", properties=properties)
+    query = "MATCH (s:Sailor) RETURN s.rank, s.access_count ORDER BY s.name"
+    data = await caller.ask("query ($q: String!) { memql(query: $q) { ... on MemqlResult { rows } } }", None, q=query)
+    assert data["memql"]["rows"] == [["captain", 7], [None, 0]]
