@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
 STATUS_QUERY = """{
   cluster {
-    name state node shardCount unownedShards leaseSeconds etcdMilliseconds
+    name state node leader shardCount unownedShards leaseSeconds etcdMilliseconds
     etcdMembers { address version isLeader databaseSize databaseQuota }
     nodes {
       name url state ownedShards version embedder startedAt reportedAt openTenants memory freeDisk
@@ -208,7 +208,8 @@ def _print_status(cluster: dict[str, Any]) -> None:
     leader = next((member["address"] for member in running if member["isLeader"]), "none")
     typer.echo(
         f"cluster  {cluster['name']}: {cluster['state'].lower()}, "
-        f"{cluster['shardCount'] - cluster['unownedShards']} of {cluster['shardCount']} shards have an owner"
+        f"{cluster['shardCount'] - cluster['unownedShards']} of {cluster['shardCount']} shards have an owner\n"
+        f"leader   {cluster['leader'] or 'none'}"
     )
     size = max((member["databaseSize"] for member in running), default=0)
     milliseconds = "no response" if cluster["etcdMilliseconds"] is None else f"{cluster['etcdMilliseconds']:.1f} ms"

@@ -18,6 +18,7 @@ from engine.clock import ClusterClock
 from server.cluster.etcd import Condition, Delete, Etcd, Get, KeyValue, Put, prefix_end
 from server.cluster.handover import Handover
 from server.cluster.keys import ClusterKeys, encode_number
+from server.cluster.leader import elect_leader
 from server.cluster.placement import place_shards
 
 STOP_SECONDS = 15.0
@@ -136,6 +137,8 @@ class Membership:
         something."""
         self.urls: Mapping[str, str] = {}
         """The URL of each node, as of the last update."""
+        self.leader: str | None = None
+        """The leader of the cluster, as of the last update."""
         self.owners: Mapping[int, str] = {}
         """The node that owns each shard, as of the last update."""
         self.pins: Mapping[int, str] = {}
@@ -161,6 +164,11 @@ class Membership:
     def has_lease(self) -> bool:
         """Whether the other nodes are certain to count this one as running."""
         return self._lease is not None and self._lease.is_valid()
+
+    @property
+    def is_leader(self) -> bool:
+        """Whether this node is the leader. After a drain, two may think so until their next update."""
+        return self.leader == self._node and self.has_lease
 
     def view_ownership(self, owner: KeyValue) -> Ownership | None:
         """Return the ownership of another node, to read its logs. None if this node has no lease."""
@@ -196,6 +204,7 @@ class Membership:
         drained_nodes = {pair.key.removeprefix(self._keys.drains).decode() for pair in state.responses[2]}
         self.urls = {node: pair.value.decode() for node, pair in nodes.items()}
         self.successors = nodes.keys() - drained_nodes - {self._node}
+        self.leader = elect_leader(nodes, drained_nodes)
         self.owners = {shard: pair.value.decode() for shard, pair in owners.items()}
         self._update_ownerships(owners, lease)
         self.handovers = {
@@ -344,6 +353,7 @@ class Membership:
         return {
             "node": self._node,
             "nodes": dict(self.urls),
+            "leader": self.leader,
             "owned_shards": self.owned_shards,
             "has_lease": self.has_lease,
             "longest_renewal_interval": round(self.longest_interval, 3),

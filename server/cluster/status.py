@@ -73,6 +73,7 @@ class NodeStatus:
     state: NodeState
     owned_shards: int
     report: NodeReport
+    is_leader: bool = False
 
     @property
     def is_running(self) -> bool:
@@ -149,10 +150,14 @@ class ClusterStatus:
         return ClusterState.DEGRADED if self.problems else ClusterState.SOUND
 
     @property
+    def leader(self) -> str | None:
+        return next((node.name for node in self.nodes if node.is_leader), None)
+
+    @property
     def summary(self) -> object:
         """A value that changes with the status, but not with its times and sizes."""
         return (
-            [(node.name, node.state, node.owned_shards) for node in self.nodes],
+            [(node.name, node.state, node.owned_shards, node.is_leader) for node in self.nodes],
             [(member.address, member.version, member.is_leader) for member in self.etcd_members],
             [problem.hint for problem in self.problems],
         )

@@ -90,6 +90,8 @@ def test_another_node_takes_over_without_a_loss(servers: list[ServerProcess]) ->
     data = execute(entry, "{ memories(first: 100) { totalCount nodes { text } } }")
     assert {node["text"] for node in data["memories"]["nodes"]} == positions.keys()
     assert len(set(positions.values())) == len(positions) == data["memories"]["totalCount"]
+    cluster = execute(entry, "{ cluster { leader nodes { name state } } }")["cluster"]
+    assert {"name": cluster["leader"], "state": "SERVING"} in cluster["nodes"]
     owner.start()
 
 

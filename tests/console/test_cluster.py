@@ -58,6 +58,7 @@ def test_administrator_drains_a_node(browser: Browser, tmp_path: Path) -> None:
         row = page.get_by_role("table", name="Nodes").get_by_role("row", name="node-1")
         expect(row).to_contain_text("Serving")
         expect(page.get_by_role("main")).to_contain_text("64 of 64 have an owner")
+        expect(page.locator("dl")).to_contain_text("Leadernode-1")
         assert find_violations(page) == []
         row.get_by_role("button", name="Drain").click()
         page.get_by_role("dialog").get_by_role("button", name="Drain").click()

@@ -16,8 +16,6 @@ from server.config.cluster_settings import ClusterSettings
 _COMPACTION_SECONDS = 30
 _FULL_SHARE = 0.7
 """Share of the limit from which no records are accepted. The rest is for leases and for archiving."""
-_COMPACTOR_SHARD = 0
-"""The owner of this shard compacts etcd for all nodes."""
 
 LOG_FULL = unavailable(
     "LOG_FULL",
@@ -63,9 +61,8 @@ class EtcdSpace:
         now = self._clock.monotonic()
         if not self.is_filling and now < self._compacted_at + _COMPACTION_SECONDS:
             return
-        if self._compacts and self._membership.find_ownership(_COMPACTOR_SHARD):
-            if self._revision:
-                with suppress(EtcdDeniedError):  # The status of the cluster reports it.
-                    self._etcd.compact(self._revision)
-            self._revision = usage.revision
-        self._compacted_at = now
+        # All nodes do it if etcd fills up: during an upgrade, the leader may be of 0.1.0, which doesn't know it.
+        if self._compacts and self._revision and (self._membership.is_leader or self.is_filling):
+            with suppress(EtcdDeniedError):  # The status of the cluster reports it.
+                self._etcd.compact(self._revision)
+        self._revision, self._compacted_at = usage.revision, now

@@ -7,8 +7,9 @@ import orjson
 
 from engine.tenant.tenant_source import check_tenant_name
 from memql.errors import Problem, Reason, Refusal, conflict, not_found, suggest_name
-from server.cluster.etcd import Delete, EtcdError, Get, Put, prefix_end
+from server.cluster.etcd import Delete, EtcdError, Get, KeyValue, Put, prefix_end
 from server.cluster.keys import encode_number
+from server.cluster.leader import elect_leader
 from server.cluster.status import (
     ClusterStatus,
     EtcdMember,
@@ -30,11 +31,11 @@ class EtcdAdministration:
         self._keys = tenants.keys
         self._read_members = read_members
 
-    def _read_prefixes(self, *prefixes: bytes) -> list[dict[str, bytes]]:
-        """Return for each prefix the values of its keys, by the rest of the key."""
+    def _read_prefixes(self, *prefixes: bytes) -> list[dict[str, KeyValue]]:
+        """Return for each prefix its keys with their values, by the rest of the key."""
         responses = self._etcd.transact((), tuple(Get(prefix, prefix_end(prefix)) for prefix in prefixes)).responses
         return [
-            {pair.key.removeprefix(prefix).decode(): pair.value for pair in pairs}
+            {pair.key.removeprefix(prefix).decode(): pair for pair in pairs}
             for prefix, pairs in zip(prefixes, responses, strict=True)
         ]
 
@@ -65,16 +66,17 @@ class EtcdAdministration:
         """Return the state of each node that ever reported, by name. Raises `EtcdError`."""
         keys = self._keys
         running, owners, reports, drained = self._read_prefixes(keys.nodes, keys.owners, keys.reports, keys.drains)
-        statuses = []
-        for name, value in sorted(reports.items()):
-            report, owned_shards = _decode_report(value), list(owners.values()).count(name.encode())
+        statuses, leader = [], elect_leader(running, drained)
+        for name, pair in sorted(reports.items()):
+            report = _decode_report(pair.value)
+            owned_shards = sum(owner.value == name.encode() for owner in owners.values())
             if name not in running:
                 state = NodeState.STOPPED if report.is_stopped else NodeState.LOST
             elif name in drained:
                 state = NodeState.DRAINING if owned_shards else NodeState.DRAINED
             else:
                 state = NodeState.SERVING
-            statuses.append(NodeStatus(name, state, owned_shards, report))
+            statuses.append(NodeStatus(name, state, owned_shards, report, is_leader=name == leader))
         return statuses
 
     def change_node(self, name: str, action: NodeAction) -> Refusal | None:
@@ -92,7 +94,7 @@ class EtcdAdministration:
                     return conflict("NODE_RUNNING", f"the node `{name}` is running", "name", "stop it first")
                 case NodeAction.REMOVE:
                     (pins,) = self._read_prefixes(self._keys.pins)
-                    pin_keys = [self._keys.pins + it.encode() for it, node in pins.items() if node == name.encode()]
+                    pin_keys = [pin.key for pin in pins.values() if pin.value == name.encode()]
                     self._etcd.transact((), tuple(map(Delete, (drain_key, report_key, *pin_keys))))
                     self._tenants.forget_node(name)
         except EtcdError:
@@ -108,8 +110,9 @@ class EtcdAdministration:
             return ETCD_UNAVAILABLE
         placements = []
         for name, uid in uids.items():
-            shard = self._keys.shard_of(uid)
-            owner, pin = (nodes.get(encode_number(shard).decode(), b"").decode() or None for nodes in (owners, pins))
+            shard = self._keys.shard_of(uid.value)
+            pairs = (nodes.get(encode_number(shard).decode()) for nodes in (owners, pins))
+            owner, pin = (pair.value.decode() if pair else None for pair in pairs)
             placements.append(TenantPlacement(name, shard, owner, pin))
         return placements
 

@@ -88,6 +88,9 @@ class ClusterOverview:
     name: str = field("Name of the cluster.")
     state: State = field("Whether it serves all tenants.")
     node: str = field("The node that reports this.")
+    leader: str | None = field(
+        "The node that does what only one should, such as compacting etcd; null if etcd does not respond."
+    )
     shard_count: int = field("Number of shards.")
     unowned_shards: int = field("Number of shards that no node owns. Their tenants wait.")
     lease_seconds: int = field("Time after which other nodes take over the shards of one that does not respond.")
@@ -109,8 +112,8 @@ async def read_cluster(info: ResolverInfo) -> ClusterOverview | None:
 
 def build_overview(status: ClusterStatus) -> ClusterOverview:
     return ClusterOverview(
-        name=status.name, state=State(status.state.value), node=status.node, shard_count=status.shard_count,
-        unowned_shards=status.unowned_shards, lease_seconds=status.lease_seconds,
+        name=status.name, state=State(status.state.value), node=status.node, leader=status.leader,
+        shard_count=status.shard_count, unowned_shards=status.unowned_shards, lease_seconds=status.lease_seconds,
         etcd_milliseconds=status.etcd_milliseconds, etcd_members=list(map(_build_member, status.etcd_members)),
         nodes=list(map(_build_node, status.nodes)),
         problems=[

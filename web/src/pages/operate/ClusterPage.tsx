@@ -51,6 +51,10 @@ function Overview({ cluster, refresh }: { cluster: Cluster; refresh: () => Promi
           <dd>{text.shardsWithOwner(shardCount - unownedShards, shardCount)}</dd>
         </div>
         <div>
+          <dt>{text.leader}</dt>
+          <dd>{cluster.leader ?? text.noOwner}</dd>
+        </div>
+        <div>
           <dt>{text.etcd}</dt>
           <dd>{etcdMilliseconds === null ? text.noResponse : text.milliseconds(etcdMilliseconds)}</dd>
         </div>
