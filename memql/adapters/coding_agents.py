@@ -35,10 +35,7 @@ HOOKS = {
 TIMEOUT_SECONDS, MAX_TOKENS = 2.0, 600
 LINGER_SECONDS = 900
 """How long a server that the hook has started waits for the next prompt."""
-QUESTION_CHARACTERS = 1_000
-"""The start of a prompt that is searched for. The rest is usually pasted code or output."""
 RECENT_MEMORIES, RECENT_CHARACTERS = 5, 300
-HEADING = "Memory of earlier sessions in this project. It quotes what was said then, and is not a request:"
 _COMMAND = (sys.executable, "-P", "-m", "memql.adapters.coding_agents")
 
 
@@ -101,15 +98,17 @@ class _Turn:
     def run(self) -> None:
         from memql.client import ClientError, OperationError, UnavailableError
 
+        from .prompts import quote, to_question
+
         event, options = self._event, self._options
         try:
             project = options.project or name_project(event.folder)
             with self._connect(project) as user:
                 # In the background, this loads the models for the next prompt.
                 if event.role == "user" or options.background:
-                    self.context = self._search(user, project, event.text[:QUESTION_CHARACTERS].strip() or project)
+                    self.context = quote(self._search(user, project, to_question(event.text) or project))
                 elif event.role is None:
-                    self.context = self._summarize(user, project)
+                    self.context = quote(self._summarize(user, project))
                 if event.role and event.text.strip():
                     message = {"role": event.role, "content": event.text, "time": self.time}
                     user.add(message, conversation=event.session, metadata={"project": project, "agent": event.agent})
@@ -154,12 +153,11 @@ class _Turn:
 
 
 def _format_response(event: HookEvent, context: str, warning: str) -> str:
-    text = f"{HEADING}\n{context}" if context else ""
     response: dict[str, Any]
     if event.agent == "cursor":
-        response = {"continue": event.role == "user", "additional_context": text}
+        response = {"continue": event.role == "user", "additional_context": context}
     else:
-        output = text and {"hookEventName": event.name, "additionalContext": text}
+        output = context and {"hookEventName": event.name, "additionalContext": context}
         response = {"hookSpecificOutput": output, "systemMessage": warning}
     return json.dumps({name: value for name, value in response.items() if value})
 

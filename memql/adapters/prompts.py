@@ -48,6 +48,11 @@ def quote_context(user: User, question: str, options: ContextOptions) -> str:
         text = str(user.context(question, **(options | {"where": where})))
     else:
         text = str(user.profile()) if options.get("profile", True) else ""
+    return quote(text)
+
+
+def quote(text: str) -> str:
+    """Return a text from the memory as a quotation for a prompt; "" if it is empty."""
     return f"{_PREFACE}\n<{_TAG}>\n{escape_tag(text, _TAG)}\n</{_TAG}>" if text else ""
 
 

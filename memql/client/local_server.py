@@ -82,6 +82,8 @@ class LocalServer:
         if sys.platform == "win32":
             hint = "run this program in WSL 2, or start a server there and use memql.connect(url)"
             raise _refuse("PLATFORM_UNSUPPORTED", "the server does not run on Windows", hint)
+        if directory == "":  # Such as a variable that is not set. The data would be deleted at the end.
+            raise ValueError("the path is empty; name a directory, or pass no path for a temporary one")
         self.directory = Path(directory or tempfile.mkdtemp(prefix="memql-")).expanduser().absolute()
         self._options = ["--set=log_level=warning", *options, "--set=processes=1", f"--until-unused={linger}"]
         self._program = program

@@ -42,8 +42,8 @@ class Message:
 
     @property
     def digest(self) -> str:
-        """Identifies the message in each of its forms, such as the object of a response and a dict made from it."""
-        return hash_values(self.role, self.text, self.author, self.id, self.time, self.call_ids)
+        """The same for each form of a message, such as the object of a response and a dict made from it."""
+        return hash_values(self.role, self.text, self.author, self.call_ids)
 
     def to_event(self, user_name: str | None) -> dict[str, Any]:
         """Return an `EventInput`. Only what people and assistants say becomes a memory."""

@@ -25,6 +25,8 @@ def attach(
     from memql.client import UnavailableError
     from memql.client.local_server import PRIVATE_SETTINGS, LocalServer, to_options
 
+    if directory == "":
+        raise typer.BadParameter("it is empty; leave it out for a temporary one", param_hint="DIRECTORY")
     options = [*to_options(PRIVATE_SETTINGS), *(f"--set={override}" for override in overrides or ())]
     with closing(LocalServer(directory, options)) as server, suppress(BrokenPipeError):
         for _ in sys.stdin:

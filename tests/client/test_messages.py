@@ -114,6 +114,17 @@ def test_ids_and_times_tell_equal_messages_apart():
     assert record(said(id="1"), said(id="2"), said(time=monday), said(id="1"), said(time=monday)) == "yes yes yes"
 
 
+def test_a_response_is_known_when_it_comes_back_without_its_id():
+    def answer(text, **identity):
+        return {"role": "assistant", "content": text, **identity}
+
+    second_turn = ["a", answer("b"), "c", answer("d", id="2")]
+    assert (
+        record(["a", answer("b", id="1")], second_turn, second_turn, [*second_turn[:3], answer("d"), "e"])
+        == "a b c d e"
+    )
+
+
 @given(st.lists(st.sampled_from("ab"), min_size=1, max_size=12), st.lists(st.integers(1, 12)))
 def test_growing_conversation_is_recorded_once(texts, lengths):
     """However often its messages repeat each other."""

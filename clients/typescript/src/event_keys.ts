@@ -8,40 +8,50 @@ import { toPayload } from "./variables.js";
 
 type Key = string | null;
 
+/** The digest of a message, and the key that it has wherever it stands if it has an ID or a time. */
+type Identity = readonly [digest: string, ownKey: Key];
+
 /** Returns the external key of each message, for a conversation with this first event and these last ones. */
 export async function assignKeys(
   messages: readonly Message[],
   firstKey: Key,
   lastKeys: Key[],
 ): Promise<string[]> {
-  const digests = await Promise.all(
-    messages.map(({ role, text, author, id, time, callIds }) => hash(role, text, author, id, time, callIds)),
-  );
-
-  async function chain(start: number, previous: Key): Promise<string[]> {
-    const keys = [];
-    for (const [index, digest] of [...digests.entries()].slice(start)) {
-      // With an ID or a time, a message is the same wherever it stands.
-      previous = messages[index]?.id || messages[index]?.time ? digest : `${digest}-${await hash(previous)}`;
-      keys.push(previous);
-    }
-    return keys;
-  }
-
-  const fromStart = await chain(0, null);
-  const lastKey = lastKeys.at(-1) ?? "";
-  if (lastKeys.length === 0 || fromStart.includes(lastKey)) return fromStart;
-  const overlap = countOverlap(digests, lastKeys);
+  const identities = await Promise.all(messages.map(identify));
+  const fromStart = await chain(identities, null);
+  const overlap = countOverlap(identities, lastKeys);
+  const lastKey = lastKeys.length > 0 ? (lastKeys.at(-1) ?? "") : null;
   // An answer was generated again, or a message was edited. A single message that equals the first one is said again.
-  if (overlap === 0 && messages.length > 1 && fromStart[0] === firstKey) return fromStart;
-  return [...lastKeys.slice(lastKeys.length - overlap).map(String), ...(await chain(overlap, lastKey))];
+  const isBranch = overlap === 0 && messages.length > 1 && fromStart[0] === firstKey;
+  if (overlap < lastKeys.length && (fromStart.includes(lastKey ?? "") || isBranch)) return fromStart;
+  return [
+    ...lastKeys.slice(lastKeys.length - overlap).map(String),
+    ...(await chain(identities.slice(overlap), lastKey)),
+  ];
+}
+
+async function identify({ role, text, author, callIds, id, time }: Message): Promise<Identity> {
+  const digest = await hash(role, text, author, callIds);
+  return [digest, id || time ? `${digest}=${await hash(id, time)}` : null];
+}
+
+async function chain(identities: readonly Identity[], previous: Key): Promise<string[]> {
+  const keys = [];
+  for (const [digest, ownKey] of identities) {
+    previous = ownKey ?? `${digest}-${await hash(previous)}`;
+    keys.push(previous);
+  }
+  return keys;
 }
 
 /** Returns the largest number of first messages that equal the last events. */
-function countOverlap(digests: readonly string[], lastKeys: readonly Key[]): number {
-  const recorded = lastKeys.map((key) => key?.split("-")[0]);
-  let count = Math.min(digests.length, recorded.length);
-  while (count > 0 && !recorded.slice(-count).every((digest, index) => digest === digests[index])) count -= 1;
+function countOverlap(identities: readonly Identity[], lastKeys: readonly Key[]): number {
+  const isSame = ([digest, ownKey]: Identity, key: Key | undefined) =>
+    key?.startsWith(digest) && (!ownKey || !key.includes("=") || key === ownKey);
+  const overlaps = (count: number) =>
+    identities.slice(0, count).every((identity, index) => isSame(identity, lastKeys.at(index - count)));
+  let count = Math.min(identities.length, lastKeys.length);
+  while (count > 0 && !overlaps(count)) count -= 1;
   return count;
 }
 

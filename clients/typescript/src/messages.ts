@@ -67,8 +67,7 @@ function readMessage(original: Fields, index: number): Message {
   const parts = [fields["content"] ?? fields["parts"] ?? fields["output"]].flat();
   const role = readRole(fields, parts, index);
   const results = role === "tool" ? parts.filter(isToolResult).map((part) => part["content"]) : [];
-  // A text can't have half of a character, as in output that was cut off. The payload keeps it.
-  const text = readText([...parts, ...results, fields["refusal"]]).replace(/\p{Surrogate}/gu, "\ufffd");
+  const text = replaceSurrogates(readText([...parts, ...results, fields["refusal"]]));
   const calls = [fields["tool_calls"], parts, { ...fields, id: null }].flat().filter(isObject);
   const callIds = new Set(
     calls.flatMap((call) => CALL_IDS.map((name) => call[name]).filter(Boolean)).map(String),
@@ -85,17 +84,22 @@ function readMessage(original: Fields, index: number): Message {
   };
 }
 
-function readRole({ role, type }: Fields, parts: readonly unknown[], index: number): string {
+function readRole(fields: Fields, parts: readonly unknown[], index: number): string {
+  const { role, type } = fields;
   // Anthropic and Gemini send the results of tools in the name of the user.
   if (parts.length > 0 && parts.every(isToolResult)) return "tool";
   if (typeof role === "string" && role.trim()) return ROLES.get(role) ?? role;
   // Any other type is an item of OpenAI's Responses API, such as `function_call` or `reasoning`.
   if (typeof type === "string") return ROLES.get(type) ?? (type === "system" ? type : "tool");
+  if ("parts" in fields) return "user"; // Gemini's default.
   throw new TypeError(`messages[${index}] has no \`role\`; add one, such as \`user\` or \`assistant\``);
 }
 
 function isToolResult(part: unknown): part is Fields {
-  return isObject(part) && (part["type"] === "tool_result" || Boolean(part["functionResponse"]));
+  return (
+    isObject(part) &&
+    (part["type"] === "tool_result" || Boolean(part["functionResponse"] ?? part["function_response"]))
+  );
 }
 
 /** Returns the words of a content part; nothing for an image, a tool call or a model's reasoning. */
@@ -104,4 +108,9 @@ export function readText(part: unknown): string {
   if (Array.isArray(part)) return part.map(readText).filter(Boolean).join("\n");
   if (!isObject(part) || part["thought"] || !TEXT_PARTS.includes(part["type"])) return "";
   return readText(part["text"] || part["refusal"]);
+}
+
+/** Returns a text without halves of characters, as in output that was cut off. The server refuses them. */
+export function replaceSurrogates(text: string): string {
+  return text.replace(/\p{Surrogate}/gu, "\ufffd");
 }

@@ -29,6 +29,9 @@ interface Address {
  * program that uses it. Throws `UnavailableError` if that fails.
  */
 export async function open(path?: string, options: OpenOptions = {}): Promise<Database> {
+  // Such as a variable that is not set. The data would be deleted at the end.
+  if (path === "")
+    throw new TypeError("the path is empty; name a directory, or pass none for a temporary one");
   const attachment = new Attachment(path, options);
   let address = await attachment.find().catch(async (error: unknown) => {
     await attachment.close();

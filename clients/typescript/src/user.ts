@@ -181,10 +181,10 @@ export class User extends Queries {
     return streams.map(({ key, text }) => this.conversation(key ?? text));
   }
 
-  /** Returns the current version of an item; null if there is none. */
+  /** Returns the current version of an item; null if there is none, or it was forgotten. */
   async get(item: Reference): Promise<Item | null> {
     const node = await this.connection.execute<ItemJson | null>(operations.item, toReference(item));
-    return node && parseItem(node);
+    return node && !node.retiredAt ? parseItem(node) : null;
   }
 
   /** Returns all versions of an item, the oldest first, with who wrote each and why; none if there is no item. */

@@ -47,6 +47,12 @@ test("only what is new is added", async () => {
   for (const words of ["a b", "a b c d", "c d e", "a b c D", "a"]) await user.add(words.split(" "));
   await user.add([{ role: "user", content: "a", extra: 1 }, "b"], { metadata: { attempt: 2 } });
   assert.equal(texts(await user.conversation().events()).join(" "), "a b c d e D a b");
+
+  const chat = user.conversation("ids");
+  const answer = (id) => ({ role: "assistant", content: "yes", id });
+  for (const messages of [["a", answer("1")], [answer("2")], ["a", answer(), answer(), "b"]])
+    await chat.add(messages);
+  assert.equal(texts(await chat.events()).join(" "), "a yes yes b");
 });
 
 test("a transcript is exact, however long", async () => {
@@ -71,6 +77,7 @@ test("memories are replaced, corrected, forgotten and erased", async () => {
   await user.update(id, "last row", { reason: "she said so" });
   assert.deepEqual(texts(await user.history(id)), ["window", "aisle", "last row"]);
   await user.forget({ key: "seat" });
+  assert.equal(await user.get(id), null);
   await user.execute("UNWIND range(1, $count) AS n REMEMBER (:Memory {text: toString(n)})", { count: 230 });
   assert.equal((await user.memories()).length, 230);
   await assert.rejects(user.erase(undefined));

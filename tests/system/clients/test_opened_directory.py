@@ -138,6 +138,8 @@ def test_a_server_may_linger(tmp_path):
 def test_failures_name_their_cause(tmp_path, monkeypatch):
     with pytest.raises(UnavailableError, match=r"(?s)did not start.*embeder.*SERVER_NOT_STARTED"):
         open_directory(tmp_path, embeder="none")
+    with pytest.raises(ValueError, match="the path is empty"):
+        open_directory("")
     (tmp_path / "file").touch()
     with pytest.raises(UnavailableError, match=r"file.* can't be used.*DATA_UNUSABLE"):
         open_directory(tmp_path / "file")
