@@ -14,6 +14,16 @@ from tests.harness.servers.server_process import ServerProcess
 CHROMIUM = "/usr/bin/chromium"
 """Debian's build: Playwright's own browsers are not on the package index."""
 
+DISABLED_FEATURES = (
+    # Chromium would load the pages of its address bar for each tab, which takes a second and is never shown.
+    "WebUIOmniboxPopup", "WebUIOmniboxAimPopup",
+    # The option replaces Playwright's, which has these: they send requests to other hosts, or delay a page's events.
+    "AimEnabled", "HttpsFirstBalancedModeAutoEnable", "HttpsUpgrades", "LensOverlay", "MediaRouter",
+    "NetworkTimeServiceQuerying", "OptimizationHints", "PreconnectToSearch", "PaintHolding",
+    "AvoidUnnecessaryBeforeUnloadCheckSync", "AvoidCorsURLLoaderRestartOnRedirect", "DestroyProfileOnBrowserClose",
+    "SuppressFullscreenFromUnfocusedView", "ThirdPartyStoragePartitioning",
+)  # fmt: skip
+
 EXAMPLES = ROOT / "examples" / "cliff-lift"
 
 TIMEOUT_MS = 30_000
@@ -48,7 +58,8 @@ def browser() -> Iterator[Browser]:
         pytest.skip("needs Chromium: apt-get install chromium")
     expect.set_options(timeout=TIMEOUT_MS)
     with sync_playwright() as playwright:
-        browser = playwright.chromium.launch(executable_path=CHROMIUM)
+        options = [f"--disable-features={','.join(DISABLED_FEATURES)}"]
+        browser = playwright.chromium.launch(executable_path=CHROMIUM, args=options)
         yield browser
         browser.close()
 
