@@ -54,7 +54,8 @@ class Conversation:
             self._ids.add(id_)
         metadata = {name: value for name, value in (metadata or {}).items() if value is not None and value != ""}
         fields = {"author": author, "role": role, "occurredAt": time, "replyTo": reply_to, "metadata": metadata}
-        event = {"content": content, "externalKey": key} | {name: value for name, value in fields.items() if value}
+        event: dict[str, Any] = {"content": content, "externalKey": key}
+        event |= {name: value for name, value in fields.items() if value}
         event |= {} if consolidate else {"consolidate": False}
         size = len(content.encode()) + len(str(metadata)) + _EVENT_BYTES
         return EventLine(location, self.key, event, size, self.title, is_editable=bool(id_))

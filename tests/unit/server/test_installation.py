@@ -93,7 +93,9 @@ def test_every_imported_package_is_a_dependency():
     project = tomllib.loads((ROOT / "pyproject.toml").read_text("utf-8"))["project"]
     requirements = chain(project["dependencies"], *project["optional-dependencies"].values())
     declared = {canonicalize_name(Requirement(each).name) for each in requirements}
-    sources = "\n".join(path.read_text("utf-8") for layer in LAYERS for path in (ROOT / layer).rglob("*.py"))
+    # Only pytest itself imports the plugin.
+    paths = (path for layer in LAYERS for path in (ROOT / layer).rglob("*.py") if path.name != "pytest_plugin.py")
+    sources = "\n".join(path.read_text("utf-8") for path in paths)
     imported = set(re.findall(r"^ *(?:from (?=\S+ import )|import (?=[\w.]+(?: as \w+)?$))(\w+)", sources, re.M))
     distributions = packages_distributions()
     modules = imported & distributions.keys() - set(LAYERS)
