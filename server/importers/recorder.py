@@ -147,14 +147,15 @@ class LineRecorder:
         items, events = self._items, self._events
         self._items, self._events, self._buffered_bytes, self._buffered_lines = [], {}, 0, 0
         await self._record_items([line for line in items if line.type == "entity"])
+        # Checked before any stream is sent, since concurrent reads would shuffle the order of their writes.
+        for stream in list(events):
+            if await self._is_forgotten(stream):
+                for line in events.pop(stream):
+                    self._report_refused(RefusedLine(line.location, _FORGOTTEN_STREAM))
         semaphore = asyncio.Semaphore(CONCURRENT_STREAMS)
 
         async def send(stream: str, lines: list[EventLine]) -> None:
             async with semaphore:
-                if await self._is_forgotten(stream):
-                    for line in lines:
-                        self._report_refused(RefusedLine(line.location, _FORGOTTEN_STREAM))
-                    return
                 if lines[0].stream_name and stream not in self._named_streams:
                     await self._create_stream(lines[0])
                 await self._record_events(stream, lines)
