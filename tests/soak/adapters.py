@@ -106,19 +106,18 @@ class Environment:
         return self.run(sys.executable, "-m", "mypy", configuration, f"--python-executable={self.python}", *modules)
 
 
-def find_failures(environment: Environment, suites: Sequence[Suite], *, checks_types: bool) -> list[str]:
+def find_failures(environment: Environment, suites: Sequence[Suite]) -> list[str]:
     """Run the suites in one environment, and return the steps that have failed."""
     if not environment.install([*TOOLS, *(each for suite in suites for each in suite.requirements)]):
         return ["installation"]
     failures = [] if environment.test([name for suite in suites for name in suite.tests]) else ["tests"]
     adapters = [name for suite in suites for name in suite.adapters]
-    return [*failures, "types"] if checks_types and adapters and not environment.check_types(adapters) else failures
+    return [*failures, "types"] if adapters and not environment.check_types(adapters) else failures
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("names", nargs="*", metavar="NAME", help=f"{', '.join(SUITES)}; default: all")
-    parser.add_argument("--no-types", action="store_true", help="don't run mypy")
     arguments = parser.parse_args()
     names = list(dict.fromkeys(arguments.names or SUITES))
     if unknown := [name for name in names if name not in SUITES]:
@@ -128,7 +127,7 @@ def main() -> None:
         members = [name for name in names if SUITES[name].environment == label]
         with tempfile.TemporaryDirectory(prefix="memql-adapters-") as folder:
             suites = [SUITES[name] for name in members]
-            steps = find_failures(Environment(Path(folder)), suites, checks_types=not arguments.no_types)
+            steps = find_failures(Environment(Path(folder)), suites)
         failures += [f"{step} of {', '.join(members)}" for step in steps]
     if failures:
         sys.exit(f"FAILED: {'; '.join(failures)}")
