@@ -79,6 +79,12 @@ class Limits(BaseModel):
     """Records after which a store is sealed again: after a crash, at most these are applied again."""
     vector_memory: int = Field(268_435_456, ge=0)
     """Bytes of vectors that a tenant keeps in memory for exact search. Beyond this, an index on disk is used."""
+    vector_index_rows: int = Field(50_000, ge=1)
+    """Vectors that a search may return from which it uses LanceDB's index although they are in memory: it is then
+    faster than comparing all of them, and finds 97 % of the nearest."""
+    purge_delay_ms: int = Field(1_000, ge=0)
+    """Shortest time from an erasure until the stores remove its content from their files, unless somebody waits for
+    that: erasures that follow are purged with it. After a slow purge the next one waits longer, up to a minute."""
     property_memory: int = Field(134_217_728, ge=0)
     """Bytes of property values that a tenant keeps in memory for filters over all items. Beyond this, filters on the
     least recently used property read the items instead."""

@@ -154,9 +154,9 @@ def _merge_batch_memories(
     # Memories of the batch get dense ids above all stored ones, in the order of their events.
     first_id = int(max(ids, default=0)) + 1
     batch_ids, passages = first_id + embedded.passage_events[:passage_count], embedded.passages[:passage_count]
-    mask = np.concatenate([np.zeros(first_id, np.bool_), is_linkable])
+    offsets = np.flatnonzero(is_linkable[embedded.passage_events[:passage_count]])
     ((batch_ids, batch_weights),) = find_similar(
-        batch_ids, passages, rows[number : number + 1], mask, min_cosine, limit
+        batch_ids, passages, rows[number : number + 1], offsets, min_cosine, limit
     )
     best_ids, scores = rank_newest_first(
         np.concatenate([stored[0], batch_ids]), np.concatenate([stored[1], batch_weights]), min_cosine, limit

@@ -39,7 +39,7 @@ class Projection(Protocol):
 
     @property
     def has_stale_bytes(self) -> bool:
-        """Whether the files still contain bytes of erased content. Only a rebuild removes them."""
+        """Whether the files still contain bytes of erased content. No read returns it, and `purge` removes it."""
         ...
 
     @property
@@ -62,6 +62,11 @@ class Projection(Protocol):
 
     def seal(self) -> None:
         """Settle, then record the state of the files, to which the store returns after a crash."""
+        ...
+
+    def purge(self) -> bool:
+        """Do the next step of removing stale bytes, while reads continue. Records may be applied between two steps.
+        Return whether the purge is complete: all that was erased before its first step is gone."""
         ...
 
     def release_memory(self) -> None:

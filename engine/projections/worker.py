@@ -2,6 +2,9 @@
 
 If a projection cannot apply a committed record, it is cleared and rebuilt. Reads that need it are refused meanwhile;
 the journal and reads from other stores are not affected.
+
+Erased content leaves the reads of a projection when the erasure is applied, and its files in a later purge. A purge
+runs in steps, between which new records are applied.
 """
 
 from collections.abc import Callable
@@ -26,6 +29,8 @@ _GATHER_SECONDS = 0.05
 thread takes a tenth as long as a small write."""
 _MAX_GATHERED_RECORDS = 64
 """A store that is further behind applies its records at once."""
+_MAX_PURGE_DELAY = 60.0
+"""Longest time in seconds that erased content waits for a purge."""
 _SEAL_DELAY_FACTOR = 10
 """While a projection catches up, it is sealed only after this many times `seal_records`."""
 
@@ -66,8 +71,15 @@ class ProjectionWorker(Worker):
         self._requested_position = 0
         self._is_gathering = False
         self._must_rebuild = False
-        self._is_purging = False
-        """Whether the store may hold content that the records being applied erase."""
+        self._is_loaded = False
+        self._purge_delay = self._min_purge_delay = limits.purge_delay_ms / 1000
+        self._purge_at: float | None = None
+        """When the next purge is due, if the store has stale bytes."""
+        self._running_purge: tuple[int, float] | None = None
+        """The position and the time at which the running purge began."""
+        self._purged_position = 0
+        """The files have no content that was erased up to this position."""
+        self._awaited_purge_position = 0
 
     # Called by other threads
 
@@ -86,19 +98,32 @@ class ProjectionWorker(Worker):
     def wait(self, position: int, seconds: float) -> bool:
         """Wait up to `seconds` until the projection shows `position`; return whether it does. After opening and after a
         rebuild, it must first catch up with the journal. Buffered records are written early for this."""
-        deadline = self._clock.monotonic() + seconds
         with self._condition:
             self._may_defer = False
             if self._is_ready(position):
                 return True
             self._requested_position = max(self._requested_position, position, self._ready_position)
-            self.wake()
-            while not self._is_ready(position):
-                remaining = deadline - self._clock.monotonic()
-                if remaining <= 0 or self._phase is WorkerPhase.FAILED or self._is_closing:
-                    return False
-                self._condition.wait(remaining)
-            return True
+            return self._wait_for(lambda: self._is_ready(position), seconds)
+
+    def wait_until_purged(self, position: int, seconds: float) -> bool:
+        """Wait up to `seconds` until the files have no content that was erased up to `position`; return whether that is
+        so. A purge begins at once for this."""
+        with self._condition:
+            if self._is_deferred():
+                return True
+            self._requested_position = max(self._requested_position, position)
+            self._awaited_purge_position = max(self._awaited_purge_position, position)
+            return self._wait_for(lambda: self._is_ready(position) and self._purged_position >= position, seconds)
+
+    def _wait_for(self, is_done: Callable[[], bool], seconds: float) -> bool:
+        deadline = self._clock.monotonic() + seconds
+        self.wake()
+        while not is_done():
+            remaining = deadline - self._clock.monotonic()
+            if remaining <= 0 or self._phase is WorkerPhase.FAILED or self._is_closing:
+                return False
+            self._condition.wait(remaining)
+        return True
 
     def request_flush(self) -> None:
         """Write the buffered records soon, because a query could use the store. Does not wait for it."""
@@ -126,13 +151,15 @@ class ProjectionWorker(Worker):
         return self._may_defer and self._is_small()
 
     def close(self) -> None:
-        """Stop after the current step and close the projection. It is sealed, unless a rebuild is due or it is
-        not worth files."""
+        """Stop after the current step and close the projection. It is purged and sealed, unless a rebuild is due or
+        it is not worth files."""
         super().close()
         try:
             # A store that must be rebuilt may have erased content.
             if self._must_rebuild or (not self.projection.has_files and self._is_small()):
                 self.projection.clear()
+            while self._is_loaded and self.projection.has_stale_bytes:
+                self.projection.purge()
             self.projection.close()
         except (ProjectionError, OSError) as error:
             # No data is lost: records after the last seal are applied again when the tenant is next opened.
@@ -144,13 +171,14 @@ class ProjectionWorker(Worker):
         return (
             self._phase is WorkerPhase.FOLLOWING
             and not self._must_rebuild
-            and not self._is_purging
             and self.projection.position >= max(position, self._ready_position)
         )
 
     def _load(self) -> None:
         try:
             self.projection.load()
+            self._is_loaded = True
+            self._plan_purge()
         except Exception as error:
             self._handle_error(error)
         with self._condition:
@@ -168,6 +196,7 @@ class ProjectionWorker(Worker):
                     or self._must_rebuild
                     or self._has_new_records()
                     or self._must_flush(buffered_since)
+                    or self._must_purge()
                     or self._is_idle()
                 ):
                     self._condition.wait(self._seconds_to_next_step(buffered_since))
@@ -184,6 +213,9 @@ class ProjectionWorker(Worker):
                     buffered_since = buffered_since or woken_at
                 if self._must_flush(buffered_since):
                     self._flush()
+                if self._must_purge():
+                    self._purge()
+                self._plan_purge()
                 if self._is_idle():
                     self.projection.release_memory()
                     self._idle_at = None
@@ -203,8 +235,7 @@ class ProjectionWorker(Worker):
     def _seconds_to_next_step(self, buffered_since: float | None) -> float | None:
         """Return how long there is nothing to do unless the thread is woken; None for ever."""
         times = [] if buffered_since is None else [buffered_since + self._delay()]
-        if self._idle_at is not None:
-            times.append(self._idle_at)
+        times += filter(None, (self._idle_at, self._purge_at if self._phase is WorkerPhase.FOLLOWING else None))
         return min(times) - self._clock.monotonic() if times else None
 
     def _gather_records(self) -> None:
@@ -218,7 +249,7 @@ class ProjectionWorker(Worker):
     def _must_apply_now(self) -> bool:
         """Return whether a reader waits for new records, or something else is due."""
         is_awaited = self._requested_position > self._applied_position
-        return is_awaited or self._is_requested or self._must_rebuild or self._is_closing
+        return is_awaited or self._must_purge() or self._is_requested or self._must_rebuild or self._is_closing
 
     def _has_new_records(self) -> bool:
         is_behind = self._applied_position < self._journal.position
@@ -244,11 +275,11 @@ class ProjectionWorker(Worker):
         is_following = self._phase is WorkerPhase.FOLLOWING
         recent_records = self._source.recent_records(self._applied_position) if is_following else []
         records = recent_records or self._source.read_records(self._applied_position)
-        self._is_purging = any(record.erases_content for record in records)
         self.projection.apply(records)
         self._applied_position = records[-1].position
-        if self._is_purging:
-            self._purge_erased()
+        if any(record.erases_content for record in records):
+            self._source.clear_cache()
+            self._settle()
         # Sealing writes all buffered records. Delay it while there are more, unless a crash would then cost too much.
         unsealed_count = self._applied_position - self._sealed_position
         if (
@@ -258,14 +289,31 @@ class ProjectionWorker(Worker):
             self.projection.seal()
             self._sealed_position = self._applied_position
 
-    def _purge_erased(self) -> None:
-        """Remove erased content from the disk. A store that cannot delete single bytes is rebuilt at once, and again if
-        it has read the content before it was erased."""
-        self._source.clear_cache()
-        self._settle()
-        if self.projection.has_stale_bytes:
-            self.rebuild()
-        self._is_purging = False
+    def _plan_purge(self) -> None:
+        """Note how far the files are purged, or when they will be."""
+        if self._running_purge:
+            return
+        if not self.projection.has_stale_bytes:
+            self._purged_position, self._purge_at = self.projection.position, None
+        elif self._purge_at is None:
+            self._purge_at = self._clock.monotonic() + self._purge_delay
+
+    def _must_purge(self) -> bool:
+        if self._purge_at is None or self._phase is not WorkerPhase.FOLLOWING or self._must_rebuild:
+            return False
+        is_awaited = self._awaited_purge_position > self._purged_position
+        return bool(self._running_purge) or is_awaited or self._clock.monotonic() >= self._purge_at
+
+    def _purge(self) -> None:
+        """Do one step of a purge."""
+        position, started_at = self._running_purge = self._running_purge or (
+            self.projection.position,
+            self._clock.monotonic(),
+        )
+        if self.projection.purge():
+            self._purged_position, self._running_purge, self._purge_at = position, None, None
+            duration = self._clock.monotonic() - started_at
+            self._purge_delay = max(self._min_purge_delay, min(duration * _FLUSH_DELAY_FACTOR, _MAX_PURGE_DELAY))
 
     def _settle(self) -> None:
         """Write the buffered records. Readers need not wait until the store is sealed."""
@@ -296,9 +344,10 @@ class ProjectionWorker(Worker):
 
     def _start_rebuild(self) -> None:
         with self._condition:
-            self._must_rebuild = self._is_purging = False
+            self._must_rebuild = False
         self.projection.clear()
-        self._applied_position = self._sealed_position = 0
+        self._applied_position = self._sealed_position = self._purged_position = 0
+        self._running_purge = self._purge_at = None
         self._ready_position = self._journal.position
         if not self._ready_position:
             self._phase = WorkerPhase.FOLLOWING

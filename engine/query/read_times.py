@@ -62,8 +62,10 @@ def early_read_notice(view: ReadView) -> str | None:
     """Return a notice for a view AS OF a time when nothing was recorded yet, or None. Data that is imported later is
     often about that time, which VALID AT finds."""
     columns = view.scope.columns
+    if view.scope.accessible_mask.any():
+        return None
     recorded = np.flatnonzero(replace(view.scope, position=columns.position).accessible_mask)
-    if not len(recorded) or columns.column("born")[recorded[0]] <= view.position:
+    if not len(recorded):
         return None
     first = iso(int(columns.column("recorded_at")[recorded[0]]))
     return (
@@ -78,10 +80,10 @@ def future_events_notice(view: ReadView) -> str | None:
     scope = view.scope
     if scope.valid_at is None:
         return None
-    upcoming = np.flatnonzero(scope.columns.column("exists_from")[: scope.count] > scope.valid_at)
+    upcoming = np.flatnonzero(scope.upcoming_mask)
     times, recorded_at, kinds = (scope.columns.column(name)[upcoming] for name in ("valid_from", "recorded_at", "kind"))
     is_future = (kinds == scope.columns.codes.get("Event", -1)) & (times > recorded_at + MAX_CLOCK_SKEW)
-    times = times[is_future & scope.current_mask[upcoming]]
+    times = times[is_future]
     if not len(times):
         return None
     events = "1 event has" if len(times) == 1 else f"{len(times):,} events have"

@@ -18,9 +18,10 @@ from engine.limits import Limits
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.adjacency import Adjacency, Direction, RelationSteps
 from engine.projections.columns.property_cache import PropertyColumns
-from engine.projections.columns.visibility import Mask, Numbers, Scope
+from engine.projections.columns.visibility import Mask, Numbers, Scope, visible_owners
 from engine.projections.stores import Stores
 from engine.projections.texts.property_text import PropertyTextIndex
+from engine.projections.texts.word_query import WordQuery
 from engine.read.version_cache import VersionCache
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, Reason, Refusal, over_limit
@@ -133,6 +134,10 @@ class ReadView:
         items."""
         versions = self.scope.last_known_versions(np.fromiter(roots, np.int64))
         return self.items(versions[versions > 0])
+
+    def word_query(self, text: str) -> WordQuery:
+        """Return the query of the text index for the words of a text, with the statistics of the principal's items."""
+        return self.stores.texts.query(text, visible_owners(self.scope.principal))
 
     # Relations
 

@@ -7,6 +7,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.model.state import ItemState
+from engine.projections.texts.word_query import WordQuery
 from engine.read.read_view import ReadView
 from engine.text.passages import Span
 
@@ -35,23 +36,26 @@ class Passage:
 
 def find_passages(view: ReadView, query: PassageQuery, items: Sequence[ItemState]) -> list[Passage | None]:
     """Return the best passage of each item; the entire text if it is short, and None if there is none."""
-    full_score = view.stores.texts.full_score(query.words)
+    long_texts = [item.dense for item in items if view.stores.texts.has_passages(item.dense)]
+    spans: dict[int, Span | None] = {}
+    if long_texts:
+        words = view.word_query(query.words)
+        spans = {dense: _find_span(view, query, words, dense) for dense in long_texts}
     passages: list[Passage | None] = []
     for item in items:
         text = view.catalog.text_of(item.kind, item.properties)
-        span = _find_span(view, query, item.dense, full_score) if view.stores.texts.has_passages(item.dense) else None
-        start, end = span or (0, len(text))
+        start, end = spans.get(item.dense) or (0, len(text))
         passages.append(Passage(text[start:end], start, min(end, len(text))) if text else None)
     return passages
 
 
-def _find_span(view: ReadView, query: PassageQuery, dense: int, full_score: float) -> Span | None:
+def _find_span(view: ReadView, query: PassageQuery, words: WordQuery, dense: int) -> Span | None:
     """Return the passage of a long text with the highest sum of its share of the words and its cosine. In conversations
     this finds the sentence that answers a question more often (55 %) than words (53 %) or embeddings (48 %) alone."""
-    spans, word_scores = view.stores.texts.passages(query.words, dense)
+    spans, word_scores = words.passages(dense)
     if not len(spans):
         return None
-    totals = word_scores / max(full_score, 1.0)
+    totals = word_scores / max(words.full_score, 1.0)
     if query.vector is not None:
         starts, cosines = view.stores.vectors.passage_cosines(query.model, query.vector, dense)
         if np.array_equal(starts, spans[:, 0]):

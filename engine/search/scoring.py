@@ -2,11 +2,13 @@
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
+from functools import partial
 
 import numpy as np
 
 from engine.embedding.calibration import REFERENCE
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.projections.texts.word_query import WordQuery, look_up_scores
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.search.boosts import QuestionBoosts
@@ -52,6 +54,7 @@ class SearchScorer:
         self._model = "none"
         self._notices: list[str] = []
         self._passage_query = NO_PASSAGE_QUERY
+        self._word_query: WordQuery | None = None
         self._text_vectors: QueryVectors | None = None
         """Set if the search is by the meaning of a text."""
         self._neighbour_cache: dict[bytes, tuple[DenseIds, DenseIds]] = {}
@@ -87,26 +90,22 @@ class SearchScorer:
 
     def _add_word_signal(self, signal: SearchSignal, words: str) -> None:
         texts, question = self._view.stores.texts, self._question
+        query = self._word_query = self._view.word_query(question.text if question else words)
         if question is None:
-            best, _ = texts.search(words, mask=self._keep, limit=self._max_candidates)
+            best, _ = query.search(mask=self._keep, limit=self._max_candidates)
             self._add_hits(signal, best)
-            self._signals.append(
-                Signal(
-                    "words", signal.weight, lambda dense_ids: texts.scores(words, dense_ids), texts.full_score(words)
-                )
-            )
+            self._signals.append(Signal("words", signal.weight, query.scores, query.full_score))
             return
-        best, (matches, scores) = self._search_words(question.text)
-        own_scores = _score_lookup(matches, scores)
+        best, (matches, scores) = self._search_words(query)
+        own_scores = partial(look_up_scores, (matches, scores))
 
         def scores_with_neighbours(dense_ids: DenseIds) -> Scores:
             previous, following = self._find_neighbours(dense_ids)
             neighbour_scores = own_scores
             if not (self._keeps_all(previous) and self._keeps_all(following)):
                 # A neighbour counts even if the filter excludes it: it is context, not a result.
-                neighbour_scores = _score_lookup(
-                    *texts.search(question.text, mask=self._context_mask(), limit=MAX_WORD_MATCHES)
-                )
+                context_hits = query.search(mask=self._context_mask(), limit=MAX_WORD_MATCHES)
+                neighbour_scores = partial(look_up_scores, context_hits)
             reply_weights = NEIGHBOUR_WEIGHT + (REPLY_WEIGHT - NEIGHBOUR_WEIGHT) * texts.question_shares(previous)
             context_scores = reply_weights * neighbour_scores(previous) + NEIGHBOUR_WEIGHT * neighbour_scores(following)
             return (own_scores(dense_ids) + context_scores).astype(np.float32)
@@ -114,25 +113,20 @@ class SearchScorer:
         self._add_hits(signal, best)
         stream_weight = LIST_STREAM_WEIGHT if question.asks_for_several else SIGNAL_WEIGHTS["stream"]
         self._signals += [
-            Signal(
-                "words",
-                signal.weight * SIGNAL_WEIGHTS["words"],
-                scores_with_neighbours,
-                texts.full_score(question.text),
-            ),
+            Signal("words", signal.weight * SIGNAL_WEIGHTS["words"], scores_with_neighbours, query.full_score),
             Signal("stream", signal.weight * stream_weight, self._stream_scores(matches, scores)),
             Signal("names", signal.weight * SIGNAL_WEIGHTS["names"], texts.name_counts),
         ]
 
-    def _search_words(self, text: str) -> tuple[DenseIds, Hits]:
+    def _search_words(self, query: WordQuery) -> tuple[DenseIds, Hits]:
         """Return the candidates by the words of a question, and all matches whose scores count."""
-        texts, count = self._view.stores.texts, max(MAX_WORD_MATCHES, self._max_candidates)
-        matches = texts.search(text, mask=self._keep, limit=count)
+        count = max(MAX_WORD_MATCHES, self._max_candidates)
+        matches = query.search(mask=self._keep, limit=count)
 
         def search(limit: int) -> Hits:
             nonlocal matches
             if count <= len(matches[0]) < limit:
-                matches = texts.search(text, mask=self._keep, limit=limit)
+                matches = query.search(mask=self._keep, limit=limit)
             return matches[0][:limit], matches[1][:limit]
 
         best, _ = unwrap(search_distinct(self._view, search, self._max_candidates))
@@ -142,7 +136,7 @@ class SearchScorer:
         """Add a signal for the words of the given properties only. The text property of a kind is in the text index,
         all others are in the index of property texts. The scores of several properties of an item are added."""
         view = self._view
-        texts, scope, kinds = view.stores.texts, view.scope, view.catalog.kinds.values()
+        query, scope, kinds = view.word_query(words), view.scope, view.catalog.kinds.values()
         is_open = view.catalog.open
         properties = [
             (kind.name, name)
@@ -151,19 +145,19 @@ class SearchScorer:
             if name != kind.text_property and (is_open or name in kind.properties)
         ]
         has_text_property = scope.visible_of_kinds(*(kind.name for kind in kinds if kind.text_property in names))
-        best, _ = texts.search(words, mask=self._keep & has_text_property, limit=self._max_candidates)
+        best, _ = query.search(mask=self._keep & has_text_property, limit=self._max_candidates)
         matches = view.property_text_index.scores(words, properties, scope, view.index, view.check_deadline)
         if isinstance(matches, Refusal):
             return matches
         dense_ids, scores, full_score = matches
         if has_text_property.any():
-            full_score = max(full_score, texts.full_score(words))
-        property_scores = _score_lookup(dense_ids, scores)
+            full_score = max(full_score, query.full_score)
+        property_scores = partial(look_up_scores, (dense_ids, scores))
 
         def total_scores(dense_ids: DenseIds) -> Scores:
-            return np.where(
-                has_text_property[dense_ids], texts.scores(words, dense_ids), np.float32(0)
-            ) + property_scores(dense_ids)
+            return np.where(has_text_property[dense_ids], query.scores(dense_ids), np.float32(0)) + property_scores(
+                dense_ids
+            )
 
         kept_indexes = np.flatnonzero(self._keep[dense_ids])
         order = np.lexsort((dense_ids[kept_indexes], -scores[kept_indexes]))[: self._max_candidates]
@@ -301,15 +295,15 @@ class SearchScorer:
         cosines = next((part.raw for part in ranking.parts if part.name == "meaning"), None)
         if cosines is not None:
             return cosines.round(5)
-        return self._view.stores.texts.scores(self._passage_query.words, ranking.dense_ids)
+        assert self._word_query, "a question has words"
+        return self._word_query.scores(ranking.dense_ids)
 
     def _stream_scores(self, dense_ids: DenseIds, scores: Scores) -> Callable[[DenseIds], Scores]:
         """Return a function that scores each candidate by the best word match in its stream."""
         stream = self._view.scope.columns.column("stream")
-        best = np.zeros(self._view.scope.count, np.float32)
-        np.maximum.at(best, stream[dense_ids], scores)
-        best[0] = 0
-        return lambda candidates: best[stream[candidates]]
+        streams, first = np.unique(stream[dense_ids], return_index=True)  # The matches are ordered best first.
+        best = streams, np.where(streams > 0, scores[first], np.float32(0))
+        return lambda candidates: look_up_scores(best, stream[candidates])
 
     # Result
 
@@ -346,17 +340,3 @@ class SearchScorer:
 
 
 _NO_IDS: DenseIds = np.empty(0, np.int64)
-
-
-def _score_lookup(dense_ids: DenseIds, scores: Scores) -> Callable[[DenseIds], Scores]:
-    """Return a function that returns the scores of given dense ids; 0 for those that aren't in `dense_ids`."""
-    order = np.argsort(dense_ids)
-    sorted_ids, values = dense_ids[order], scores[order]
-
-    def look_up(requested: DenseIds) -> Scores:
-        if not len(sorted_ids):
-            return np.zeros(len(requested), np.float32)
-        indexes = np.minimum(np.searchsorted(sorted_ids, requested), len(sorted_ids) - 1)
-        return np.where(sorted_ids[indexes] == requested, values[indexes], np.float32(0))
-
-    return look_up

@@ -106,17 +106,18 @@ class SearchSession:
 
     def _find_authors(self, text: str) -> dict[int, str]:
         """Return the authors whose names occur in the text, by code, if the principal may access an item of theirs."""
-        columns, accessible = self._view.scope.columns, self._view.scope.accessible_mask
-        codes = columns.author_codes.copy()
+        scope = self._view.scope
+        columns, accessible = scope.columns, scope.accessible_mask[scope.rows]
+        authors = columns.column("author")[scope.rows]
+        codes = columns.author_codes.copy() if isinstance(scope.rows, slice) else set(authors.tolist())
         names = find_names(text, {code: columns.names[code] for code in sorted(codes) if code in columns.names})
-        authors = columns.column("author")[: len(accessible)]
         return {code: name for code, name in names.items() if (accessible & (authors == code)).any()}
 
     @cached_property
     def _years(self) -> range:
         """The years of all items that the principal may access."""
-        accessible = self._view.scope.accessible_mask
-        moments = self._view.scope.columns.column("valid_from")[: len(accessible)][accessible]
+        scope = self._view.scope
+        moments = scope.columns.column("valid_from")[scope.rows][scope.accessible_mask[scope.rows]]
         first, last = (_year_of(int(moments.min())), _year_of(int(moments.max()))) if len(moments) else (0, 0)
         return range(max(first, last - _MAX_YEARS), last + 1)
 

@@ -217,7 +217,12 @@ class Tenant:
     def purge_files(self) -> tuple[str, ...]:
         """Wait until no file of this process holds content that was erased. Return where it may be left: in `files`,
         and in `evidence`, the copies of damaged files."""
-        is_purged = self.wait_for_stores(self.limits.wait_ms / 1000) and self.committer.truncate_log()
+        position, seconds = self.journal.position, self.limits.wait_ms / 1000
+        workers = self._workers.values()
+        for worker in workers:
+            worker.wait_until_purged(position, 0)  # The stores are purged at the same time.
+        is_purged = all(worker.wait_until_purged(position, seconds) for worker in workers)
+        is_purged = is_purged and self.committer.truncate_log()
         try:
             sync_directories(self.directory)  # The stores don't sync the deletion of their files.
         except OSError:

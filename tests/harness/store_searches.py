@@ -18,7 +18,7 @@ class Hit(NamedTuple):
 def search_text(view: ReadView, text: str, kinds: Sequence[str] = (), limit: int = 10) -> list[Hit]:
     """Return the `limit` versions that match the words best, by BM25."""
     mask = view.scope.visible_of_kinds(*kinds) if kinds else view.scope.visible_mask
-    return _load_hits(view, *view.stores.texts.search(text, mask=mask, limit=limit))
+    return _load_hits(view, *view.word_query(text).search(mask=mask, limit=limit))
 
 
 def search_vector(view: ReadView, model: str, vector, limit: int = 10) -> list[Hit] | Refusal:

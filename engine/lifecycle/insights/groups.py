@@ -68,8 +68,7 @@ def _count_by_group(view: ReadView, versions: Numbers, min_count: int) -> list[G
 
 def find_themes(scope: Scope) -> Mask:
     """Return the mask of the insights that are themes: they have a community, like the memories that they quote."""
-    kinds = scope.columns.column("kind")[: scope.count]
-    mask: Mask = scope.accessible_mask & (kinds == scope.columns.codes.get("Insight", -1))
+    mask = scope.of_kinds(scope.accessible_mask, "Insight")
     versions, communities = np.flatnonzero(mask), scope.columns.state.get("community", {})
     mask[versions] = [root in communities for root in scope.columns.column("root")[versions].tolist()]
     return mask

@@ -88,7 +88,8 @@ def _is_taken_up(group: GroupData, event: ItemState, question: str) -> bool:
     mask = np.zeros(view.scope.count, np.bool_)
     mask[group_versions(view, group.key, "Memory")] = True
     mask &= view.scope.columns.column("valid_from")[: view.scope.count] > event.valid_from
-    hits, _ = view.stores.texts.search(" ".join(sorted(words)), mask=mask, limit=_MAX_LATER_TEXTS)
+    query = view.stores.texts.query(" ".join(sorted(words)), {group.key.owner})
+    hits, _ = query.search(mask=mask, limit=_MAX_LATER_TEXTS)
     return any(
         len(words.intersection(informative_words(str(memory.properties.get("text"))))) >= _MIN_SUBJECT_WORDS
         for memory in view.items(hits.tolist())

@@ -1,10 +1,11 @@
 """Columns of all item versions that decide their visibility, in memory as numpy arrays: one row per dense id.
 
-A `Scope` combines tenant, principal, valid time and position into masks over dense ids. Each mask takes one pass.
+A `Scope` combines tenant, principal, valid time and position into masks over dense ids. A mask takes one pass over
+all rows, or over the principal's own and the shared ones if these are few.
 """
 
 import sqlite3
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Any, TypeAlias
@@ -21,9 +22,11 @@ from engine.model.local_time import MAX_CLOCK_SKEW
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER
+from engine.projections.columns.grouped_rows import GroupedRows
 
 Numbers: TypeAlias = NDArray[np.int64]
 Mask: TypeAlias = NDArray[np.bool_]
+Rows: TypeAlias = Numbers | slice
 
 _COLUMN_TYPES: Mapping[str, type[np.generic]] = {
     "root": np.int64,
@@ -43,6 +46,10 @@ _ALWAYS = np.iinfo(np.int64).min
 _ROWS_PER_FETCH = 50_000
 _MAX_COMPARED_CODES = 6
 _ORGANIZATION = DOMAINS.index("organization")
+_SHARED = -1
+"""In place of the owner's code for items of the organization."""
+_MIN_ROWS_PER_OWN_ROW = 8
+"""Reading a row by its number takes as long as a pass over this many."""
 
 
 def load_numbers(db: sqlite3.Connection, table: str, names: Sequence[str]) -> NDArray[np.int64]:
@@ -122,6 +129,11 @@ class Columns:
         self.author_codes = set(np.flatnonzero(np.bincount(self.column("author"))).tolist()) - {0}
         """All authors that items ever had. Copy it before iterating: the committer's thread adds to it."""
         self.state = index.state_values()
+        columns = self._columns  # A reference to `self` would be a cycle.
+        self.by_audience = GroupedRows(
+            lambda rows: np.where(columns["domain"][rows] == _ORGANIZATION, _SHARED, columns["owner"][rows])
+        )
+        self.by_stream = GroupedRows(lambda rows: columns["stream"][rows])
         self.last_current_mask: tuple[object, Mask] = None, np.empty(0, np.bool_)
         """What the last `Scope` computed, and for which reads it holds: most reads are of the newest position."""
         self.last_visible_mask: tuple[Mask | None, int, int, Mask] = None, 0, 0, np.empty(0, np.bool_)
@@ -204,7 +216,7 @@ class Columns:
         """Mark the erased versions, and clear their authors: their names may have been erased with them."""
         roots = [event.root for event in events if isinstance(event, ItemErased)]
         versions = [dense for event in events if isinstance(event, VersionsErased) for dense in event.versions]
-        dense_ids = np.union1d(np.flatnonzero(np.isin(self.column("root"), roots)), versions).astype(np.int64)
+        dense_ids = np.union1d(self.versions(np.array(roots, np.int64), NEVER - 1)[1], versions).astype(np.int64)
         self.erased_dense_ids = self.erased_dense_ids | set(dense_ids.tolist())  # Readers may iterate over the old set.
         self._columns["author"][dense_ids] = 0
         self.names = self._index.read_names()
@@ -287,12 +299,36 @@ class Scope:
         return self.columns.column(name)[: self.count]
 
     @cached_property
+    def rows(self) -> Rows:
+        """Rows outside of which the principal may access nothing: their dense ids if they are few, else all."""
+        if self.principal.admin:
+            return slice(0, self.count)
+        audiences, max_rows = [_SHARED, *self._owner_codes], self.count // _MIN_ROWS_PER_OWN_ROW
+        rows = self.columns.by_audience.find(audiences, self.count, max_rows)
+        return slice(0, self.count) if rows is None else rows
+
+    def select(self, mask: Mask | None, condition: Callable[[Rows], Mask | np.bool_]) -> Mask:
+        """Return a new mask of the versions in `mask` for which the condition is true. It is tested for `rows` only, so
+        the mask must have accessible versions only; without one, the condition must ensure that."""
+        rows = self.rows
+        matches = condition(rows) if mask is None else mask[rows] & condition(rows)
+        if isinstance(rows, slice):
+            return np.asarray(matches)
+        selection = np.zeros(self.count, np.bool_)
+        selection[rows] = matches
+        return selection
+
+    @cached_property
     def accessible_mask(self) -> Mask:
         """Versions that the principal may access and that were recorded by `position`, including retired and superseded
         ones."""
-        mask: Mask = (self._column("born") <= self.position) & (self._column("root") > 0)
+        return self.select(None, self._is_accessible)
+
+    def _is_accessible(self, rows: Rows) -> Mask:
+        mask: Mask = (self._column("born")[rows] <= self.position) & (self._column("root")[rows] > 0)
         if not self.principal.admin:
-            mask &= (self._column("domain") == _ORGANIZATION) | isin_codes(self._column("owner"), self._owner_codes)
+            is_shared = self._column("domain")[rows] == _ORGANIZATION
+            mask &= is_shared | isin_codes(self._column("owner")[rows], self._owner_codes)
         return mask
 
     def matches_position(self, born: Numbers, died: Numbers) -> Mask:
@@ -315,6 +351,8 @@ class Scope:
         share this array."""
         if self.history:
             return self.accessible_mask
+        if not isinstance(self.rows, slice):  # Cheap enough not to replace the mask that others share.
+            return self.select(self.accessible_mask, lambda rows: self._column("died")[rows] > self.position)
         key = self.position, self.count, visible_owners(self.principal)
         last_key, mask = self.columns.last_current_mask
         if key != last_key:
@@ -330,8 +368,10 @@ class Scope:
         """The versions that reads return: current at `position` and valid at the valid time. Other reads share this
         array."""
         exists_from, valid_to, valid_at = self._column("exists_from"), self._column("valid_to"), self.valid_at
-        if valid_at is None or self.valid_until is not None:
-            return self.current_mask & self.matches_valid_time(exists_from, valid_to)
+        if valid_at is None or self.valid_until is not None or not isinstance(self.rows, slice):
+            return self.select(
+                self.current_mask, lambda rows: self.matches_valid_time(exists_from[rows], valid_to[rows])
+            )
         last_current_mask, begin, end, mask = self.columns.last_visible_mask
         is_repeated = last_current_mask is self.current_mask
         if is_repeated and begin <= valid_at < end:
@@ -348,12 +388,12 @@ class Scope:
     @property
     def ended_mask(self) -> Mask:
         """Current versions that are no longer valid at the valid time."""
-        return self.current_mask & (self._column("valid_to") <= (self.valid_at or 0))
+        return self.select(self.current_mask, lambda rows: self._column("valid_to")[rows] <= (self.valid_at or 0))
 
     @property
     def upcoming_mask(self) -> Mask:
         """Current versions that are valid only after the valid time."""
-        return self.current_mask & (self._column("exists_from") > (self.valid_at or 0))
+        return self.select(self.current_mask, lambda rows: self._column("exists_from")[rows] > (self.valid_at or 0))
 
     @property
     def forgotten_mask(self) -> Mask:
@@ -415,6 +455,6 @@ class Scope:
         return self.of_kinds(self.visible_mask, *kinds)
 
     def of_kinds(self, mask: Mask, *kinds: str) -> Mask:
-        """Return the part of a mask with the versions of these kinds."""
+        """Return the part of a mask of accessible versions with those of these kinds."""
         codes = [self.columns.codes[kind] for kind in kinds if kind in self.columns.codes]
-        return mask & isin_codes(self._column("kind"), codes)
+        return self.select(mask, lambda rows: isin_codes(self._column("kind")[rows], codes))

@@ -156,6 +156,9 @@ class GraphStore:
         self.settle()
         self._checkpoint()
 
+    def purge(self) -> bool:
+        raise ProjectionError("the graph is rebuilt to remove erased content")
+
     def release_memory(self) -> None:
         """Close the file after the reads that are running; its engine takes most of the memory of an idle tenant."""
         if self._file.is_open and not self._is_invalid:

@@ -1,13 +1,22 @@
-"""The documents of the text index, and the queries that find them. A document is a text or a passage of a long one."""
+"""The documents of the text index. A document is a text or a passage of a long one.
 
+A word that occurs again in a document is indexed as another term (`tea`, `tea×2`, `tea×3`), so that every term occurs
+once. Tantivy's score is then a product of which the statistics of the whole index can be divided out (`word_query`).
+"""
+
+import hashlib
+from collections import Counter
 from collections.abc import Iterator, Sequence
-from typing import TypeAlias
+from functools import lru_cache
+from typing import NamedTuple, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
-from tantivy import DocAddress, FieldType, Occur, Query, SchemaBuilder, Searcher
+from tantivy import DocAddress, Document, FieldType, Query, SchemaBuilder, Searcher, TextAnalyzerBuilder, Tokenizer
 
-from engine.projections.texts.terms import tokenize_query
+from engine.projections.texts.terms import tokenize
+from engine.text.names import count_names
+from engine.text.questions import question_share
 
 DenseIds: TypeAlias = NDArray[np.int64]
 Scores: TypeAlias = NDArray[np.float32]
@@ -17,101 +26,110 @@ Spans: TypeAlias = NDArray[np.int64]
 Hits: TypeAlias = tuple[DenseIds, Scores]
 """Dense ids and their BM25 scores, highest first; equal scores are ordered by dense id."""
 
-StoredText: TypeAlias = tuple[int, int, int, str]
-"""Dense id, root, first character of the passage, and its text."""
-
-MAX_QUERY_WORDS = 64
-"""Words of a query that are used, the rarest first: enough to find documents similar to a pasted page, at a limited
-cost."""
+SHARED = 0
+"""The audience of the organization's items."""
+COUNTED_OCCURRENCES = (1, 2, 3, 5)
+"""The occurrences of a word in a document that raise its score. In BM25, all further ones add less than the second."""
+_FILLER = "×"
+"""The term for other occurrences: they count toward the length. No word contains this character."""
 PAGE_SIZE = 20_000
 """Range of dense ids per page when all documents are read."""
 
-
-# One field for all kinds: Tantivy averages the length of a field over all documents, including those without it. A
-# field for memories alone had a wrong mean length, and found 2 % less.
+# One field for all kinds, so that their scores can be compared. All fields are stored: a purge copies documents.
 SCHEMA = (
     SchemaBuilder()
-    .add_integer_field("dense", indexed=True, fast=True)
-    .add_integer_field("root", fast=True)
-    .add_integer_field("start", fast=True)
-    .add_integer_field("end", fast=True)
-    .add_integer_field("question_percent", fast=True)
-    .add_integer_field("names", fast=True)
-    .add_bytes_field("text", stored=True)
-    .add_text_field("words", tokenizer_name="words", index_option="freq")
+    .add_integer_field("dense", stored=True, indexed=True, fast=True)
+    .add_integer_field("root", stored=True, indexed=True, fast=True)
+    .add_integer_field("audience", stored=True, indexed=True, fast=True)
+    .add_integer_field("start", stored=True, fast=True)
+    .add_integer_field("end", stored=True, fast=True)
+    .add_integer_field("length", stored=True, fast=True)
+    .add_integer_field("question_percent", stored=True, fast=True)
+    .add_integer_field("names", stored=True, fast=True)
+    .add_text_field("words", stored=True, tokenizer_name="terms", index_option="freq")
     .build()
 )
+TERM_SPLITTER = TextAnalyzerBuilder(Tokenizer.whitespace()).build()
 
 
-def build_query(searcher: Searcher, text: str) -> Query | None:
-    """Return a query for any of the words of the text. Stop words are ignored, unless there are no others. None if no
-    document contains any of the words."""
-    occurrences = tokenize_query(text)
-    frequencies = [(searcher.doc_freq("words", word), word) for word in occurrences]
-    words = sorted(pair for pair in frequencies if pair[0])[:MAX_QUERY_WORDS]
-    branches = [
-        Query.boost_query(Query.term_query(SCHEMA, "words", word, "freq"), occurrences[word]) for _, word in words
-    ]
-    # A balanced tree of pairs, because the sum of a pair does not depend on its order. In one long union Tantivy adds
-    # in an order that depends on the segment, and so would the last bit of a score.
-    while len(branches) > 1:
-        pairs = zip(branches[::2], [*branches[1::2], None], strict=False)
-        branches = [Query.boolean_query([(Occur.Should, a), (Occur.Should, b)]) if b else a for a, b in pairs]
-    return branches[0] if branches else None
+class Passage(NamedTuple):
+    """A text to index. `start` is its first character in the text of the version."""
+
+    dense: int
+    root: int
+    audience: int
+    start: int
+    text: str
 
 
-def search_documents(searcher: Searcher, query: Query, limit: int) -> tuple[Hits, bool]:
-    """Return the versions of the best `limit` documents, each with the score of its best passage, and whether no other
-    documents match."""
-    hits = searcher.search(query, limit, count=False).hits
-    dense = np.array(searcher.fast_field_values("dense", [address for _, address in hits]), np.int64)
-    scores = np.array([score for score, _ in hits], np.float32)
-    _, first = np.unique(dense, return_index=True)
-    if len(first) < len(dense):
-        first.sort()
-        dense, scores = dense[first], scores[first]
-    return (dense, scores), len(hits) < limit
+class DocumentNumbers(NamedTuple):
+    """What is kept in memory about some documents, one value for each. The names are those of their fields."""
+
+    dense: DenseIds
+    audience: NDArray[np.int64]
+    length: NDArray[np.int64]
+    question_percent: NDArray[np.int64]
+    names: NDArray[np.int64]
 
 
-def search_versions(searcher: Searcher, query: Query, dense_ids: NDArray[np.integer]) -> Hits:
-    """Return the matches among these versions."""
-    if not len(dense_ids):
-        return np.empty(0, np.int64), np.empty(0, np.float32)
-    restricted_query = Query.boolean_query([(Occur.Must, select_versions(dense_ids.tolist())), (Occur.Must, query)])
-    limit = len(dense_ids) + 1
-    while True:
-        hits, is_exhausted = search_documents(searcher, restricted_query, limit)
-        if is_exhausted:
-            return hits
+@lru_cache(maxsize=1_024)
+def audience_of(owner: str) -> int:
+    """Return the number that stands for the private items of an owner."""
+    return int.from_bytes(hashlib.blake2b(owner.encode(), digest_size=8).digest(), signed=True) | 1
+
+
+def occurrence_term(word: str, occurrence: int) -> str:
+    """Return the term of the documents in which a word occurs at least so often."""
+    if occurrence == 1:
+        return word
+    return f"{word}{_FILLER}{occurrence}" if occurrence in COUNTED_OCCURRENCES else _FILLER
+
+
+def create_document(passage: Passage) -> tuple[Document, tuple[int, ...]]:
+    """Return the document of a passage, and its values for `DocumentNumbers`."""
+    dense, root, audience, start, text = passage
+    words = tokenize(text)
+    counts = Counter(words)
+    terms = list(counts)
+    if len(terms) < len(words):
+        terms += [occurrence_term(word, n) for word, count in counts.items() for n in range(2, count + 1)]
+    numbers = dense, audience, len(words), round(100 * question_share(text)), count_names(text)
+    document = Document()
+    for name, value in zip(DocumentNumbers._fields, numbers, strict=True):
+        document.add_integer(name, value)
+    document.add_integer("root", root)
+    document.add_integer("start", start)
+    document.add_integer("end", start + len(text))
+    document.add_text("words", " ".join(terms))
+    return document, numbers
+
+
+def read_field(searcher: Searcher, name: str, addresses: list[DocAddress]) -> NDArray[np.int64]:
+    return np.array(searcher.fast_field_values(name, addresses), np.int64)
+
+
+def read_numbers(searcher: Searcher, addresses: list[DocAddress]) -> DocumentNumbers:
+    return DocumentNumbers(*(read_field(searcher, name, addresses) for name in DocumentNumbers._fields))
+
+
+def select_values(field: str, values: Sequence[int]) -> Query:
+    """Return a query for the documents with one of these values, which adds nothing to their scores."""
+    if len(values) == 1:  # Tantivy skips through the documents of one term, but reads all of those of a set.
+        return Query.const_score_query(Query.term_query(SCHEMA, field, values[0], "basic"), 0.0)
+    return Query.const_score_query(Query.term_set_query(SCHEMA, field, values), 0.0)
+
+
+def find_documents(searcher: Searcher, query: Query, expected_count: int) -> list[tuple[float, DocAddress]]:
+    """Return all documents that match, with their scores. Tantivy allocates memory for as many as are requested."""
+    limit = expected_count + 1
+    while len(hits := searcher.search(query, limit, count=False).hits) == limit:
         limit *= 8
+    return hits
 
 
-def select_versions(dense_ids: Sequence[int]) -> Query:
-    """Return a query for the documents of these versions, which adds nothing to their scores."""
-    return Query.const_score_query(Query.term_set_query(SCHEMA, "dense", dense_ids), 0.0)
-
-
-def rank_hits(dense: DenseIds, scores: Scores, limit: int) -> Hits:
-    order = np.lexsort((dense, -scores))[:limit]
-    return dense[order], scores[order]
-
-
-def read_pages(searcher: Searcher) -> Iterator[tuple[list[int], list[int], list[DocAddress]]]:
-    """Yield dense ids, roots and addresses of all documents, some thousands at a time, in the order of their dense
-    ids."""
+def read_pages(searcher: Searcher) -> Iterator[list[DocAddress]]:
+    """Yield the addresses of all documents, some thousands at a time. The passages of a version are on one page."""
     last = searcher.search(Query.all_query(), 1, count=False, order_by_field="dense").hits
     for start in range(0, last[0][0] + 1 if last else 0, PAGE_SIZE):
-        page_query = Query.range_query(
-            SCHEMA, "dense", FieldType.Integer, start, start + PAGE_SIZE, include_upper=False
-        )
-        addresses = [address for _, address in searcher.search(page_query, searcher.num_docs, count=False).hits]
-        ids = np.array([searcher.fast_field_values(name, addresses) for name in ("dense", "root")], np.int64)
-        order = np.argsort(ids[0])
-        yield ids[0][order].tolist(), ids[1][order].tolist(), [addresses[n] for n in order]
-
-
-def read_documents(searcher: Searcher) -> Iterator[StoredText]:
-    for dense_ids, roots, addresses in read_pages(searcher):
-        starts = np.array(searcher.fast_field_values("start", addresses), np.int64).tolist()
-        for dense, root, start, address in zip(dense_ids, roots, starts, addresses, strict=True):
-            yield dense, root, start, searcher.doc(address)["text"][0].decode()
+        page = Query.range_query(SCHEMA, "dense", FieldType.Integer, start, start + PAGE_SIZE, include_upper=False)
+        yield [address for _, address in find_documents(searcher, page, min(2 * PAGE_SIZE, searcher.num_docs))]

@@ -2,30 +2,26 @@
 
 Each version with searchable text is one document: the text property of its kind, and its `aliases` and `tags`, by which
 people often search. A long text is several documents, one for each passage: as a single one it would match almost no
-question, since BM25 divides by the length. A document is written once. Only an erasure removes one, and then the whole
-index is rewritten from its stored texts, because Tantivy keeps deleted documents in its files and statistics until it
-happens to merge them. So BM25 scores depend on the journal alone, not on the timing of commits, merges or erasures.
+question, since BM25 divides by the length.
+
+Only an erasure deletes documents. No search finds them from then on, but Tantivy keeps them in the files of their
+segments until it happens to merge these. A purge therefore moves the other documents out of those segments.
 
 User input is never parsed by Tantivy's query language, which can address any field. It is split into words like a
 document, and any of the words may match.
 """
 
 import shutil
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from contextlib import contextmanager
+from functools import cache
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 import orjson
 from numpy.typing import NDArray
-from tantivy import (
-    Document,
-    Index,
-    IndexWriter,
-    Occur,
-    Query,
-    Searcher,
-)
+from tantivy import DocAddress, Index, IndexWriter, Occur, Query
 
 from engine.journal.store_seal import StoreSeal
 from engine.limits import Limits
@@ -33,37 +29,34 @@ from engine.model.events import Event, ItemErased, ItemRecorded, KindDeclared, V
 from engine.model.record_format import Record
 from engine.projections.contract import ProjectionError
 from engine.projections.texts.documents import (
-    MAX_QUERY_WORDS,
     SCHEMA,
+    SHARED,
+    TERM_SPLITTER,
     DenseIds,
-    Hits,
-    Mask,
+    DocumentNumbers,
+    Passage,
     Scores,
-    Spans,
-    StoredText,
-    build_query,
-    rank_hits,
-    read_documents,
+    audience_of,
+    create_document,
+    find_documents,
+    read_field,
+    read_numbers,
     read_pages,
-    search_documents,
-    search_versions,
-    select_versions,
+    select_values,
 )
-from engine.projections.texts.terms import ANALYZER, inverse_frequency, normalize_words, tokenize_query
+from engine.projections.texts.snapshot import AudienceSizes, CorpusSize, TextSnapshot, count_documents
 from engine.projections.texts.text_traits import TextTraits
-from engine.text.names import count_names
+from engine.projections.texts.word_query import WordQuery
 from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_passages
-from engine.text.questions import question_share
 from memql.catalog.catalog import KINDS, Catalog, Kind
 
-FORMAT = "tantivy 0.27, 8"
+FORMAT = "tantivy 0.27, 9"
 WRITER_HEAP_BYTES = 15_000_000
 """Memory budget of a writer; Tantivy accepts no less."""
 MAX_PENDING_CHARACTERS = 16_000_000
 """Characters committed at once: a thousand documents of maximum length would be six times as much."""
-MAX_LISTED_DOCUMENTS = 1_000
-"""Up to this many qualifying documents are listed in the query, at 4 ms; for more, the best of all documents are
-filtered."""
+PURGE_STEP_DOCUMENTS = 4_000
+"""Documents that a purge moves in one commit. New texts wait for it, about a tenth of a second."""
 
 
 def searchable_text(catalog: Catalog, item: ItemRecorded) -> str:
@@ -97,8 +90,9 @@ def _translate_errors(action: str) -> Iterator[None]:
         raise ProjectionError(f"the text index could not be {action}") from error
 
 
-RARE_WORD = 5
-"""Number of documents with a word up to which it is rare; in a small index, a quarter of all."""
+@cache
+def _empty_snapshot() -> TextSnapshot:
+    return TextSnapshot(Index(SCHEMA).searcher(), {}, has_deleted=False)
 
 
 class TextIndex:
@@ -107,7 +101,6 @@ class TextIndex:
     name = "texts"
     idle_delay_ms: int | None = None
     has_files = True
-    has_stale_bytes = False
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
         self._folder = folder / "text"
@@ -137,7 +130,11 @@ class TextIndex:
 
     def _reset(self) -> None:
         self._index: Index | None = None
-        self._searcher: Searcher | None = None
+        self._snapshot = _empty_snapshot()
+        self._segments: list[dict[str, Any]] = []
+        """The segments of the snapshot in their order, as Tantivy lists them."""
+        self._purged_segments: dict[str, int] = {}
+        """The segments of the running purge, each with the number of its documents that are moved."""
         self._writer: IndexWriter | None = None
         """The writer of the last commit, until the index is sealed."""
         self._traits = TextTraits()
@@ -145,7 +142,7 @@ class TextIndex:
         self._position = 0
         self._applied_position = 0
         self._is_consistent = True
-        self._pending_documents: list[StoredText] = []
+        self._pending_documents: list[Passage] = []
         self._pending_characters = 0
         self._erased_roots: set[int] = set()
         self._erased_versions: set[int] = set()
@@ -157,20 +154,23 @@ class TextIndex:
             for name, text in orjson.loads(self._kinds_path.read_bytes()).items():
                 self._catalog = self._catalog.with_kind(Kind(name, "", None, text, {}))
         if (self._folder / "meta.json").exists():
-            self._refresh_searcher(self._open_index())
+            self._publish(self._open_index(), {})
 
     def _open_index(self) -> Index:
         """Open the index, or create it if there is none."""
         self._folder.mkdir(parents=True, exist_ok=True)
         index = Index(SCHEMA, path=str(self._folder))
-        index.register_tokenizer("words", ANALYZER)
+        index.register_tokenizer("terms", TERM_SPLITTER)
         # Otherwise Tantivy starts a thread per tenant that watches the folder for commits, which we make ourselves.
         index.config_reader("manual")
         return index
 
-    def _refresh_searcher(self, index: Index) -> None:
+    def _publish(self, index: Index, sizes: AudienceSizes) -> None:
+        """Let reads use the last commit."""
+        # Before the reload: a merge that ends in between can only remove deleted documents.
+        self._segments = orjson.loads((self._folder / "meta.json").read_bytes())["segments"]
         index.reload()
-        self._index, self._searcher = index, index.searcher()
+        self._index, self._snapshot = index, TextSnapshot(index.searcher(), sizes, self.has_stale_bytes)
 
     @property
     def position(self) -> int:
@@ -180,11 +180,20 @@ class TextIndex:
     def needs_seal(self) -> bool:
         return self._writer is not None
 
+    @property
+    def has_stale_bytes(self) -> bool:
+        return any(segment["deletes"] for segment in self._segments)
+
     def load(self) -> None:
-        """Read the traits of all texts."""
-        if self._searcher:
-            with _translate_errors("read"):
-                self._traits.load(self._searcher)
+        """Read the traits of all texts, and count those of each audience: 0.3 s for 200,000."""
+        searcher = self._snapshot.searcher
+        sizes: dict[int, CorpusSize] = {}
+        with _translate_errors("read"):
+            for addresses in read_pages(searcher):
+                documents = read_numbers(searcher, addresses)
+                self._traits.add(documents)
+                count_documents(sizes, documents)
+        self._snapshot = TextSnapshot(searcher, sizes, self.has_stale_bytes)
 
     def apply(self, records: Sequence[Record]) -> None:
         for record in records:
@@ -205,8 +214,10 @@ class TextIndex:
     def _add_event(self, event: Event) -> None:
         if isinstance(event, ItemRecorded):
             if text := searchable_text(self._catalog, event):
+                audience = SHARED if event.domain == "organization" else audience_of(event.owner)
                 self._pending_documents += [
-                    (event.dense, event.root, start, text[start:end]) for start, end in _passages(event, text)
+                    Passage(event.dense, event.root, audience, start, text[start:end])
+                    for start, end in _passages(event, text)
                 ]
                 self._pending_characters += len(text)
         elif isinstance(event, ItemErased):
@@ -222,29 +233,51 @@ class TextIndex:
         self._position = self._applied_position
 
     def _commit(self) -> None:
-        """Write the pending documents and make them visible. The index `needs_seal` then: Tantivy merges segments after
-        a commit, and deletes sealed files. After an erasure it is sealed at once, so that no file has the text."""
+        """Delete the erased documents and write the pending ones."""
+        with self._write() as (writer, sizes):
+            self._delete_erased(writer, sizes)
+            rows = []
+            for passage in self._pending_documents:
+                if passage.root not in self._erased_roots and passage.dense not in self._erased_versions:
+                    document, numbers = create_document(passage)
+                    writer.add_document(document)
+                    rows.append(numbers)
+            added = DocumentNumbers(*np.array(rows, np.int64).reshape(-1, len(DocumentNumbers._fields)).T)
+            self._traits.add(added)
+            count_documents(sizes, added)
+        has_erased = bool(self._erased_roots or self._erased_versions)
+        self._pending_documents, self._pending_characters = [], 0
+        self._erased_roots, self._erased_versions = set(), set()
+        self._position = self._applied_position
+        if has_erased:
+            self.seal()  # A segment that has lost all documents is no longer listed, but its files may be left.
+
+    @contextmanager
+    def _write(self) -> Iterator[tuple[IndexWriter, dict[int, CorpusSize]]]:
+        """Provide a writer and the sizes of the audiences, then commit and show the changes. The index `needs_seal`
+        afterwards: Tantivy merges segments after a commit, and deletes sealed files."""
         self._is_consistent = False
         with _translate_errors("written"):
             index = self._index or self._open_index()
             self._close_writer()
-            writer = index.writer(WRITER_HEAP_BYTES, 1)
-            traits = self._traits
-            has_rewritten = False
-            if self._searcher and self._contains_erased(self._searcher):
-                traits, has_rewritten = TextTraits(), True
-                self._rewrite_documents(writer, self._searcher, traits)
-            self._add_documents(writer, self._pending_documents, traits)
+            writer, sizes = index.writer(WRITER_HEAP_BYTES, 1), dict(self._snapshot.sizes)
+            yield writer, sizes
             writer.commit()
-            self._traits = traits
-            self._refresh_searcher(index)
+            self._publish(index, sizes)
         self._writer = writer
-        self._pending_documents, self._pending_characters = [], 0
-        self._erased_roots, self._erased_versions = set(), set()
-        self._position = self._applied_position
         self._is_consistent = True
-        if has_rewritten:
-            self.seal()
+
+    def _delete_erased(self, writer: IndexWriter, sizes: dict[int, CorpusSize]) -> None:
+        erased = {"root": self._erased_roots, "dense": self._erased_versions}
+        if not any(erased.values()):
+            return
+        searcher = self._snapshot.searcher
+        query = Query.boolean_query([(Occur.Should, select_values(name, sorted(ids))) for name, ids in erased.items()])
+        hits = find_documents(searcher, query, sum(map(len, erased.values())))
+        documents = read_numbers(searcher, [address for _, address in hits])
+        writer.delete_documents_by_query(query)
+        self._traits.remove(documents.dense)
+        count_documents(sizes, documents, -1)
 
     def _close_writer(self) -> None:
         """Wait until the segments of the last commit are merged. Creating the next writer takes 0.3 ms, while those of
@@ -253,40 +286,39 @@ class TextIndex:
             self._writer.garbage_collect_files()
             self._writer.wait_merging_threads()
             self._writer = None
-            self._refresh_searcher(self._index)
+            self._publish(self._index, self._snapshot.sizes)
 
-    def _contains_erased(self, searcher: Searcher) -> bool:
-        if not self._erased_roots and not self._erased_versions:
-            return False
-        return any(
-            not (self._erased_roots.isdisjoint(roots) and self._erased_versions.isdisjoint(dense_ids))
-            for dense_ids, roots, _ in read_pages(searcher)
-        )
+    def purge(self) -> bool:
+        """Move some documents out of the segments that have deleted ones. Tantivy removes a segment without any."""
+        self.seal()
+        if not self._purged_segments:
+            self._purged_segments = {segment["segment_id"]: 0 for segment in self._segments if segment["deletes"]}
+        if dense_ids := self._take_purged_versions():
+            searcher, versions = self._snapshot.searcher, select_values("dense", dense_ids)
+            with self._write() as (writer, _):
+                writer.delete_documents_by_query(versions)
+                for _, address in find_documents(searcher, versions, len(dense_ids)):
+                    writer.add_document(searcher.doc(address))
+            self.seal()
+        remaining = {segment["segment_id"] for segment in self._segments}
+        self._purged_segments = {id_: count for id_, count in self._purged_segments.items() if id_ in remaining}
+        return not self._purged_segments
 
-    def _rewrite_documents(self, writer: IndexWriter, searcher: Searcher, traits: TextTraits) -> None:
-        """Write all documents but the erased ones again, from the files of the last commit: 0.4 s for 100,000 short
-        ones."""
-        writer.delete_all_documents()
-        self._add_documents(writer, read_documents(searcher), traits)
-
-    def _add_documents(self, writer: IndexWriter, documents: Iterable[StoredText], traits: TextTraits) -> None:
-        dense_ids, question_percents, name_counts = [], [], []
-        for dense, root, start, text in documents:
-            if root not in self._erased_roots and dense not in self._erased_versions:
-                dense_ids.append(dense)
-                question_percents.append(round(100 * question_share(text)))
-                name_counts.append(count_names(text))
-                document = Document()
-                document.add_integer("dense", dense)
-                document.add_integer("root", root)
-                document.add_integer("start", start)
-                document.add_integer("end", start + len(text))
-                document.add_integer("question_percent", question_percents[-1])
-                document.add_integer("names", name_counts[-1])
-                document.add_bytes("text", text.encode())
-                document.add_text("words", normalize_words(text))
-                writer.add_document(document)
-        traits.add(dense_ids, question_percents, name_counts)
+    def _take_purged_versions(self) -> list[int]:
+        """Return the versions for the next step of the running purge."""
+        searcher, numbers = self._snapshot.searcher, set()
+        addresses: list[DocAddress] = []
+        for number, segment in enumerate(self._segments):
+            if (start := self._purged_segments.get(segment["segment_id"])) is not None:
+                end = min(segment["max_doc"], start + PURGE_STEP_DOCUMENTS - len(addresses))
+                addresses += [DocAddress(number, document) for document in range(start, end)]
+                self._purged_segments[segment["segment_id"]] = end
+                numbers.add(number)
+        # Some of these documents are deleted: they were erased, or moved with another passage of their version.
+        versions = select_values("dense", read_field(searcher, "dense", addresses).tolist())
+        hits = find_documents(searcher, versions, len(addresses))
+        remaining = [address for _, address in hits if address.segment_ord in numbers]
+        return sorted(set(read_field(searcher, "dense", remaining).tolist()))
 
     def seal(self) -> None:
         self.settle()
@@ -315,61 +347,14 @@ class TextIndex:
         # After an interrupted commit the last seal stays, and opening restores that state.
         if self._is_consistent:
             self.seal()
-        self._index = self._searcher = None
+        self._index, self._snapshot = None, _empty_snapshot()
 
     # Reads
 
-    def search(self, text: str, *, mask: Mask | None, limit: int) -> Hits:
-        """Return the `limit` versions that match the words of the text best, among the dense ids for which `mask` is
-        true; all if it is None. Return fewer if fewer match, and none for a text without words."""
-        searcher = self._searcher
-        query = searcher and build_query(searcher, text)
-        if not searcher or not query or limit < 1:
-            return np.empty(0, np.int64), np.empty(0, np.float32)
-        fetch_limit = limit + 1
-        if mask is not None:
-            qualifying = np.flatnonzero(mask)
-            if len(qualifying) <= MAX_LISTED_DOCUMENTS:
-                return rank_hits(*search_versions(searcher, query, qualifying), limit)
-            # A little more than their share: repeating the search costs more than reading some documents in vain.
-            fetch_limit = limit * len(mask) * 5 // (4 * len(qualifying)) + 16
-        while True:
-            (dense, scores), is_exhausted = search_documents(searcher, query, fetch_limit)
-            lowest_score = scores[-1] if len(scores) else 0
-            if mask is not None:
-                in_mask = np.flatnonzero(dense < len(mask))
-                selection = in_mask[mask[dense[in_mask]]]
-                dense, scores = dense[selection], scores[selection]
-            # Documents not fetched yet may tie with the last one, and precede it by their dense id.
-            if is_exhausted or (len(dense) >= limit and scores[limit - 1] > lowest_score):
-                return rank_hits(dense, scores, limit)
-            fetch_limit *= 4
-
-    def scores(self, text: str, dense_ids: DenseIds) -> Scores:
-        """Return how well each of these versions matches the words of the text, in their order; 0 for no match."""
-        scores = np.zeros(len(dense_ids), np.float32)
-        searcher = self._searcher
-        query = searcher and build_query(searcher, text)
-        if searcher and query and len(dense_ids):
-            matched_ids, matched_scores = search_versions(searcher, query, np.unique(dense_ids))
-            order = np.argsort(matched_ids)
-            is_match = np.isin(dense_ids, matched_ids)
-            scores[is_match] = matched_scores[order][np.searchsorted(matched_ids[order], dense_ids[is_match])]
-        return scores
-
-    def passages(self, words: str, dense: int) -> tuple[Spans, Scores]:
-        """Return the characters of each passage of a version (start and end) in order, and how well it matches the
-        words; 0 for no match."""
-        searcher = self._searcher
-        if not searcher:
-            return np.empty((0, 2), np.int64), np.empty(0, np.float32)
-        selection, query = select_versions([dense]), build_query(searcher, words)
-        clauses = [(Occur.Must, selection), *([(Occur.Should, query)] if query else [])]
-        hits = searcher.search(Query.boolean_query(clauses), searcher.num_docs, count=False).hits
-        addresses = [address for _, address in hits]
-        spans = np.array([searcher.fast_field_values(name, addresses) for name in ("start", "end")], np.int64).T
-        order = np.argsort(spans[:, 0])
-        return spans[order], np.array([score for score, _ in hits], np.float32)[order]
+    def query(self, text: str, owners: Set[str] | None) -> WordQuery:
+        """Return the query for the words of a text, for a caller who sees the shared items and those of `owners`; all
+        items if it is None."""
+        return WordQuery(self._snapshot, text, owners)
 
     def question_shares(self, dense_ids: DenseIds) -> Scores:
         """Return how much of each version is questions, from 0 to 1; of a long text, how much of the passage that asks
@@ -388,20 +373,10 @@ class TextIndex:
         """Return whether the text of this version has more than one passage."""
         return self._traits.has_passages(dense)
 
-    def full_score(self, text: str) -> float:
-        """Return the score of a document of mean length that has every word of the text once. Rare words count most,
-        and all of them the same, so that nobody learns from it whether a few invisible documents have a word."""
-        searcher = self._searcher
-        if not searcher:
-            return 0.0
-        occurrences = tokenize_query(text)
-        words = sorted((searcher.doc_freq("words", word), word) for word in occurrences)[:MAX_QUERY_WORDS]
-        count = searcher.num_docs
-        rare_frequency = min(RARE_WORD, count // 4)
-        return sum(occurrences[word] * inverse_frequency(max(each, rare_frequency), count) for each, word in words)
-
     def dump(self) -> list[tuple[int, int, str]]:
-        """Return dense id, root and text of every document, sorted. Tests compare a store with its rebuilt copy by
+        """Return dense id, root and terms of every document, sorted. Tests compare a store with its rebuilt copy by
         it."""
-        documents = read_documents(self._searcher) if self._searcher else ()
-        return [(dense, root, text) for dense, root, _, text in sorted(documents)]
+        searcher = self._snapshot.searcher
+        documents = [searcher.doc(address) for page in read_pages(searcher) for address in page]
+        rows = sorted(tuple(each[name][0] for name in ("dense", "start", "root", "words")) for each in documents)
+        return [(dense, root, terms) for dense, _, root, terms in rows]

@@ -2,8 +2,7 @@
 
 The text index covers the text property of each kind, which most searches use. For other properties, the words and their
 frequencies are kept in memory: they are read from the index of the journal when a property is first searched, and
-extended as versions are added. Scores are BM25 as in the text index, but only over the versions that the principal
-sees.
+extended as versions are added. Scores are BM25 over the versions that the principal sees.
 """
 
 import threading
@@ -21,11 +20,9 @@ from engine.journal.item_index import ItemIndex
 from engine.limits import Limits
 from engine.projections.columns.visibility import Mask, Scope
 from engine.projections.texts.documents import DenseIds, Scores
-from engine.projections.texts.terms import inverse_frequency, tokenize, tokenize_query
+from engine.projections.texts.terms import K1, B, inverse_frequency, tokenize, tokenize_query
 from memql.errors import Problem, Reason, Refusal
 
-K1, B = 1.2, 0.75
-"""The same values as in Tantivy."""
 VERSIONS_PER_READ = 2_000
 """Versions read at once, between two checks of the deadline."""
 

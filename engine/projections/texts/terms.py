@@ -13,6 +13,8 @@ from tantivy import Filter, TextAnalyzer, TextAnalyzerBuilder, Tokenizer
 from engine.text.analyzer import STOP_WORDS, separate_words
 
 _STOP_WORDS = frozenset(STOP_WORDS)
+K1, B = 1.2, 0.75
+"""The parameters of BM25, as in Tantivy."""
 MAX_WORD_BYTES = 64
 """Longer words are not indexed: they are encoded data, not language."""
 

@@ -1,14 +1,12 @@
 """How much of each text is questions, how many names it has, and how many passages, in memory: every search needs
 this of many versions, and it never changes."""
 
-from collections.abc import Sequence
 from typing import TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
-from tantivy import Searcher
 
-from engine.projections.texts.documents import DenseIds, Scores, read_pages
+from engine.projections.texts.documents import DenseIds, DocumentNumbers, Scores
 
 _MAX_PERCENT = 100
 
@@ -25,24 +23,15 @@ class TextTraits:
         self._name_counts = np.zeros(1, np.int8)
         self._passage_counts = np.zeros(1, np.int32)
 
-    def load(self, searcher: Searcher) -> None:
-        """Read the traits of all documents: 0.2 s for 200,000."""
-        for dense_ids, _, addresses in read_pages(searcher):
-            percents, names = (
-                np.array(searcher.fast_field_values(field, addresses), np.int8).tolist()
-                for field in ("question_percent", "names")
-            )
-            self.add(dense_ids, percents, names)
-
-    def add(self, dense_ids: Sequence[int], question_percents: Sequence[int], name_counts: Sequence[int]) -> None:
+    def add(self, documents: DocumentNumbers) -> None:
         """Add the traits of these documents, with all passages of a long text: it has those of the passage that asks
         least, and of the one with the most names."""
-        if not dense_ids:
+        if not len(documents.dense):
             return
-        versions, indexes = np.unique(np.array(dense_ids, np.int64), return_inverse=True)
+        versions, indexes = np.unique(documents.dense, return_inverse=True)
         least_percents, most_names = np.full(len(versions), _MAX_PERCENT, np.int8), np.zeros(len(versions), np.int8)
-        np.minimum.at(least_percents, indexes, np.array(question_percents, np.int8))
-        np.maximum.at(most_names, indexes, np.array(name_counts, np.int8))
+        np.minimum.at(least_percents, indexes, documents.question_percent.astype(np.int8))
+        np.maximum.at(most_names, indexes, documents.names.astype(np.int8))
         if (count := int(versions[-1]) + 2) > len(self._question_percents):
             self._question_percents = _extend(self._question_percents, count * 5 // 4)
             self._name_counts = _extend(self._name_counts, count * 5 // 4)
@@ -50,6 +39,10 @@ class TextTraits:
         self._question_percents[versions] = least_percents
         self._name_counts[versions] = most_names
         self._passage_counts[versions] = np.bincount(indexes)
+
+    def remove(self, dense_ids: DenseIds) -> None:
+        for values in (self._question_percents, self._name_counts, self._passage_counts):
+            values[dense_ids] = 0
 
     def question_shares(self, dense_ids: DenseIds) -> Scores:
         """Return how much of each version is questions, from 0 to 1."""

@@ -33,6 +33,8 @@ _DECIMALS = 4
 texts of its embedding batch."""
 _MIN_LENGTH = 1e-30
 """Replaces the length 0 of a vector, which has no direction."""
+_MAX_SPARSE_SHARE = 0.02
+"""Share of the rows up to which those of a mask are looked up one by one, instead of testing all."""
 _ROWS_PER_BLOCK = 4_096
 """Rows per matrix product with many queries."""
 
@@ -67,7 +69,18 @@ def masked_offsets(dense_ids: DenseIds, mask: Mask | None) -> Offsets:
     """Return the offsets whose dense id is in the mask. Rows added after the mask was computed are not in it."""
     if mask is None:
         return np.arange(len(dense_ids))
+    if _MAX_SPARSE_SHARE * len(dense_ids) > np.count_nonzero(mask):
+        return locate_rows(dense_ids, np.flatnonzero(mask))[0]
     return np.flatnonzero(mask[dense_ids[: np.searchsorted(dense_ids, len(mask))]])
+
+
+def locate_rows(dense_ids: DenseIds, versions: DenseIds) -> tuple[Offsets, Offsets]:
+    """Return the offsets of all rows of these versions, and for each of them the index of its version in `versions`."""
+    first, last = (np.searchsorted(dense_ids, versions, side) for side in ("left", "right"))
+    counts = last - first
+    indexes = np.repeat(np.arange(len(versions)), counts)
+    numbers = np.arange(len(indexes)) - np.repeat(np.cumsum(counts) - counts, counts)
+    return first[indexes] + numbers, indexes
 
 
 def rank_hits(dense_ids: DenseIds, scores: Scores, limit: int) -> Hits:
@@ -96,11 +109,10 @@ def merge_hits(one: Hits, other: Hits, limit: int) -> Hits:
     return rank_hits(np.concatenate([one[0], other[0]]), np.concatenate([one[1], other[1]]), limit)
 
 
-def find_nearest(dense_ids: DenseIds, rows: UnitVectors, query: Query, mask: Mask | None, limit: int) -> Hits:
-    """Return the `limit` masked rows with the highest cosines. A fast float32 product selects them, and `exact_cosines`
-    scores and ranks them."""
+def find_nearest(dense_ids: DenseIds, rows: UnitVectors, query: Query, offsets: Offsets, limit: int) -> Hits:
+    """Return the `limit` versions with the highest cosines among the rows at these ascending offsets. A fast float32
+    product selects them, and `exact_cosines` scores and ranks them."""
     single_precision = query.astype(np.float32)
-    offsets = masked_offsets(dense_ids, mask)
     if len(offsets) == len(dense_ids):
         rough = rows @ single_precision
     elif 4 * len(offsets) > len(dense_ids):
@@ -117,11 +129,10 @@ def find_nearest(dense_ids: DenseIds, rows: UnitVectors, query: Query, mask: Mas
 
 
 def find_similar(
-    dense_ids: DenseIds, rows: UnitVectors, queries: UnitVectors, mask: Mask | None, min_cosine: float, limit: int
+    dense_ids: DenseIds, rows: UnitVectors, queries: UnitVectors, offsets: Offsets, min_cosine: float, limit: int
 ) -> list[Hits]:
-    """Return, for each query, at most `limit` masked rows whose cosine with it is above `min_cosine`. Equal cosines are
-    ordered newest first: texts that repeat often are then linked as a chain instead of a hub."""
-    offsets = masked_offsets(dense_ids, mask)
+    """Return, for each query, at most `limit` of the rows at these offsets whose cosine with it is above `min_cosine`.
+    Equal cosines are ordered newest first: texts that repeat often are then linked as a chain instead of a hub."""
     candidates: list[list[tuple[Offsets, Scores]]] = [[] for _ in queries]
     for start in range(0, len(offsets), _ROWS_PER_BLOCK):
         block = offsets[start : start + _ROWS_PER_BLOCK]

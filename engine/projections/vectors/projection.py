@@ -5,14 +5,19 @@ text has a row for each of its passages, and its cosine is that of the nearest o
 
 The vectors of one model and width form a space, and each space is stored in a Lance table. The rows of a space ascend
 by dense id. Vectors that were added to older versions are therefore in a space of their own, and reads combine the two.
-As long as a tenant's vectors fit `limits.vector_memory` they are also in memory, and search is exact. Of larger spaces
-only the newest rows are in memory, and an index on disk (IVF_SQ) selects candidates among the others. Scores are always
+As long as a tenant's vectors fit `limits.vector_memory` they are also in memory; of larger spaces only the newest rows
+are. Few qualifying rows are all compared. Among many, Lance's index (IVF_SQ) selects candidates. Scores are always
 exact: the index only decides which rows are scored.
+
+Tables are compacted, indexed and purged by a thread of their own, since that takes seconds. Meanwhile the old files
+answer, and new rows stay in memory.
 """
 
 import shutil
+import threading
 from collections import defaultdict
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor, wait
 from pathlib import Path
 
 import numpy as np
@@ -53,6 +58,9 @@ def _select_ascending(
 
 ADDED = "\0added"
 """Suffix of the model's name for the space of vectors that were added later."""
+MAX_UNSTORED_ROWS = 50_000
+"""New rows of a space that wait in memory during maintenance. Further records wait until it is complete."""
+_PURGE_STEP_SECONDS = 0.02
 
 
 class VectorIndex:
@@ -63,7 +71,6 @@ class VectorIndex:
     """Nothing is buffered, but few small writes have a reader that waits for their vectors. With this delay, the thread
     wakes once for many of them."""
     idle_delay_ms: int | None = None
-    has_stale_bytes = False
     needs_seal = False
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
@@ -82,6 +89,11 @@ class VectorIndex:
         self._position = 0
         self._is_consistent = True
         self._is_loaded = False
+        self._maintenance: Future[None] | None = None
+        """The last maintenance, until its outcome was seen. No file is written by others while it runs."""
+        self._is_purging = False
+        """Whether that maintenance has all rows that were erased when the running purge began."""
+        self._write_lock = threading.Lock()
         sealed_position = self._seal.restore()
         if sealed_position is None:
             self.clear()
@@ -99,17 +111,17 @@ class VectorIndex:
         for path in sorted(self._folder.glob("*.lance")):
             if any(path.glob("_versions/*.manifest")):
                 table = Table(self._folder, path.stem)
-                self._add_space(Space(self._folder, table.model, table.width, table))
+                self._add_space(table.model, table.width, table)
             else:
                 # Created after the seal: restoring it removed the files and left the folders.
                 shutil.rmtree(path)
         room = self._limits.vector_memory
         for space in sorted(self._spaces.values(), key=lambda space: space.size):
             room -= space.size
-            if room >= 0:
-                space.load()
+            space.load(is_resident=room >= 0)
 
-    def _add_space(self, space: Space) -> Space:
+    def _add_space(self, model: str, width: int, table: Table | None = None) -> Space:
+        space = Space(self._folder, model, width, self._limits.vector_index_rows, table)
         self._spaces = {**self._spaces, (space.model, space.width): space}
         return space
 
@@ -120,6 +132,10 @@ class VectorIndex:
     @property
     def has_files(self) -> bool:
         return self._folder.exists()
+
+    @property
+    def has_stale_bytes(self) -> bool:
+        return self._is_purging or any(space.has_erased_rows for space in self._spaces.values())
 
     def apply(self, records: Sequence[Record]) -> None:
         new_events: dict[tuple[str, int], list[ItemRecorded | VectorRecorded]] = defaultdict(list)
@@ -139,30 +155,33 @@ class VectorIndex:
                     erased_versions.update(event.versions)
             position = record.position
         self._is_consistent = False
-        with translate_errors("written"):
+        with self._write_lock:
             for (model, width), events in new_events.items():
                 remaining_events = [
                     event for event in events if event.root not in erased_roots and event.dense not in erased_versions
                 ]
                 if remaining_events:
-                    space = self._spaces.get((model, width)) or self._add_space(Space(self._folder, model, width))
-                    space.extend(_select_ascending(remaining_events, int(space.dense_ids.max(initial=0))))
-            has_rewritten = self._erase(erased_roots, erased_versions)
-            for space in self._spaces.values():
-                if space.unstored_count >= APPEND_ROWS:
-                    space.store()
-            self._limit_memory()
+                    space = self._spaces.get((model, width)) or self._add_space(model, width)
+                    space.extend(_select_ascending(remaining_events, space.last_dense))
+            for space in self._spaces.values() if erased_roots or erased_versions else ():
+                space.erase(np.array(sorted(erased_roots), np.int64), np.array(sorted(erased_versions), np.int64))
         self._position = position
+        with translate_errors("written"):
+            self._store_batches()
         self._is_consistent = True
-        if has_rewritten:
-            # Sealed files were deleted: without a new seal, a crash would cost a replay of the whole journal.
-            self._store_and_seal()
 
-    def _erase(self, roots: set[int], versions: set[int]) -> bool:
-        has_rewritten = False
-        for space in self._spaces.values() if roots or versions else ():
-            has_rewritten |= space.erase(np.array(sorted(roots), np.int64), np.array(sorted(versions), np.int64))
-        return has_rewritten
+    def _store_batches(self) -> None:
+        """Append the rows of the spaces that have collected enough, and begin maintenance if that has become due."""
+        if any(space.unstored_count >= MAX_UNSTORED_ROWS for space in self._spaces.values()):
+            self._purge_completely()
+        if not self._may_write():
+            return
+        full_spaces = [space for space in self._spaces.values() if space.unstored_count >= APPEND_ROWS]
+        for space in full_spaces:
+            space.store()
+        self._limit_memory()
+        if any(space.needs_optimization for space in full_spaces):
+            self._start_maintenance()
 
     def _limit_memory(self) -> None:
         """Unload the largest spaces to disk until the others fit in memory."""
@@ -176,22 +195,68 @@ class VectorIndex:
         """Do nothing: a row is visible as soon as it is applied."""
 
     def seal(self) -> None:
+        """Seal the store, unless maintenance or a purge is due, which ends with a seal. Until then the last one holds:
+        the files don't say which rows are erased, so the erasure must be applied again after a crash."""
         with translate_errors("written"):
-            for space in self._spaces.values():
-                space.store()
-                space.optimize()
-            self._seal.write(self._position)
+            if self._may_write():
+                self._start_maintenance()
 
-    def _store_and_seal(self) -> None:
+    def purge(self) -> bool:
+        """Begin to rewrite the tables with erased rows, or wait a moment for the end of that."""
         with translate_errors("written"):
+            if not self._finish_maintenance(_PURGE_STEP_SECONDS):
+                return False
+            if self._is_purging:
+                self._is_purging = False
+                return True
             for space in self._spaces.values():
+                space.purge_memory()
+            if self.has_stale_bytes:
+                self._is_purging = True
+                self._start_maintenance()
+            return not self._is_purging
+
+    def _purge_completely(self) -> None:
+        self._finish_maintenance(None)
+        while self.has_stale_bytes:
+            self.purge()
+
+    def _may_write(self) -> bool:
+        return self._finish_maintenance(0) and not self.has_stale_bytes
+
+    def _start_maintenance(self) -> None:
+        """Bring all rows to disk and seal the store: at once, or in the background if a table needs maintenance."""
+        for space in self._spaces.values():
+            if not space.has_erased_rows:
                 space.store()
+        spaces = [space for space in self._spaces.values() if space.has_erased_rows or space.needs_optimization]
+        if not spaces:
             self._seal.write(self._position)
+            return
+        executor = ThreadPoolExecutor(1, "maintain-vectors")
+        steps = [space.plan_maintenance(self._write_lock) for space in spaces]
+        self._maintenance = executor.submit(self._maintain, steps, self._position)
+        executor.shutdown(wait=False)
+
+    def _maintain(self, steps: Sequence[Callable[[], None]], position: int) -> None:
+        for step in steps:
+            step()
+        self._seal.write(position)
+
+    def _finish_maintenance(self, seconds: float | None) -> bool:
+        """Wait up to `seconds` for running maintenance, and raise its error. Return whether none is running."""
+        if maintenance := self._maintenance:
+            if not wait([maintenance], seconds).done:
+                return False
+            self._maintenance = None
+            maintenance.result()
+        return True
 
     def release_memory(self) -> None:
         """Do nothing: reads need the vectors in memory."""
 
     def clear(self) -> None:
+        self._abandon_maintenance()
         self._spaces = {}
         self._position = 0
         self._is_consistent = self._is_loaded = True
@@ -200,9 +265,20 @@ class VectorIndex:
 
     def close(self) -> None:
         # After an interrupted record, or if never loaded, the last seal stays, and opening restores that state.
-        if self._is_consistent and self._is_loaded:
-            self.seal()
-        self._spaces = {}
+        try:
+            if self._is_consistent and self._is_loaded:
+                with translate_errors("written"):
+                    self._purge_completely()
+                    self._start_maintenance()
+                    self._finish_maintenance(None)
+        finally:
+            self._abandon_maintenance()
+            self._spaces = {}
+
+    def _abandon_maintenance(self) -> None:
+        """Wait for the end of running maintenance, whatever its outcome."""
+        wait([self._maintenance] if self._maintenance else [])
+        self._maintenance, self._is_purging = None, False
 
     # Reads
 
@@ -210,7 +286,7 @@ class VectorIndex:
         """Return the number of rows of each model and width."""
         counts: dict[tuple[str, int], int] = defaultdict(int)
         for (name, width), space in sorted(self._spaces.items()):
-            counts[name.removesuffix(ADDED), width] += space.count
+            counts[name.removesuffix(ADDED), width] += space.remaining_count
         return dict(counts)
 
     def find_missing(self, model: str, dense_ids: DenseIds) -> DenseIds:
@@ -220,7 +296,7 @@ class VectorIndex:
             if name == model:
                 dense_ids = dense_ids[~np.isin(dense_ids, space.dense_ids)]
             elif name == model + ADDED:
-                dense_ids = dense_ids[dense_ids > space.dense_ids.max(initial=0)]
+                dense_ids = dense_ids[dense_ids > space.last_dense]
         return dense_ids
 
     def _combined_spaces(self, model: str, width: int) -> list[Space]:

@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import chain
+from typing import Literal, NamedTuple
 
 import numpy as np
 
@@ -19,98 +21,139 @@ from engine.projections.vectors.nearest import (
     exact_cosines,
     find_nearest,
     find_similar,
+    locate_rows,
     masked_offsets,
     mean_direction,
     merge_hits,
     rank_hits,
     rank_newest_first,
 )
-from engine.projections.vectors.table import Table
+from engine.projections.vectors.table import ROWS_PER_BATCH, Table
 
 MAX_FETCHED_ROWS = 2_000
 """Up to this many qualifying rows are read from disk and scored, at 10 µs each; for more, the index is searched."""
 INITIAL_PROBES = 20
-"""Partitions of the index that a search reads first. This finds 98 % of the nearest 200 of 100,000 clustered rows."""
-OVERSAMPLING = 3
+"""Partitions of the index that a search reads first."""
+OVERSAMPLING = 1.5
 """The ranking of the index is approximate, so it is queried for this many times the requested rows."""
 
 
 @dataclass(frozen=True, slots=True)
 class SpaceSnapshot:
     """An immutable state of a space. `dense_ids` and `passages` are those of all rows, ascending. The first
-    `disk_count` rows are only in `table`, at the same offsets; `vectors` has the vectors of the others."""
+    `disk_count` rows are only in `table`, at the same offsets; `vectors` has the vectors of the others. The rows of the
+    `erased` versions wait for a purge, and no read returns them."""
 
     dense_ids: DenseIds
     passages: Passages
     vectors: UnitVectors
     table: Table | None
+    erased: DenseIds
 
     @property
     def disk_count(self) -> int:
         return len(self.dense_ids) - len(self.vectors)
 
 
-def search_snapshot(snapshot: SpaceSnapshot, query: Query, mask: Mask | None, limit: int) -> Hits:
-    hits = find_nearest(snapshot.dense_ids[snapshot.disk_count :], snapshot.vectors, query, mask, limit)
-    if not (snapshot.disk_count and snapshot.table):
-        return hits
-    return merge_hits(
-        hits, _search_table(snapshot.dense_ids[: snapshot.disk_count], snapshot.table, query, mask, limit), limit
-    )
+class SearchPlan(NamedTuple):
+    """How the qualifying rows are searched: those at `table_offsets` by `method` in the first `table_count` rows of the
+    table, and the others, at `memory_offsets`, by a product in memory. A `search` of Lance selects candidates; a `read`
+    returns all qualifying rows."""
+
+    method: Literal["search", "read"] | None
+    table_count: int
+    table_offsets: Offsets
+    memory_offsets: Offsets
+
+    def count_candidates(self, limit: int) -> int:
+        """Return how many rows Lance's search is asked for first: it doesn't know which of them qualify."""
+        return int(OVERSAMPLING * limit * self.table_count / len(self.table_offsets)) + 16
+
+
+def plan_search(snapshot: SpaceSnapshot, mask: Mask | None, min_indexed_rows: float) -> SearchPlan:
+    """Return how to search the rows of a mask. Lance's index is used for rows that are in memory too if at least
+    `min_indexed_rows` of them qualify."""
+    offsets = masked_offsets(snapshot.dense_ids, mask)
+    if len(snapshot.erased):
+        offsets = offsets[~np.isin(snapshot.dense_ids[offsets], snapshot.erased)]
+    table_count = snapshot.disk_count
+    uses_index = not table_count and len(offsets) >= min_indexed_rows
+    if snapshot.table and uses_index:
+        table_count = snapshot.table.indexed_count
+    table_offsets, memory_offsets = np.split(offsets, [np.searchsorted(offsets, table_count)])
+    if not len(table_offsets):
+        return SearchPlan(None, table_count, table_offsets, memory_offsets)
+    is_searched = uses_index or len(table_offsets) > MAX_FETCHED_ROWS
+    return SearchPlan("search" if is_searched else "read", table_count, table_offsets, memory_offsets)
+
+
+def search_snapshot(snapshot: SpaceSnapshot, query: Query, plan: SearchPlan, limit: int) -> Hits:
+    start = plan.table_count
+    vectors = snapshot.vectors[start - snapshot.disk_count :]
+    hits = find_nearest(snapshot.dense_ids[start:], vectors, query, plan.memory_offsets - start, limit)
+    return merge_hits(hits, _search_table(snapshot, query, plan, limit), limit) if plan.method else hits
 
 
 def find_similar_versions(
     snapshot: SpaceSnapshot, queries: UnitVectors, mask: Mask | None, min_cosine: float, limit: int
 ) -> list[Hits]:
-    hits = find_similar(snapshot.dense_ids[snapshot.disk_count :], snapshot.vectors, queries, mask, min_cosine, limit)
-    if not (snapshot.disk_count and snapshot.table):
+    """Return the hits of each query. Rows in memory are compared exactly: one product serves all queries."""
+    plan, start = plan_search(snapshot, mask, np.inf), snapshot.disk_count
+    memory_offsets = plan.memory_offsets - start
+    hits = find_similar(snapshot.dense_ids[start:], snapshot.vectors, queries, memory_offsets, min_cosine, limit)
+    if plan.method is None:
         return hits
-    merged_hits = []
-    for query, (dense, scores) in zip(queries, hits, strict=True):
-        precise_query = query.astype(np.float64)
-        disk_ids, disk_scores = _search_table(
-            snapshot.dense_ids[: snapshot.disk_count], snapshot.table, precise_query, mask, OVERSAMPLING * limit
-        )
-        merged_hits.append(
-            rank_newest_first(
-                np.concatenate([disk_ids, dense]), np.concatenate([disk_scores, scores]), min_cosine, limit
-            )
-        )
-    return merged_hits
+    if plan.method == "read":
+        dense_ids, rows = snapshot.dense_ids[plan.table_offsets], _read_rows(snapshot, plan.table_offsets)
+        table_hits = find_similar(dense_ids, rows, queries, np.arange(len(rows)), min_cosine, limit)
+    else:
+        table_hits = [_search_table(snapshot, query.astype(np.float64), plan, 3 * limit) for query in queries]
+    return [
+        rank_newest_first(np.concatenate([one, other]), np.concatenate([scores, other_scores]), min_cosine, limit)
+        for (one, scores), (other, other_scores) in zip(table_hits, hits, strict=True)
+    ]
 
 
-def _search_table(dense_ids: DenseIds, table: Table, query: Query, mask: Mask | None, limit: int) -> Hits:
-    """Return the nearest rows on disk. If few rows qualify, all of them are scored. Otherwise the index returns
-    candidates, twice as many in each round until enough of them qualify. If the mask only has distant rows, the whole
-    table is scanned."""
-    qualifying = masked_offsets(dense_ids, mask)
-    if len(qualifying) <= MAX_FETCHED_ROWS:
-        return rank_hits(dense_ids[qualifying], _read_cosines(dense_ids, table, query, qualifying), limit)
-    candidate_count, probes = OVERSAMPLING * limit * len(dense_ids) // len(qualifying), INITIAL_PROBES
-    while 4 * candidate_count < len(dense_ids):
-        candidates, passages = table.search_index(query, candidate_count, probes)
-        # Rows that were appended after the snapshot was taken are in its `vectors`.
-        is_included = candidates <= dense_ids[-1]
-        offsets = np.sort(np.searchsorted(dense_ids, candidates[is_included]) + passages[is_included, 0])
-        offsets = offsets[masked_offsets(dense_ids[offsets], mask)]
-        if len(np.unique(dense_ids[offsets])) >= 2 * limit:
-            return rank_hits(dense_ids[offsets], _read_cosines(dense_ids, table, query, offsets), limit)
+def _search_table(snapshot: SpaceSnapshot, query: Query, plan: SearchPlan, limit: int) -> Hits:
+    """Return the nearest of the qualifying rows of the table. Lance's search returns twice as many candidates in each
+    round, until enough of them qualify. If only distant rows do, all qualifying ones are scored."""
+    assert snapshot.table
+    dense_ids, qualifying = snapshot.dense_ids, plan.table_offsets
+    candidate_count, probes = plan.count_candidates(limit), INITIAL_PROBES
+    while plan.method == "search" and 4 * candidate_count < plan.table_count:
+        candidates, passages = snapshot.table.search(query, candidate_count, probes)
+        offsets = np.sort(np.searchsorted(dense_ids, candidates) + passages[:, 0])
+        offsets = offsets[qualifying.take(np.searchsorted(qualifying, offsets), mode="clip") == offsets]
+        if len(np.unique(dense_ids[offsets])) > limit:
+            return rank_hits(dense_ids[offsets], _row_cosines(snapshot, query, offsets), limit)
         candidate_count, probes = 2 * candidate_count, 2 * probes
-    best = NO_HITS
-    for chunk_ids, vector in table.scan("dense", "vector"):
-        best = merge_hits(best, find_nearest(chunk_ids, vector, query, mask, limit), limit)
+    if not snapshot.disk_count:
+        return find_nearest(dense_ids, snapshot.vectors, query, qualifying, limit)
+    if len(qualifying) <= MAX_FETCHED_ROWS:
+        return rank_hits(dense_ids[qualifying], _row_cosines(snapshot, query, qualifying), limit)
+    best, start = NO_HITS, 0
+    for chunk_ids, vectors in snapshot.table.scan("dense", "vector"):
+        first, last = np.searchsorted(qualifying, [start, start + len(chunk_ids)])
+        best = merge_hits(best, find_nearest(chunk_ids, vectors, query, qualifying[first:last] - start, limit), limit)
+        start += len(chunk_ids)
     return best
 
 
-def _read_cosines(dense_ids: DenseIds, table: Table, query: Query, offsets: Offsets) -> Scores:
+def _read_rows(snapshot: SpaceSnapshot, offsets: Offsets) -> UnitVectors:
+    """Return the vectors on disk at these ascending offsets."""
+    assert snapshot.table
+    found_ids, vectors = snapshot.table.read_rows(offsets)
+    if not np.array_equal(found_ids, snapshot.dense_ids[offsets]):
+        raise ProjectionError("the vectors on disk are out of order")
+    return vectors
+
+
+def _read_cosines(snapshot: SpaceSnapshot, query: Query, offsets: Offsets) -> Scores:
     """Return the exact cosines of the rows on disk at these ascending offsets."""
     scores = np.empty(len(offsets), np.float32)
     for start in range(0, len(offsets), MAX_FETCHED_ROWS):
-        chunk = offsets[start : start + MAX_FETCHED_ROWS]
-        found_ids, vector = table.read_rows(chunk)
-        if not np.array_equal(found_ids, dense_ids[chunk]):
-            raise ProjectionError("the vectors on disk are out of order")
-        scores[start : start + MAX_FETCHED_ROWS] = exact_cosines(vector, np.arange(len(chunk)), query)
+        vectors = _read_rows(snapshot, offsets[start : start + MAX_FETCHED_ROWS])
+        scores[start : start + MAX_FETCHED_ROWS] = exact_cosines(vectors, np.arange(len(vectors)), query)
     return scores
 
 
@@ -128,18 +171,18 @@ def _row_cosines(snapshot: SpaceSnapshot, query: Query, offsets: Offsets) -> Sco
     scores[in_memory] = exact_cosines(snapshot.vectors, offsets[in_memory] - snapshot.disk_count, query)
     if snapshot.table and not in_memory.all():
         distinct, places = np.unique(offsets[~in_memory], return_inverse=True)
-        scores[~in_memory] = _read_cosines(snapshot.dense_ids, snapshot.table, query, distinct)[places]
+        scores[~in_memory] = _read_cosines(snapshot, query, distinct)[places]
     return scores
 
 
 def _locate(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> tuple[Offsets, Offsets]:
-    """Return the offsets of all rows of these versions, and for each of them the index of its version in
-    `dense_ids`."""
-    first, last = (np.searchsorted(snapshot.dense_ids, dense_ids, side) for side in ("left", "right"))
-    counts = last - first
-    owners = np.repeat(np.arange(len(dense_ids)), counts)
-    numbers = np.arange(len(owners)) - np.repeat(np.cumsum(counts) - counts, counts)
-    return first[owners] + numbers, owners
+    """Return what `locate_rows` does, without erased rows."""
+    return locate_rows(snapshot.dense_ids, _replace_erased(snapshot, dense_ids))
+
+
+def _replace_erased(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> DenseIds:
+    """Return the dense ids with 0, which no version has, in place of erased ones."""
+    return np.where(np.isin(dense_ids, snapshot.erased), 0, dense_ids) if len(snapshot.erased) else dense_ids
 
 
 def _locate_nearest(snapshot: SpaceSnapshot, query: Query, dense_ids: DenseIds) -> tuple[Offsets, Offsets]:
@@ -182,7 +225,7 @@ def _copy_single_rows(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> UnitVecto
     if snapshot.disk_count or last < 0:
         return None
     offsets = np.minimum(np.searchsorted(snapshot.dense_ids, dense_ids), last)
-    is_missing = snapshot.dense_ids[offsets] != dense_ids
+    is_missing = snapshot.dense_ids[offsets] != _replace_erased(snapshot, dense_ids)
     has_passages = snapshot.passages[np.minimum(offsets + 1, last), 0] > 0
     if (has_passages & ~is_missing).any():
         return None
@@ -197,20 +240,17 @@ def _row_vectors(snapshot: SpaceSnapshot, offsets: Offsets, width: int) -> UnitV
         return snapshot.vectors[offsets - snapshot.disk_count]
     rows = np.empty((len(offsets), width), np.float32)
     rows[in_memory] = snapshot.vectors[offsets[in_memory] - snapshot.disk_count]
-    if snapshot.table:
-        distinct, places = np.unique(offsets[~in_memory], return_inverse=True)
-        found_ids, vectors = snapshot.table.read_rows(distinct)
-        if not np.array_equal(found_ids, snapshot.dense_ids[distinct]):
-            raise ProjectionError("the vectors on disk are out of order")
-        rows[~in_memory] = vectors[places]
+    distinct, places = np.unique(offsets[~in_memory], return_inverse=True)
+    rows[~in_memory] = _read_rows(snapshot, distinct)[places]
     return rows
 
 
-def all_rows(snapshot: SpaceSnapshot) -> Iterator[tuple[int, bytes]]:
-    if snapshot.disk_count and snapshot.table:
-        for dense, vector in snapshot.table.scan("dense", "vector"):
-            in_snapshot = dense < snapshot.dense_ids[snapshot.disk_count - 1] + 1
-            yield from zip(dense[in_snapshot].tolist(), map(np.ndarray.tobytes, vector[in_snapshot]), strict=True)
-    yield from zip(
-        snapshot.dense_ids[snapshot.disk_count :].tolist(), map(np.ndarray.tobytes, snapshot.vectors), strict=True
-    )
+def remaining_rows(snapshot: SpaceSnapshot) -> Iterator[tuple[Offsets, UnitVectors]]:
+    """Yield the offsets and vectors of all rows that are not erased, in order, some thousands at a time."""
+    is_remaining, start = ~np.isin(snapshot.dense_ids, snapshot.erased), 0
+    disk_chunks = snapshot.table.scan("vector", limit=snapshot.disk_count) if snapshot.table else ()
+    memory_chunks = np.split(snapshot.vectors, range(ROWS_PER_BATCH, len(snapshot.vectors), ROWS_PER_BATCH))
+    for vectors in chain((vectors for (vectors,) in disk_chunks), memory_chunks):
+        offsets = np.flatnonzero(is_remaining[start : start + len(vectors)])
+        yield offsets + start, vectors[offsets]
+        start += len(vectors)

@@ -2,12 +2,13 @@
 
 Each version has a row for its text, or several for the passages of a long text.
 
-One thread writes and any thread may read. Readers use an immutable snapshot that is replaced as a whole, so that every
-row they see is in memory or on disk.
+One thread at a time writes, and any thread may read. Readers use an immutable snapshot that is replaced as a whole, so
+that every row they see is in memory or on disk.
 """
 
 import threading
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
+from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Generic, TypeVar
 
@@ -24,21 +25,26 @@ from engine.projections.vectors.nearest import (
     Query,
     Scores,
     UnitVectors,
+    locate_rows,
     normalize,
 )
 from engine.projections.vectors.snapshot import (
+    SearchPlan,
     SpaceSnapshot,
-    all_rows,
     cosines,
     find_similar_versions,
     passage_cosines,
+    plan_search,
     read_vectors,
+    remaining_rows,
     search_snapshot,
 )
-from engine.projections.vectors.table import COLUMNS, Rows, Table, translate_errors
+from engine.projections.vectors.table import Rows, Table, translate_errors
 
 APPEND_ROWS = 1_000
 """Rows collected for one append to disk: each append costs 3 ms, a fragment and a version."""
+MIN_INDEXED_DISK_ROWS = 20_000
+"""Rows on disk from which an index pays off: a flat search of this many costs 25 ms, a search by index at least 5."""
 
 T = TypeVar("T")
 Scalar = TypeVar("Scalar", bound=np.generic)
@@ -67,18 +73,21 @@ class _GrowingArray(Generic[Scalar]):
 
 
 class Space:
-    """All vectors are in memory if `is_resident`; otherwise only those that are not in the table yet."""
+    """All vectors are in memory if `is_resident`; otherwise only those that are not in the table or its index yet. From
+    `min_indexed_rows` rows on, the table has an index although they are in memory."""
 
-    def __init__(self, folder: Path, model: str, width: int, table: Table | None = None) -> None:
+    def __init__(self, folder: Path, model: str, width: int, min_indexed_rows: int, table: Table | None = None) -> None:
         self.model = model
         self.width = width
         self.is_resident = table is None
         self._folder = folder
+        self._min_indexed_rows = min_indexed_rows
         self._table = table
         self._dense_ids = _GrowingArray(np.empty(0, np.int64))
         self._roots = _GrowingArray(np.empty(0, np.int64))
         self._passages = _GrowingArray(np.empty((0, 2), np.int32))
         self._vectors = self._no_vectors()
+        self._erased: DenseIds = np.empty(0, np.int64)
         self._files_lock = threading.Lock()
         if table:
             for dense, root, passage in table.scan("dense", "root", "passage"):
@@ -90,6 +99,20 @@ class Space:
                 raise ProjectionError("the vectors on disk are out of order")
         self._stored_count = self.count
         self._publish()
+
+    @property
+    def last_dense(self) -> int:
+        return int(self.dense_ids[-1]) if self.count else 0
+
+    @property
+    def remaining_count(self) -> int:
+        """Rows that are not erased."""
+        snapshot = self._snapshot
+        return len(snapshot.dense_ids) - len(locate_rows(snapshot.dense_ids, snapshot.erased)[0])
+
+    @property
+    def has_erased_rows(self) -> bool:
+        return bool(len(self._erased))
 
     @property
     def dense_ids(self) -> DenseIds:
@@ -112,25 +135,31 @@ class Space:
 
     # Writing
 
-    def load(self) -> None:
-        """Load all vectors into memory."""
-        if self._table:
-            rows = np.empty((self._stored_count, self.width), np.float32)
-            offset = 0
-            for (vector,) in self._table.scan("vector"):
+    def load(self, *, is_resident: bool) -> None:
+        """Load the vectors of the table that belong in memory."""
+        self.is_resident = is_resident
+        if self._table and (count := self._stored_count - (start := self._first_row_in_memory())):
+            rows, offset = np.empty((count, self.width), np.float32), 0
+            for (vector,) in self._table.scan("vector", offset=start, limit=count):
                 rows[offset : offset + len(vector)] = vector
                 offset += len(vector)
             self._vectors = _GrowingArray(rows)
-        self.is_resident = True
         self._publish()
 
     def unload(self) -> None:
         """Store all vectors on disk and release the memory."""
         self.is_resident = False
         self.store()
-        self._vectors = self._no_vectors()
-        self._publish()
-        self.optimize()
+
+    def _first_row_in_memory(self) -> int:
+        if self.is_resident or not self._table:
+            return 0
+        return self._table.indexed_count or self._stored_count
+
+    def _release_vectors(self) -> None:
+        """Release the vectors that no longer belong in memory."""
+        if (count := self.count - self._first_row_in_memory()) < len(rows := self._vectors.rows):
+            self._vectors = _GrowingArray(rows[len(rows) - count :].copy())
 
     def extend(self, events: Sequence[ItemRecorded | VectorRecorded]) -> None:
         """Append the vectors of these events."""
@@ -154,70 +183,109 @@ class Space:
         self._publish()
 
     def store(self) -> None:
-        """Append the rows that are only in memory to the table. If the space is not resident, release them from
-        memory."""
-        new_count = self.unstored_count
-        if not new_count:
-            return
-        ids = self._dense_ids.rows[-new_count:], self._roots.rows[-new_count:]
-        rows: Rows = *ids, self._passages.rows[-new_count:], self._vectors.rows[-new_count:]
-        if self._table:
-            self._table.append(rows)
-        else:
-            self._table = Table.create(self._folder, self.model, self.width, [rows], generation=0)
-        self._stored_count = self.count
-        if not self.is_resident:
-            self._vectors = self._no_vectors()
+        """Append the rows that are only in memory to the table. None of them must be erased."""
+        if new_count := self.unstored_count:
+            ids = self._dense_ids.rows[-new_count:], self._roots.rows[-new_count:]
+            rows: Rows = *ids, self._passages.rows[-new_count:], self._vectors.rows[-new_count:]
+            if self._table:
+                self._table.append(rows)
+            else:
+                self._table = Table.create(self._folder, self.model, self.width, [rows], generation=0)
+            self._stored_count = self.count
+        self._release_vectors()
         self._publish()
 
-    def erase(self, roots: DenseIds, versions: DenseIds) -> bool:
-        """Remove the rows of these items and of these single versions from memory, and from disk by rewriting the
-        table. Return whether it was rewritten."""
-        is_remaining = ~(np.isin(self._roots.rows, roots) | np.isin(self._dense_ids.rows, versions))
-        if is_remaining.all():
-            return False
-        old, disk_count, stored_count = self._table, self._snapshot.disk_count, self._stored_count
-        is_table_affected = old is not None and not is_remaining[:stored_count].all()
-        with self._files_lock:
-            if old and is_table_affected:
-                rows = _read_rows(old, self._dense_ids.rows[is_remaining])
-                self._table = Table.create(self._folder, self.model, self.width, rows, generation=old.generation + 1)
-            self._vectors = _GrowingArray(self._vectors.rows[is_remaining[disk_count:]])
-            self._dense_ids = _GrowingArray(self._dense_ids.rows[is_remaining])
-            self._roots = _GrowingArray(self._roots.rows[is_remaining])
-            self._passages = _GrowingArray(self._passages.rows[is_remaining])
-            self._stored_count = int(is_remaining[:stored_count].sum())
-            self._publish()
-            if old and is_table_affected:
-                old.remove()
-        return is_table_affected
+    def erase(self, roots: DenseIds, versions: DenseIds) -> None:
+        """Hide the rows of these items and of these single versions from all reads."""
+        is_erased = np.isin(self._roots.rows, roots) | np.isin(self.dense_ids, versions)
+        self._erased = np.union1d(self._erased, self.dense_ids[is_erased])
+        self._publish()
 
-    def optimize(self) -> None:
-        """Compact the table and maintain its index if necessary."""
-        needs_index = not self.is_resident
-        if self._table and self._table.needs_optimization(needs_index=needs_index):
+    def purge_memory(self) -> None:
+        """Remove the erased rows, unless the table has one of them."""
+        if self.has_erased_rows and np.searchsorted(self.dense_ids, self._erased[0]) >= self._stored_count:
+            self._remove_rows(self._erased)
+            self._publish()
+
+    def _remove_rows(self, versions: DenseIds) -> None:
+        is_remaining = ~np.isin(self.dense_ids, versions)
+        self._vectors = _GrowingArray(self._vectors.rows[is_remaining[self._snapshot.disk_count :]])
+        self._dense_ids = _GrowingArray(self._dense_ids.rows[is_remaining])
+        self._roots = _GrowingArray(self._roots.rows[is_remaining])
+        self._passages = _GrowingArray(self._passages.rows[is_remaining])
+        self._erased = np.setdiff1d(self._erased, versions)
+
+    # Maintenance
+
+    @property
+    def needs_optimization(self) -> bool:
+        count = self._stored_count
+        return bool(self._table and self._table.needs_optimization(count, needs_index=self._needs_index(count)))
+
+    def _needs_index(self, count: int) -> bool:
+        return count >= max(self._min_indexed_rows if self.is_resident else MIN_INDEXED_DISK_ROWS, 1)
+
+    def plan_maintenance(self, write_lock: AbstractContextManager[object]) -> Callable[[], None]:
+        """Return a function that replaces the table by an optimized one with all present rows that are not erased. It
+        takes long, and may run in another thread: it holds `write_lock` only to replace the table. Rows may be added
+        and erased meanwhile, but neither stored nor removed."""
+        old_table, snapshot, roots = self._table, self._snapshot, self._roots.rows
+        assert old_table
+
+        def create_table() -> Table:
+            if not len(snapshot.erased):
+                return Table(self._folder, old_table.path.stem)
+            rows = (
+                (snapshot.dense_ids[offsets], roots[offsets], snapshot.passages[offsets], vectors)
+                for offsets, vectors in remaining_rows(snapshot)
+            )
+            return Table.create(self._folder, self.model, self.width, rows, old_table.generation + 1)
+
+        def maintain() -> None:
             with self._files_lock:
-                self._table.optimize(needs_index=needs_index)
+                table = create_table()
+                count = table.count()
+                if self._needs_index(count) or table.path == old_table.path:
+                    table.optimize(needs_index=self._needs_index(count))
+                with write_lock:
+                    if len(snapshot.erased):
+                        self._remove_rows(snapshot.erased)
+                    self._table, self._stored_count = table, count
+                    self._release_vectors()
+                    self._publish()
+            if table.path != old_table.path:
+                old_table.remove()
+
+        return maintain
 
     def _no_vectors(self) -> _GrowingArray[np.float32]:
         return _GrowingArray(np.empty((0, self.width), np.float32))
 
     def _publish(self) -> None:
-        self._snapshot = SpaceSnapshot(self._dense_ids.rows, self._passages.rows, self._vectors.rows, self._table)
+        self._snapshot = SpaceSnapshot(
+            self.dense_ids, self._passages.rows, self._vectors.rows, self._table, self._erased
+        )
 
     # Reading
 
     def read(self, work: Callable[[SpaceSnapshot], T]) -> T:
-        """Return the result of `work` on the current snapshot. If it fails because `erase` or `optimize` deleted files,
-        wait for them and run it again."""
+        """Return the result of `work` on the current snapshot. If it fails because maintenance has deleted files, wait
+        for the new table and run it again."""
         try:
             return work(self._snapshot)
         except (RuntimeError, OSError, ValueError):
             with self._files_lock, translate_errors("read"):
                 return work(self._snapshot)
 
+    def plan_search(self, mask: Mask | None) -> SearchPlan:
+        return plan_search(self._snapshot, mask, self._min_indexed_rows)
+
     def search(self, query: Query, mask: Mask | None, limit: int) -> Hits:
-        return self.read(lambda snapshot: search_snapshot(snapshot, query, mask, limit))
+        return self.read(
+            lambda snapshot: search_snapshot(
+                snapshot, query, plan_search(snapshot, mask, self._min_indexed_rows), limit
+            )
+        )
 
     def find_similar(self, queries: UnitVectors, mask: Mask | None, min_cosine: float, limit: int) -> list[Hits]:
         return self.read(lambda snapshot: find_similar_versions(snapshot, queries, mask, min_cosine, limit))
@@ -237,11 +305,10 @@ class Space:
 
     def dump(self) -> list[tuple[int, str, bytes]]:
         """Return dense id, model and bytes of each row, passage by passage."""
-        return self.read(lambda snapshot: [(dense, self.model, vector) for dense, vector in all_rows(snapshot)])
-
-
-def _read_rows(table: Table, dense_ids: DenseIds) -> Iterator[Rows]:
-    """Yield the rows of the table with these dense ids."""
-    for dense, root, passage, vector in table.scan(*COLUMNS):
-        is_included = np.isin(dense, dense_ids)
-        yield dense[is_included], root[is_included], passage[is_included], vector[is_included]
+        return self.read(
+            lambda snapshot: [
+                (dense, self.model, vector.tobytes())
+                for offsets, vectors in remaining_rows(snapshot)
+                for dense, vector in zip(snapshot.dense_ids[offsets].tolist(), vectors, strict=True)
+            ]
+        )

@@ -31,13 +31,12 @@ _METRIC = "l2"
 collapse: of 79 requested partitions, 4 were created."""
 _MAX_FRAGMENTS = 100
 """Fragments from which a table is compacted: each makes loading and scanning slower."""
-_MIN_INDEXED_ROWS = 20_000
-"""Rows from which an index pays off: a flat search of this many costs 25 ms, a search by index at least 5."""
-_MAX_UNINDEXED_SHARE = 0.05
-"""Share of rows missing in the index from which they are added to it. A search compares missing rows one by one."""
+_MAX_UNINDEXED_ROWS = 10_000
+_MAX_UNINDEXED_SHARE = 0.02
+"""Rows that are missing in the index are compared in memory, until they exceed this number and this share."""
 _RETRAINING_GROWTH = 4
 """The index is retrained when the table has grown by this factor since the last training."""
-_ROWS_PER_BATCH = 8_192
+ROWS_PER_BATCH = 8_192
 
 Rows: TypeAlias = tuple[DenseIds, DenseIds, Passages, UnitVectors]
 """Dense ids, roots, passages and vectors."""
@@ -83,7 +82,8 @@ def _defer_package(name: str) -> None:
 
 
 class Table:
-    """A table in `<digest of the model>_<width>_<generation>.lance`. The name of the model is in its schema."""
+    """A table in `<digest of the model>_<width>_<generation>.lance`. The name of the model is in its schema. The index
+    has its first `indexed_count` rows. Changes that another `Table` makes to the same files are not visible."""
 
     def __init__(self, folder: Path, name: str) -> None:
         lancedb, _ = import_libraries()
@@ -92,6 +92,12 @@ class Table:
         self.model: str = self._lance.schema.metadata[b"model"].decode()
         _, width, generation = name.split("_")
         self.width, self.generation = int(width), int(generation)
+        self._read_index_state()
+
+    def _read_index_state(self) -> None:
+        names = [index.name for index in self._lance.list_indices()]
+        self.indexed_count: int = sum(self._lance.index_stats(name).num_indexed_rows for name in names)
+        self._trained_count = max((int(name.rsplit("_", 1)[1]) for name in names), default=0)
 
     @classmethod
     def create(cls, folder: Path, model: str, width: int, rows: Iterable[Rows], generation: int) -> "Table":
@@ -110,9 +116,11 @@ class Table:
         _, pa = import_libraries()
         self._lance.add(pa.Table.from_batches([_batch(self.model, self.width, rows)]))
 
-    def scan(self, *columns: str) -> Iterator[tuple[NDArray[Any], ...]]:
-        """Yield these columns of all rows, in order, in batches of some thousand rows."""
-        for batch in self._lance.search().select(list(columns)).to_batches(_ROWS_PER_BATCH):
+    def scan(self, *columns: str, offset: int = 0, limit: int | None = None) -> Iterator[tuple[NDArray[Any], ...]]:
+        """Yield these columns of the rows from `offset` on, in order, in batches of some thousand rows."""
+        if limit == 0:
+            return
+        for batch in self._lance.search().select(list(columns)).offset(offset).limit(limit).to_batches(ROWS_PER_BATCH):
             yield tuple(self._column(batch, name) for name in columns)
 
     def read_rows(self, offsets: Offsets) -> tuple[DenseIds, UnitVectors]:
@@ -123,42 +131,38 @@ class Table:
         order = np.lexsort((passage[:, 0], dense))
         return dense[order], vector[order]
 
-    def search_index(self, query: Query, limit: int, probes: int) -> tuple[DenseIds, Passages]:
-        """Return dense ids and passages of the rows nearest to the query by the index, which reads `probes` of its
-        partitions and ranks by quantized vectors. Rows that are not in the index yet are compared one by one."""
+    def search(self, query: Query, limit: int, probes: int) -> tuple[DenseIds, Passages]:
+        """Return dense ids and passages of the rows nearest to the query. If there is an index, only its rows are
+        searched: it reads `probes` of its partitions, and ranks by quantized vectors."""
         search = self._lance.search(query.astype(np.float32)).distance_type(_METRIC).nprobes(probes)
+        if self.indexed_count:
+            search = search.fast_search()
         # Lance prints a warning for each search without `_distance` among the columns.
         rows = search.select(["dense", "passage", "_distance"]).limit(limit).to_arrow().combine_chunks()
         return self._column(rows, "dense"), self._column(rows, "passage")
 
-    def needs_optimization(self, *, needs_index: bool) -> bool:
-        """Return whether there are fragments to compact, or an index to build, to extend or to retrain."""
+    def needs_optimization(self, count: int, *, needs_index: bool) -> bool:
+        """Return whether the table of `count` rows has fragments to compact, or an index to build or to extend."""
         if len(list((self.path / "data").iterdir())) >= _MAX_FRAGMENTS:
             return True
-        return needs_index and (self._needs_training() or self._unindexed_count() > _MAX_UNINDEXED_SHARE * self.count())
+        if not self.indexed_count:
+            return needs_index
+        return count - self.indexed_count > max(_MAX_UNINDEXED_ROWS, _MAX_UNINDEXED_SHARE * count)
 
     def optimize(self, *, needs_index: bool) -> None:
-        """Compact the table, update its index, and delete the files of all versions but the last. May break a running
-        search."""
-        if needs_index and self._needs_training():
+        """Compact the table, build or update its index, and at last delete the files of all earlier versions."""
+        if needs_index and (rows := self.count()) >= _RETRAINING_GROWTH * self._trained_count:
             lancedb, _ = import_libraries()
             for old in self._lance.list_indices():
                 self._lance.drop_index(old.name)
-            rows = self.count()
             # 79 partitions for 100,000 rows and 250 for a million: good values by measurement.
-            config = lancedb.index.IvfSq(distance_type=_METRIC, num_partitions=int(rows**0.5 / 4))
+            config = lancedb.index.IvfSq(distance_type=_METRIC, num_partitions=max(int(rows**0.5 / 4), 1))
             self._lance.create_index("vector", config=config, name=f"trained_on_{rows}")
         self._lance.optimize(cleanup_older_than=timedelta(milliseconds=1), delete_unverified=True)
+        self._read_index_state()
 
     def remove(self) -> None:
         shutil.rmtree(self.path)
-
-    def _needs_training(self) -> bool:
-        trained_rows = [int(index.name.rsplit("_", 1)[1]) for index in self._lance.list_indices()]
-        return self.count() >= max(_MIN_INDEXED_ROWS, _RETRAINING_GROWTH * max(trained_rows, default=0))
-
-    def _unindexed_count(self) -> int:
-        return sum(self._lance.index_stats(index.name).num_unindexed_rows for index in self._lance.list_indices())
 
     def _column(self, rows: Any, name: str) -> NDArray[Any]:
         """Return a column of an Arrow table with one chunk, or of a batch, as a numpy array."""

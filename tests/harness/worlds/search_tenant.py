@@ -128,7 +128,7 @@ def text_scores(world: SearchWorld, words: str) -> Scores:
 
     def compute(view: ReadView) -> Scores:
         items = view.items(np.flatnonzero(view.scope.visible_of_kinds("Memory")))
-        scores = view.stores.texts.scores(words, np.array([item.dense for item in items]))
+        scores = view.word_query(words).scores(np.array([item.dense for item in items]))
         return {item.id: score for item, score in zip(items, scores.tolist(), strict=True) if score > 0}
 
     return world.read(compute)  # type: ignore[no-any-return]

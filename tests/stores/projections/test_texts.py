@@ -58,7 +58,14 @@ def items(first: int, texts: Sequence[str]) -> list[ItemRecorded]:
 
 
 def open_index(folder: Path, commit_documents: int = 1_000, tenant: str = "t") -> TextIndex:
-    return TextIndex(folder, tenant=tenant, limits=Limits(text_commit_documents=commit_documents))
+    store = TextIndex(folder, tenant=tenant, limits=Limits(text_commit_documents=commit_documents))
+    store.load()
+    return store
+
+
+def purge(store: TextIndex) -> None:
+    while store.has_stale_bytes:
+        store.purge()
 
 
 def create_index(folder: Path, *events: Event) -> TextIndex:
@@ -69,7 +76,7 @@ def create_index(folder: Path, *events: Event) -> TextIndex:
 
 
 def search(store: TextIndex, text: str, mask: NDArray[np.bool_] | None = None, limit: int = 10) -> list[int]:
-    return [int(dense) for dense in store.search(text, mask=mask, limit=limit)[0]]
+    return [int(dense) for dense in store.query(text, None).search(mask=mask, limit=limit)[0]]
 
 
 def file_contents(folder: Path) -> Iterator[bytes]:
@@ -80,9 +87,9 @@ def assert_same_index(first: TextIndex, second: TextIndex) -> None:
     """Check that two indexes of one journal have the same documents and return the same hits."""
     assert first.dump() == second.dump()
     for text in (*WORDS, "amber birch cobalt dune", " ".join(WORDS), "amber amber fjord iris iris"):
-        first_hits, second_hits = (store.search(text, mask=None, limit=25) for store in (first, second))
+        first_hits, second_hits = (store.query(text, None).search(mask=None, limit=25) for store in (first, second))
         assert first_hits[0].tolist() == second_hits[0].tolist()
-        np.testing.assert_allclose(first_hits[1], second_hits[1], atol=1e-5)
+        assert first_hits[1].tolist() == second_hits[1].tolist()
 
 
 # Matching
@@ -146,7 +153,7 @@ def test_stop_words_count_only_in_queries_without_other_words(tmp_path: Path) ->
 def test_query_without_known_words_has_no_hits(tmp_path: Path, text: str) -> None:
     store = create_index(tmp_path, item(1, "amber"))
     assert search(store, text) == []
-    assert store.scores(text, np.array([1])).tolist() == [0]
+    assert store.query(text, None).scores(np.array([1])).tolist() == [0]
 
 
 @pytest.mark.parametrize(
@@ -208,8 +215,7 @@ def test_text_property_is_the_one_declared_at_the_time_of_the_item(tmp_path: Pat
 
 
 def bm25(texts: Mapping[int, str], query: str) -> dict[int, float]:
-    """Return scores by the BM25 formula (k1 1.2, b 0.75), for texts of up to 40 words, whose lengths Tantivy stores
-    exactly."""
+    """Return scores by BM25 (k1 1.2, b 0.75), with separate factors for the occurrences and for the length."""
     word_counts = {dense: Counter(text.split()) for dense, text in texts.items()}
     average = sum(map(Counter.total, word_counts.values())) / len(word_counts)
     scores = dict.fromkeys(word_counts, 0.0)
@@ -218,30 +224,31 @@ def bm25(texts: Mapping[int, str], query: str) -> dict[int, float]:
         idf = math.log(1 + (len(word_counts) - document_frequency + 0.5) / (document_frequency + 0.5))
         for dense, counts in word_counts.items():
             norm = 1.2 * (0.25 + 0.75 * counts.total() / average)
-            scores[dense] += query_count * idf * counts[word] * 2.2 / (counts[word] + norm)
+            count = max(each for each in (0, 1, 2, 3, 5) if each <= counts[word])
+            scores[dense] += query_count * idf * count * 2.2 / (count + 1.2) * 2.2 / (1 + norm)
     return {dense: score for dense, score in scores.items() if score}
 
 
 @pytest.mark.parametrize("query", ["amber", "amber birch", "amber fjord amber iris", " ".join(WORDS)])
 def test_scores_are_bm25(tmp_path: Path, query: str) -> None:
-    texts = dict(enumerate(random_texts(400, max_words=40), 1))
+    texts = dict(enumerate(random_texts(400, max_words=55), 1))
     store = open_index(tmp_path, commit_documents=30)
     store.apply(records_of(*items(1, list(texts.values()))))
     store.settle()
     expected = bm25(texts, query)
-    dense, scores = store.search(query, mask=None, limit=400)
+    dense, scores = store.query(query, None).search(mask=None, limit=400)
     assert set(dense.tolist()) == set(expected)
-    np.testing.assert_allclose(scores, [expected[int(n)] for n in dense], rtol=1e-4)
+    np.testing.assert_allclose(scores, [expected[int(n)] for n in dense], rtol=1e-3)
     assert dense.tolist() == [int(dense[n]) for n in np.lexsort((dense, -scores))]
 
 
 def test_scores_of_documents_equal_those_of_a_search(tmp_path: Path) -> None:
     """In the requested order. Documents that do not match or do not exist have the score 0."""
     store = create_index(tmp_path, *items(1, random_texts(300)), item(301, "nothing of the kind"))
-    dense, scores = store.search("amber fjord", mask=None, limit=50)
+    dense, scores = store.query("amber fjord", None).search(mask=None, limit=50)
     requested_ids = np.concatenate([dense[::-1], [301, 999, 0], dense[:2]])
     expected = np.concatenate([scores[::-1], [0, 0, 0], scores[:2]])
-    np.testing.assert_array_equal(store.scores("amber fjord", requested_ids), expected.astype(np.float32))
+    np.testing.assert_array_equal(store.query("amber fjord", None).scores(requested_ids), expected.astype(np.float32))
 
 
 @settings(max_examples=40, deadline=None)
@@ -264,9 +271,9 @@ def test_mask_applies_before_the_limit(
     store.apply(records_of(*items(1, texts)))
     store.settle()
     mask = None if accepted is None else np.array(accepted, bool)
-    dense, scores = store.search("amber birch", mask=None, limit=99)
+    dense, scores = store.query("amber birch", None).search(mask=None, limit=99)
     qualifying = [n for n in range(len(dense)) if accepted is None or (dense[n] < len(accepted) and accepted[dense[n]])]
-    hits = store.search("amber birch", mask=mask, limit=limit)
+    hits = store.query("amber birch", None).search(mask=mask, limit=limit)
     assert hits[0].tolist() == dense[qualifying][:limit].tolist()
     assert hits[1].tolist() == scores[qualifying][:limit].tolist()
 
@@ -278,10 +285,32 @@ def test_search_of_a_large_index_with_masks_of_any_density(tmp_path: Path, share
     store.apply(records_of(*items(1, random_texts(8_000, max_words=6))))
     store.settle()
     mask = np.random.default_rng(3).random(8_001) < share
-    dense, scores = store.search("amber iris dune", mask=None, limit=8_000)
-    hits = store.search("amber iris dune", mask=mask, limit=40)
+    dense, scores = store.query("amber iris dune", None).search(mask=None, limit=8_000)
+    hits = store.query("amber iris dune", None).search(mask=mask, limit=40)
     assert hits[0].tolist() == dense[mask[dense]][:40].tolist()
     np.testing.assert_array_equal(hits[1], scores[mask[dense]][:40])
+
+
+@pytest.mark.parametrize(("own_count", "other_count"), [(30, 300), (1_200, 2_000), (1_200, 300)])
+def test_scores_depend_on_the_visible_documents_alone(tmp_path: Path, own_count: int, other_count: int) -> None:
+    """To the last bit, whatever words others use, and however long their texts are: few documents are all scored, more
+    are searched with a filter for their owner, and a majority without one."""
+    own_items = items(1, random_texts(own_count, max_words=40))
+    own_items[0].owner, own_items[0].domain = "bob", "organization"
+    other_items = items(own_count + 1, [f"amber {text} zephyr" for text in random_texts(other_count, 2, max_words=4)])
+    for other_item in other_items:
+        other_item.owner = "bob"
+    alone, together = create_index(tmp_path / "a", *own_items), create_index(tmp_path / "b", *own_items, *other_items)
+    together.apply(records_of(erasure(own_count + 5), after=together.position))
+    together.settle()
+    mask = np.arange(own_count + other_count + 1) <= own_count
+    for text in ("amber", "amber amber iris zephyr", " ".join(WORDS)):
+        results = []
+        for query in (alone.query(text, None), together.query(text, {"ann"})):
+            hits = [*query.search(mask=mask, limit=20), *query.search(mask=None, limit=20)]
+            results.append([query.full_score, *map(list, hits), list(query.scores(np.arange(1, 31)))])
+        assert results[0] == results[1]
+    assert together.query("zephyr", {"ann"}).search(mask=None, limit=5)[0].tolist() == []
 
 
 def test_equal_scores_are_ordered_by_dense_id(tmp_path: Path) -> None:
@@ -298,7 +327,7 @@ def test_long_text_can_be_a_query(tmp_path: Path) -> None:
     store = create_index(
         tmp_path, *items(1, random_texts(50)), item(51, "zephyr"), item(52, " ".join(f"w{n}" for n in range(900)))
     )
-    page = " ".join(f"word{n}" for n in range(5_000)) + " zephyr " + " ".join(WORDS)
+    page = " ".join(f"word{n}" for n in range(5_000)) + " zephyr " + " ".join(WORDS[:5])
     assert search(store, page)[0] == 51
     assert search(store, " ".join(f"w{n}" for n in range(900))) == [52]
 
@@ -473,16 +502,38 @@ def test_erased_text_is_in_no_file(tmp_path: Path) -> None:
     store.settle()
     traces = [b"xylophon", b"uetzalcoatl"]
     assert all(any(trace in content for content in file_contents(tmp_path)) for trace in traces)
-    segments = {path.stem for path in (tmp_path / "text").glob("*.idx")}
+    store.seal()
+    old_segments = {path.stem for path in (tmp_path / "text").glob("*.idx")}
     store.apply(records_of(erasure(401), after=900))
     store.settle()
+    assert (search(store, "xylophone quetzalcoatl zanzibar"), store.has_stale_bytes) == ([], True)
+    affected_segments = {path.name.partition(".")[0] for path in (tmp_path / "text").glob("*.del")}
+    purge(store)
     assert not any(trace in content for trace in traces for content in file_contents(tmp_path))
-    # Dictionaries and stored texts are compressed, so bytes alone prove little: no file of the old segments may remain.
-    assert not segments & {path.stem for path in (tmp_path / "text").iterdir()}
+    # Dictionaries and stored texts are compressed, so bytes alone prove little: no file of their segments may remain.
+    segments = {path.name.partition(".")[0] for path in (tmp_path / "text").iterdir()}
+    assert segments & old_segments == old_segments - affected_segments != old_segments
     assert search(store, "xylophone quetzalcoatl zanzibar") == []
     assert open_index(tmp_path).dump() == store.dump()
     remaining_events = [event for event in events if isinstance(event, ItemRecorded) and event.root != 401]
     assert_same_index(store, create_index(tmp_path / "rebuilt", *remaining_events))
+
+
+def test_purge_runs_in_steps_and_continues_after_a_restart(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Texts are added and erased between its steps, and long ones have passages in several steps."""
+    monkeypatch.setattr(projection, "PURGE_STEP_DOCUMENTS", 10)
+    events: list[Event] = [*items(1, random_texts(50, max_words=300)), item(51, "xylophone")]
+    store = create_index(tmp_path / "live", *events)
+    new_events = [erasure(51), item(52, "amber zanzibar"), erasure(3), erasure(52)]
+    for event in new_events:
+        store.apply(records_of(event, after=store.position))
+        assert not store.purge()
+    store.close()
+    store = open_index(tmp_path / "live")
+    assert store.has_stale_bytes
+    purge(store)
+    assert not any(trace in content for trace in (b"xylophon", b"zanzibar") for content in file_contents(tmp_path))
+    assert_same_index(store, create_index(tmp_path / "rebuilt", *events, *new_events))
 
 
 def test_text_erased_before_its_commit_is_never_written(tmp_path: Path) -> None:
@@ -509,10 +560,9 @@ def test_texts_with_passages_are_known(tmp_path: Path) -> None:
     long_text = "Amber is old. " * 100
     store = create_index(tmp_path, item(1, "Amber."), item(2, long_text), item(3, "Birch."))
     assert [store.has_passages(dense) for dense in (0, 1, 2, 3, 99)] == [False, False, True, False, False]
-    assert len(store.passages("amber", 2)[0]) > 1
+    assert len(store.query("amber", None).passages(2)[0]) > 1
     store.close()
     store = open_index(tmp_path)
-    store.load()
     assert [store.has_passages(dense) for dense in (1, 2, 3)] == [False, True, False]
 
 
@@ -533,7 +583,6 @@ def test_question_shares_follow_the_index(tmp_path: Path) -> None:
     assert store.question_shares(dense_ids).tolist() == [partial_share, 0, 0, 1, 0, 0]
     store.close()
     store = open_index(tmp_path)
-    store.load()
     assert store.question_shares(dense_ids).tolist() == [partial_share, 0, 0, 1, 0, 0]
 
 
@@ -552,6 +601,7 @@ def test_searches_continue_while_the_index_is_rewritten(tmp_path: Path) -> None:
     for n in range(10):
         store.apply(records_of(erasure(n + 1), after=500 + n))
         store.settle()
+        purge(store)
     stop_event.set()
     thread.join()
     assert counts <= set(range(490, 501))

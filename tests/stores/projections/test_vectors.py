@@ -19,6 +19,7 @@ from engine.model.events import Event, ItemErased, ItemRecorded, Vector
 from engine.model.record_format import Record
 from engine.projections.contract import Projection, ProjectionError
 from engine.projections.vectors.projection import VectorIndex
+from engine.projections.vectors.table import Table
 from memql.errors import Refusal
 from tests.harness.files import read_files
 from tests.harness.repository import ROOT
@@ -82,6 +83,11 @@ def open_index(folder: Path, memory: int = 1 << 28, tenant: str = "t") -> Vector
     except ProjectionError:
         store.clear()  # as its worker does, which then rebuilds it
     return store
+
+
+def purge(store: VectorIndex) -> None:
+    while store.has_stale_bytes:
+        store.purge()
 
 
 def file_contents(folder: Path) -> Iterator[bytes]:
@@ -342,17 +348,22 @@ records = t.records_of(*t.items(1, t.random_vectors(4_000, 8)), late, t.erasure(
 store.apply(records[:1_500])
 store.seal()
 store.apply(records[1_500:int(sys.argv[3])])
-for space in store._spaces.values():
-    space.store()
+if sys.argv[4] == "True":
+    t.purge(store)
+store.seal() if store.has_stale_bytes else [space.store() for space in store._spaces.values()]
 os.kill(os.getpid(), signal.SIGKILL)
 """
 
 
-@pytest.mark.parametrize(("killed_at", "restored_position"), [(4_001, 1_500), (4_002, 4_002)])
+@pytest.mark.parametrize(
+    ("killed_at", "is_purged", "restored_position"),
+    [(4_001, False, 1_500), (4_002, False, 1_500), (4_002, True, 4_002)],
+)
 @pytest.mark.slow
-def test_kill_restores_the_last_seal(tmp_path: Path, killed_at: int, restored_position: int) -> None:
-    """What was written after it is removed and applied again. An erasure is sealed immediately."""
+def test_kill_restores_the_last_seal(tmp_path: Path, killed_at: int, is_purged: bool, restored_position: int) -> None:
+    """What was written after it is removed and applied again. An erasure is sealed when it is purged."""
     program = [sys.executable, "-c", KILLED_PROGRAM, str(tmp_path), str(Path(__file__).parent), str(killed_at)]
+    program.append(str(is_purged))
     environment = {**os.environ, "PYTHONPATH": str(ROOT)}
     assert subprocess.run(program, env=environment, check=False).returncode == -signal.SIGKILL
     store = open_index(tmp_path)
@@ -460,6 +471,21 @@ def test_approximate_search_has_a_recall_of_at_least_95_percent(large_index: tup
     assert np.mean(recalls) >= 0.95
 
 
+def test_index_is_searched_if_many_vectors_in_memory_qualify(large_index: tuple[Path, Array], monkeypatch) -> None:
+    """Vectors that it doesn't have yet are found too, and all scores are exact."""
+    folder, vectors = large_index
+    store = VectorIndex(folder, tenant="t", limits=Limits(vector_index_rows=10_000))
+    store.load()
+    searches, search_table = [], Table.search
+    monkeypatch.setattr(Table, "search", lambda *arguments: searches.append(1) or search_table(*arguments))
+    query, stored = vectors[30_200], dict(enumerate(vectors, 1))
+    for step, search_count in ((5, 0), (2, 1)):
+        mask = np.arange(len(vectors) + 1) % step == 1
+        dense_ids, scores = store.search("m", query, mask=mask, limit=10)
+        assert (dense_ids.tolist(), len(searches)) == (nearest_ids(stored, query, 10, mask), search_count)
+        assert scores.tolist() == store.scores("m", query, dense_ids).tolist()
+
+
 def test_search_with_a_mask_of_distant_vectors_is_exact(large_index: tuple[Path, Array]) -> None:
     """The index returns no candidate in the mask, so all vectors in it are scored."""
     folder, vectors = large_index
@@ -476,7 +502,7 @@ def test_search_with_a_mask_of_distant_vectors_is_exact(large_index: tuple[Path,
 
 @pytest.mark.parametrize("memory", [1 << 28, 0])
 def test_erased_vectors_are_in_no_file(tmp_path: Path, memory: int) -> None:
-    """All versions of the item are removed as soon as the record is applied. The other vectors stay."""
+    """All versions of the item leave the reads when the record is applied, and the files in a purge."""
     vectors = random_vectors(2_000, 24)
     store = open_index(tmp_path, memory)
     first_version, second_version = vectors[10], vectors[1_500]
@@ -490,12 +516,47 @@ def test_erased_vectors_are_in_no_file(tmp_path: Path, memory: int) -> None:
     trace_counts = [sum(trace in content for content in file_contents(tmp_path)) for trace in traces]
     assert trace_counts == [1, 1]
     store.apply(records_of(erasure(11), after=2_000))
-    assert not any(trace in content for trace in traces for content in file_contents(tmp_path))
     remaining = {n: v for n, v in enumerate(vectors, 1) if n not in (11, 1_501)}
-    assert [row[0] for row in store.dump()] == sorted(remaining)
-    for query in (first_version, second_version):
-        assert dense_ids_of(store.search("m", query, mask=None, limit=10)) == nearest_ids(remaining, query, 10)
+    for _ in ("before the purge", "after it"):
+        assert [row[0] for row in store.dump()] == sorted(remaining)
+        assert store.spaces() == {("m", 24): 1_998}
+        assert store.unit_vectors("m", 24, np.array([11, 12, 1_501])).any(axis=1).tolist() == [False, True, False]
+        for query in (first_version, second_version):
+            assert dense_ids_of(store.search("m", query, mask=None, limit=10)) == nearest_ids(remaining, query, 10)
+        purge(store)
+    assert not any(trace in content for trace in traces for content in file_contents(tmp_path))
     assert open_index(tmp_path, memory).dump() == store.dump()
+
+
+@pytest.mark.parametrize("memory", [1 << 28, 0])
+def test_records_are_applied_during_a_purge(tmp_path: Path, memory: int, monkeypatch: pytest.MonkeyPatch) -> None:
+    """What they erase is left to the next purge, and is never written to a table meanwhile."""
+    vectors, may_continue, create_table = random_vectors(3_000, 24), threading.Event(), Table.create
+    records = records_of(
+        *items(1, vectors[:1_500]), erasure(5), *items(1_501, vectors[1_500:]), *map(erasure, (6, 2_000))
+    )
+    store = open_index(tmp_path / "live", memory)
+    store.apply(records[:1_500])
+    store.apply(records[1_500:1_501])
+    monkeypatch.setattr(Table, "create", lambda *arguments: may_continue.wait(60) and create_table(*arguments))
+    assert not store.purge()
+    store.apply(records[1_501:])
+    assert dense_ids_of(store.search("m", vectors[2_500], mask=None, limit=1)) == [2_501]
+    may_continue.set()
+    while not store.purge():
+        pass
+    monkeypatch.undo()
+
+    def find_traces() -> list[bool]:
+        rows = [(v / np.linalg.norm(v.astype(float))).astype("<f4").tobytes()[16:64] for v in vectors[[4, 5, 1_999]]]
+        return [any(row in content for content in file_contents(tmp_path)) for row in rows]
+
+    assert find_traces() == [False, True, False]
+    store.close()
+    assert find_traces() == [False, False, False]
+    rebuilt_store = open_index(tmp_path / "rebuilt")
+    rebuilt_store.apply(records)
+    assert open_index(tmp_path / "live", memory).dump() == rebuilt_store.dump()
 
 
 def test_erasing_the_only_vector_empties_its_space(tmp_path: Path) -> None:
@@ -532,7 +593,7 @@ def test_searches_continue_while_files_are_replaced(tmp_path: Path) -> None:
         thread.start()
     for n in range(5):
         store.apply(records_of(*items(20_501 + 100 * n, vectors[:100]), erasure(100 + n), after=store.position))
-        store.seal()
+        purge(store)
     stop_event.set()
     for thread in threads:
         thread.join()
