@@ -5,7 +5,8 @@ import hashlib
 import sqlite3
 import struct
 import zlib
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
+from typing import TypeAlias
 
 import numpy as np
 import orjson
@@ -50,6 +51,10 @@ _INSERT_ITEM = f"INSERT INTO items VALUES ({', '.join('?' * (len(ITEM_COLUMNS) +
 _INSERT_RELATION = f"INSERT INTO relations VALUES ({', '.join('?' * (len(RELATION_COLUMNS) + 3))})"
 _SET_KEY_HOLDER = "INSERT OR REPLACE INTO externals VALUES (?, ?)"
 
+FindFirstUses: TypeAlias = Callable[[int, Sequence[int]], tuple[int, int]]
+"""Given the number of a name and the versions that lose their authors, returns a dense id and a row of the relations
+before which nothing else uses that name."""
+
 
 class ItemIndex:
     """Read and write the index through one connection. Writes are part of the journal's open transaction."""
@@ -58,6 +63,8 @@ class ItemIndex:
         self.db = db
         self._codes: dict[str, int] = {}
         self._names: dict[int, str] = {} if names is None else names
+        self.find_first_uses: FindFirstUses = lambda code, erased_versions: (1, 1)
+        """Lets an erasure skip the rows that don't use a name; by default it reads all."""
 
     # Names of kinds, owners and authors
 
@@ -76,14 +83,16 @@ class ItemIndex:
 
     def name_of(self, code: int) -> str:
         if (name := self._names.get(code)) is None:
-            self._names |= self.read_names()
+            self._names |= self.read_names([code])
             if (name := self._names.get(code)) is None:
                 raise JournalError(f"the index has no name with the number {code}")
         return name
 
-    def read_names(self) -> dict[int, str]:
-        """Return all names by number, each verified: a damaged name could be that of another owner."""
-        rows = self.db.execute("SELECT code, crc, name FROM codes").fetchall()
+    def read_names(self, codes: Sequence[int] | None = None) -> dict[int, str]:
+        """Return the names with these numbers, or all, by number. Each is verified: a damaged name could be that of
+        another owner."""
+        condition = "" if codes is None else f"WHERE code IN ({', '.join(map(str, codes))})"
+        rows = self.db.execute(f"SELECT code, crc, name FROM codes {condition}").fetchall()
         try:
             is_valid = all(zlib.crc32(name.encode(), code) == crc for code, crc, name in rows)
         except BAD_ROW_ERRORS:
@@ -101,7 +110,7 @@ class ItemIndex:
     def apply(self, record: Record, stored_record: StoredRecord) -> None:
         """Add a record to the index. The record was decided on this state of the index, so it always fits."""
         has_declarations = False
-        erased_authors: set[int] = set()
+        erased_authors: dict[int, int] = {}
         frames = zip(record.events, split_frames(stored_record.frames), strict=True)
         self._insert_items([(event, frame) for event, (_, frame) in frames if isinstance(event, ItemRecorded)], record)
         if relations := [event for event in record.events if isinstance(event, RelationRecorded)]:
@@ -127,8 +136,8 @@ class ItemIndex:
         for event in record.events:
             if isinstance(event, ItemRecorded) and event.version > 1 and (key := scoped_key(event)):
                 self._reclaim_key(key, event)
-        for code in erased_authors:
-            self._erase_name(code)
+        for code in set(erased_authors.values()) - {0}:
+            self._erase_name(code, list(erased_authors))
         if has_declarations:
             self.db.execute("INSERT INTO declarations VALUES (?)", (record.position,))
         if record.key:
@@ -226,18 +235,18 @@ class ItemIndex:
             f"UPDATE {table} SET {setting}, sum = ? WHERE {key} = ?", (*changes.values(), row_checksum(bits), number)
         )
 
-    def _erase_versions(self, event: ItemErased | VersionsErased, versions: Sequence[int]) -> set[int]:
-        """Remove the content of these versions. Return the codes of their authors."""
+    def _erase_versions(self, event: ItemErased | VersionsErased, versions: Sequence[int]) -> dict[int, int]:
+        """Remove the content of these versions. Return the code of the author of each."""
         states = self.items(self.versions(event.root))
         delete_names(self.db, states.values(), versions, self.code_of)
         if event.root in versions and (key := scoped_key(states[event.root])):
             self._release_key(key, states[event.root])
-        crc, authors = content_checksum(event.id, None), set()
+        crc, authors = content_checksum(event.id, None), {}
         for dense in versions:
-            authors |= set(self.db.execute("SELECT author FROM items WHERE dense = ?", (dense,)).fetchone())
+            (authors[dense],) = self.db.execute("SELECT author FROM items WHERE dense = ?", (dense,)).fetchone()
             self._update_numbers("items", "dense", dense, crc=crc, author=0)
             self.db.execute("UPDATE items SET body = NULL WHERE dense = ?", (dense,))
-        return authors - {0}
+        return authors
 
     def _erase_relations(self, roots: Iterable[int]) -> None:
         """Remove the content of all versions of these relations. An empty body marks those that no read returns any
@@ -249,13 +258,17 @@ class ItemIndex:
                 self._update_numbers("relations", "row", row, crc=content_checksum(id_, body))
                 self.db.execute("UPDATE relations SET body = ? WHERE row = ?", (body, row))
 
-    def _erase_name(self, code: int) -> None:
+    def _erase_name(self, code: int, erased_versions: Sequence[int]) -> None:
         """Erase an author's name when no item uses it any more, since it is content. Its number is not reused."""
-        query = "SELECT 1 FROM items WHERE :code IN (author, owner, kind) UNION ALL "
-        query += "SELECT 1 FROM relations WHERE kind = :code UNION ALL SELECT 1 FROM state WHERE name = :code LIMIT 1"
-        if not self.db.execute(query, {"code": code}).fetchone():
+        query = """
+            SELECT 1 FROM items WHERE dense >= :dense AND :code IN (author, owner, kind)
+            UNION ALL SELECT 1 FROM relations WHERE row >= :row AND kind = :code
+            UNION ALL SELECT 1 FROM state WHERE name = :code LIMIT 1"""
+        dense, row = self.find_first_uses(code, erased_versions)
+        if not self.db.execute(query, {"code": code, "dense": dense, "row": row}).fetchone():
+            self._codes.pop(self.read_names([code]).get(code, ""), None)
+            self._names.pop(code, None)
             self.db.execute("UPDATE codes SET name = '', crc = ? WHERE code = ?", (zlib.crc32(b"", code), code))
-            self.clear_name_cache()
 
     def _apply_state(self, event: StateFolded) -> None:
         query = "SELECT value FROM state WHERE root = ? AND name = ?"

@@ -86,9 +86,9 @@ def _find_aliases(view: ReadView, gazetteer: Gazetteer, batch: Batch) -> Iterato
 
 def _participants(view: ReadView, stream: int) -> list[str]:
     """Return the names of the authors of a stream's events."""
-    columns, count = view.scope.columns, view.scope.count
-    is_event = (columns.column("stream")[:count] == stream) & (columns.column("kind")[:count] == columns.codes["Event"])
-    codes = np.unique(columns.column("author")[:count][is_event])
+    columns = view.scope.columns
+    versions = columns.by_stream.find([stream], view.scope.count)
+    codes = np.unique(columns.column("author")[versions[columns.column("kind")[versions] == columns.codes["Event"]]])
     return [columns.names[code] for code in codes.tolist() if code]
 
 

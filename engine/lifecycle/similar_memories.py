@@ -128,12 +128,9 @@ def _search_similar(
 
 def _linkable_mask(scope: Scope, owner: str, domain: str) -> Mask:
     """Return the mask of the memories of that owner and domain, and those of the organization."""
-    columns = scope.columns
-    mask: Mask = columns.column("domain")[: scope.count] == DOMAINS.index(ORGANIZATION)
-    if domain != ORGANIZATION:
-        own = isin_codes(columns.column("owner")[: scope.count], [columns.codes.get(owner, -1)])
-        mask |= own & (columns.column("domain")[: scope.count] == DOMAINS.index(domain))
-    return mask & scope.visible_of_kinds("Memory")
+    scope, domains = scope.for_owner(owner), scope.columns.column("domain")
+    linkable_domains = [DOMAINS.index(ORGANIZATION), DOMAINS.index(domain)]
+    return scope.select(scope.visible_of_kinds("Memory"), lambda rows: isin_codes(domains[rows], linkable_domains))
 
 
 def _item_ids(view: ReadView, dense_ids: Numbers) -> dict[int, str]:

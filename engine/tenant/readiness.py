@@ -33,7 +33,7 @@ class LastWrites:
     """The last position with events that was written by each principal or for it, and the last one with anything else.
 
     A service records the events of its users, who then read with their own rights: their reads show what was written
-    for them. What consolidation writes doesn't count, since reads wait for it separately.
+    for them. What consolidation writes counts only once the principal has waited for it.
 
     Of the principals that have not written for the longest time, only the highest position is remembered. All of them
     get that one, so that a read may wait for too much, but never for too little.
@@ -42,25 +42,32 @@ class LastWrites:
     def __init__(self) -> None:
         self._positions: OrderedDict[str, tuple[int, int]] = OrderedDict()
         self._minimum = 0
+        self._lock = threading.Lock()
 
     def add(self, records: Sequence[Record]) -> None:
-        """Add committed records, in order. Only the committer calls this."""
+        """Add committed records, in order."""
         for record in records:
             principals = {record.actor}
             if record.actor != CONSOLIDATION_ID:
                 principals.update(event.owner for event in record.events if isinstance(event, ItemRecorded))
+            event_position = record.position if has_events(record) else 0
+            other_position = record.position if record.command != RecordEvents.__name__ else 0
             for principal in principals:
-                event_position, other_position = self._positions.get(principal, (self._minimum, self._minimum))
-                if has_events(record):
-                    event_position = record.position
-                if record.command != RecordEvents.__name__:
-                    other_position = record.position
-                self._positions[principal] = event_position, other_position
-                self._positions.move_to_end(principal)
-        while len(self._positions) > MAX_WRITERS:
-            oldest = next(iter(self._positions))
-            self._minimum = max(self._positions[oldest])
-            del self._positions[oldest]
+                self._advance(principal, event_position, other_position)
+
+    def add_awaited(self, principal: Principal, position: int) -> None:
+        """Add the position of memories that the principal has waited for, so that its next reads don't lose them."""
+        self._advance(principal.id, 0, position)
+
+    def _advance(self, principal_id: str, event_position: int, other_position: int) -> None:
+        with self._lock:
+            old_event, old_other = self._positions.get(principal_id, (self._minimum, self._minimum))
+            self._positions[principal_id] = max(old_event, event_position), max(old_other, other_position)
+            self._positions.move_to_end(principal_id)
+            if len(self._positions) > MAX_WRITERS:
+                oldest = next(iter(self._positions))
+                self._minimum = max(self._minimum, *self._positions[oldest])
+                del self._positions[oldest]
 
     def position(self, principal: Principal) -> int:
         return max(self.event_position(principal), self.other_position(principal))
@@ -115,6 +122,7 @@ class Readiness:
             progress = self.memory_progress(position or self._journal.position, options.wait_ms)
             for delay in progress:
                 threading.Event().wait(delay)
+            self.last_writes.add_awaited(principal, progress.memory_position)
             position = max(position, progress.memory_position)
         deadline = self._clock.monotonic() + max_seconds
         workers = [self._workers[store] for store in options.stores]

@@ -11,8 +11,9 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from functools import reduce
+from functools import partial, reduce
 
+import numpy as np
 import structlog
 
 from engine.environment import Environment
@@ -50,6 +51,18 @@ _FOLLOWED_RECORDS = 1_000
 """Records that are read at once to follow another process."""
 
 
+def _find_first_uses(
+    columns: Columns, adjacency: Adjacency, code: int, erased_versions: Sequence[int]
+) -> tuple[int, int]:
+    """Implement `FindFirstUses` with the columns in memory, which are a hundred times faster to read than the index."""
+    is_used = columns.column("author") == code
+    is_used[[dense for dense in erased_versions if dense < len(is_used)]] = False
+    is_used |= (columns.column("owner") == code) | (columns.column("kind") == code)
+    masks = is_used, adjacency.column("kind") == code
+    dense, row = (int(np.argmax(mask)) or len(mask) for mask in masks)
+    return dense, row
+
+
 class Committer:
     """Commits queued commands as records. `on_commit` receives the records of each group once they are durable."""
 
@@ -63,6 +76,7 @@ class Committer:
         self._index = index
         self._columns = columns
         self._adjacency = adjacency
+        index.find_first_uses = partial(_find_first_uses, columns, adjacency)
         self._clock = environment.clock
         self._limits = environment.limits
         self._on_commit = on_commit

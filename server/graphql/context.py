@@ -186,6 +186,7 @@ class Context:
         except RefusedError as error:
             self._notice_move(error.refusal)
             return error.refusal
+        tenant.readiness.last_writes.add_awaited(self.principal, progress.memory_position)
         at_least = max(options.at_least, progress.memory_position)
         return replace(options, at_least=at_least, wait_for_memories=False, wait_ms=None)
 

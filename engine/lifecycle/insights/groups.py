@@ -77,21 +77,21 @@ def find_themes(scope: Scope) -> Mask:
 def group_versions(view: ReadView, key: GroupKey, kind: str, *, includes_ended: bool = False) -> Numbers:
     """Return the visible versions of that kind in a group; with `includes_ended` also those that are no longer
     valid. Those that end with their events are left out: an insight would quote them afterwards."""
-    columns, count = view.scope.columns, view.scope.count
-    mask = view.scope.of_kinds(view.scope.current_mask if includes_ended else view.scope.visible_mask, kind)
-    mask &= columns.column("owner")[:count] == columns.codes.get(key.owner, -1)
-    mask &= columns.column("domain")[:count] == DOMAINS.index(key.domain)
-    return remove_temporary(view, np.flatnonzero(mask))
+    scope, columns = view.scope.for_owner(key.owner), view.scope.columns
+    versions = np.flatnonzero(scope.of_kinds(scope.current_mask if includes_ended else scope.visible_mask, kind))
+    is_in_group = columns.column("owner")[versions] == columns.codes.get(key.owner, -1)
+    is_in_group &= columns.column("domain")[versions] == DOMAINS.index(key.domain)
+    return remove_temporary(view, versions[is_in_group])
 
 
 def remove_temporary(view: ReadView, versions: Numbers) -> Numbers:
     """Return the versions without events that have an end, and without what was derived only from such events."""
     columns = view.scope.columns
     roots, kinds, valid_to = (columns.column(name) for name in ("root", "kind", "valid_to"))
+    if (valid_to[versions] == FOREVER).all():
+        return versions
     is_temporary: Mask = (kinds == columns.codes.get("Event", -1))[: view.scope.count]
     is_temporary &= valid_to[: view.scope.count] != FOREVER
-    if not is_temporary.any():
-        return versions
     steps = unwrap(view.expand(np.unique(roots[versions[valid_to[versions] != FOREVER]]), "out", ["DERIVED_FROM"]))
     is_lasting = ~is_temporary[steps.ends] & (view.scope.visible_versions(steps.ends) > 0)
     is_temporary[np.setdiff1d(steps.origins[is_temporary[steps.ends]], steps.origins[is_lasting])] = True

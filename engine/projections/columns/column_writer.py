@@ -26,6 +26,9 @@ _QUIET_SECONDS = 1.0
 """Time without a write before the file is written, so that an import is not slowed down."""
 _MAX_WAITS = 10
 """How many times in a row it waits for this. Some tenants never have a quiet second."""
+_VERSIONS_PER_PAUSE_SECOND = 2_000
+"""After an erasure, the file is written again after a second for this many versions, so that frequent erasures don't
+keep a processor busy with it."""
 _ROWS_PER_READ = 1_000
 """Items read at once: other threads wait for some milliseconds."""
 
@@ -43,12 +46,13 @@ class ColumnWriter(Worker):
         self._get_catalog = get_catalog
         self._max_bytes = limits.property_memory
         self._next_dense = file.next_dense
+        self._has_erased = False
         self.notify()
 
     def notify(self, *, has_erased: bool = False) -> None:
         """Look for new versions after a commit. An erasure has deleted the file."""
         if has_erased:
-            self._next_dense = 0
+            self._next_dense, self._has_erased = 0, True
         if self._is_outdated():
             self.wake()
 
@@ -70,6 +74,9 @@ class ColumnWriter(Worker):
         closed."""
         with self._condition:
             self._condition.wait_for(lambda: self._is_closing or self._is_outdated())
+            if self._has_erased:
+                self._condition.wait_for(lambda: self._is_closing, self._columns.count / _VERSIONS_PER_PAUSE_SECOND)
+                self._has_erased = False
             for _ in range(_MAX_WAITS):
                 position = self._columns.position
                 if self._condition.wait_for(lambda: self._is_closing, _QUIET_SECONDS):

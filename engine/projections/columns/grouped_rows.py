@@ -25,22 +25,26 @@ class GroupedRows:
         self._read_values = read_values
         self._sorted = _SortedRows(read_values(slice(0, 0)), np.empty(0, np.int64))
 
-    def find(self, values: Sequence[int], count: int, max_rows: int | None = None) -> NDArray[np.int64] | None:
-        """Return those of the first `count` rows that have one of these distinct values, in ascending order; None if
-        there are more than `max_rows`."""
+    def find(self, values: Sequence[int], count: int) -> NDArray[np.int64]:
+        """Return those of the first `count` rows that have one of these distinct values, in ascending order."""
+        parts, sorted_count = self._find_sorted(values, count)
+        new_values = self._read_values(slice(sorted_count, count))
+        new_rows = np.flatnonzero(np.isin(new_values, values, kind="sort")) + sorted_count
+        rows = np.sort(np.concatenate([*parts, new_rows]))
+        return rows[: np.searchsorted(rows, count)]  # Another reader may have added later ones.
+
+    def estimate_count(self, values: Sequence[int], count: int) -> int:
+        """Return how many rows `find` would return, without the newest ones, in a constant time."""
+        return sum(map(len, self._find_sorted(values, count)[0]))
+
+    def _find_sorted(self, values: Sequence[int], count: int) -> tuple[list[NDArray[np.int64]], int]:
+        """Return the sorted rows of each value, and how many rows are sorted."""
         index = self._sorted
         if count - len(index.rows) > _MAX_UNSORTED_ROWS:
             index = self._sorted = self._extend(index, count)
         wanted = np.array(values, index.values.dtype)
-        starts, ends = (np.searchsorted(index.values, wanted, side) for side in ("left", "right"))
-        if max_rows is not None and (ends - starts).sum() > max_rows:
-            return None
-        parts = [index.rows[start:end] for start, end in zip(starts.tolist(), ends.tolist(), strict=True)]
-        new_values = self._read_values(slice(len(index.rows), count))
-        new_rows = np.flatnonzero(np.isin(new_values, wanted, kind="sort")) + len(index.rows)
-        rows = np.sort(np.concatenate([*parts, new_rows]))
-        rows = rows[: np.searchsorted(rows, count)]  # Another reader may have added later ones.
-        return rows if max_rows is None or len(rows) <= max_rows else None
+        starts, ends = (np.searchsorted(index.values, wanted, side).tolist() for side in ("left", "right"))
+        return [index.rows[start:end] for start, end in zip(starts, ends, strict=True)], len(index.rows)
 
     def _extend(self, index: _SortedRows, count: int) -> _SortedRows:
         new_values = self._read_values(slice(len(index.rows), count))

@@ -6,7 +6,7 @@ all rows, or over the principal's own and the shared ones if these are few.
 
 import sqlite3
 from collections.abc import Callable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 from typing import Any, TypeAlias
 
@@ -116,6 +116,7 @@ class Columns:
         self._link_versions(np.arange(1, self.count))
         erased_rows = index.db.execute("SELECT dense FROM items WHERE body IS NULL").fetchall()
         self.erased_dense_ids = {dense for (dense,) in erased_rows}
+        self._erased_versions = np.array(sorted(self.erased_dense_ids), np.int64)
         self.erasure_count = 0
         """Records since the start that erased content: caches must not hold it any longer."""
         self.names = index.read_names()
@@ -218,9 +219,23 @@ class Columns:
         versions = [dense for event in events if isinstance(event, VersionsErased) for dense in event.versions]
         dense_ids = np.union1d(self.versions(np.array(roots, np.int64), NEVER - 1)[1], versions).astype(np.int64)
         self.erased_dense_ids = self.erased_dense_ids | set(dense_ids.tolist())  # Readers may iterate over the old set.
+        self._erased_versions = np.union1d(self._erased_versions, dense_ids)
+        authors = np.unique(self._columns["author"][dense_ids]).tolist()
         self._columns["author"][dense_ids] = 0
-        self.names = self._index.read_names()
-        self.codes = {name: code for code, name in self.names.items()}
+        if erased_codes := (self.names.keys() & authors) - self._index.read_names(authors).keys():
+            names, codes = dict(self.names), dict(self.codes)  # Readers may iterate over the old ones.
+            for code in erased_codes:
+                del codes[names.pop(code)]
+            self.names, self.codes = names, codes
+
+    def remove_erased(self, mask: Mask) -> Mask:
+        """Return the mask without erased versions: itself if it has none."""
+        erased = self._erased_versions
+        erased = erased[: np.searchsorted(erased, len(mask))]
+        if mask[erased].any():
+            mask = mask.copy()
+            mask[erased] = False
+        return mask
 
     def _link_versions(self, dense_ids: Numbers) -> None:
         """Make these versions the newest ones of their identities. Their dense ids must ascend."""
@@ -301,11 +316,19 @@ class Scope:
     @cached_property
     def rows(self) -> Rows:
         """Rows outside of which the principal may access nothing: their dense ids if they are few, else all."""
-        if self.principal.admin:
-            return slice(0, self.count)
-        audiences, max_rows = [_SHARED, *self._owner_codes], self.count // _MIN_ROWS_PER_OWN_ROW
-        rows = self.columns.by_audience.find(audiences, self.count, max_rows)
-        return slice(0, self.count) if rows is None else rows
+        if not self.principal.admin:
+            index, audiences = self.columns.by_audience, [_SHARED, *self._owner_codes]
+            max_rows = self.count // _MIN_ROWS_PER_OWN_ROW
+            if index.estimate_count(audiences, self.count) <= max_rows:
+                rows = index.find(audiences, self.count)
+                if len(rows) <= max_rows:
+                    return rows
+        return slice(0, self.count)
+
+    def for_owner(self, owner: str) -> "Scope":
+        """Return a scope that has at least what this one has of an owner's items and the shared ones, and never more
+        than this one. Its masks may be much cheaper."""
+        return replace(self, principal=Principal(owner)) if self.principal.admin else self
 
     def select(self, mask: Mask | None, condition: Callable[[Rows], Mask | np.bool_]) -> Mask:
         """Return a new mask of the versions in `mask` for which the condition is true. It is tested for `rows` only, so
@@ -402,8 +425,7 @@ class Scope:
         is_last = self.columns.newest_versions(self._column("root")[retired], self.position) == retired
         mask = np.zeros(self.count, np.bool_)
         mask[retired[is_last]] = True
-        mask[[dense for dense in self.columns.erased_dense_ids if dense < self.count]] = False
-        return mask
+        return self.columns.remove_erased(mask)
 
     @cached_property
     def last_visible_versions(self) -> Numbers:

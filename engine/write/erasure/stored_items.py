@@ -37,19 +37,20 @@ class StoredItems:
     # Items
 
     @cached_property
-    def newest_versions(self) -> Numbers:
-        """The newest version of each identity, by root (0: no identity has this number)."""
-        return self.columns.newest_versions(np.arange(self._count), self.columns.position)
-
-    @cached_property
     def erased_mask(self) -> Mask:
         """Which identities were erased before, by root."""
-        mask: Mask = np.isin(self.newest_versions, list(self.columns.erased_dense_ids))
+        versions = np.fromiter(self.columns.erased_dense_ids, np.int64)
+        roots = self.columns.column("root")[versions]
+        mask = np.zeros(self._count, np.bool_)
+        mask[roots[self._newest_versions(roots) == versions]] = True
         return mask
+
+    def _newest_versions(self, roots: Numbers) -> Numbers:
+        return self.columns.newest_versions(roots, self.columns.position)
 
     def items(self, roots: Iterable[int]) -> dict[int, ItemState]:
         """Return the newest versions of these identities, by root."""
-        versions = self.newest_versions[np.fromiter(roots, np.int64)]
+        versions = self._newest_versions(np.fromiter(roots, np.int64))
         return {state.root: state for state in self.index.items(versions.tolist()).values()}
 
     def versions(self, root: int) -> list[ItemState]:
@@ -103,7 +104,7 @@ class StoredItems:
 
     def accepted_proposals(self, roots: Numbers) -> dict[int, int]:
         """Return the proposals whose acceptance wrote a version of these identities, each with one of these."""
-        versions = np.flatnonzero(np.isin(self.columns.column("root")[: self._count], roots))
+        _, versions = self.columns.versions(roots, self.columns.position)
         positions = np.unique(self.columns.column("born")[versions])
         query = "SELECT position FROM records WHERE position IN (SELECT value FROM json_each(?)) AND instr(header, ?)"
         parameters = (orjson.dumps(positions.tolist()).decode(), f'"command":"{ACCEPTANCE_COMMAND}"'.encode())
