@@ -1,5 +1,7 @@
 """All limits of the engine, with their defaults and the reason for each. Exceeding one is reported as a refusal."""
 
+from typing import Literal
+
 from pydantic import BaseModel, ConfigDict, Field
 
 
@@ -68,6 +70,15 @@ class Limits(BaseModel):
     graph_gather_ms: int = Field(60_000, ge=0)
     """Longest time that the graph store lags behind the journal while no query could use it: each larger write rewrites
     much of a relation table. Until then queries match patterns in memory, with the same results."""
+    graph_delay_ms: int = Field(1_000, ge=0)
+    """Time from a query that could use the graph store until the store is created or written. A tenant that is closed
+    before pays nothing, and queries between writes don't cause a transaction each."""
+    graph_match_ms: int = Field(250, ge=1)
+    """Time that the graph store gets for a pattern, or four times the estimate if that is more. Then the cache matches
+    it: the store also follows relations that the caller can't see."""
+    pattern_store: Literal["auto", "graph", "cache"] = "auto"
+    """What matches patterns. `auto`: the graph store, unless its cache in memory is expected to be much faster.
+    `graph`: the graph store, whenever it can. `cache`: always the cache. The rows are the same."""
     small_tenant_items: int = Field(500, ge=0)
     """Up to this many records and versions of items, a tenant has no graph file until a query could use it, and no
     vector table. They would take 24 MB, and longer to open than it takes to apply the journal again."""

@@ -39,7 +39,7 @@ class Projection(Protocol):
 
     @property
     def has_stale_bytes(self) -> bool:
-        """Whether the files still contain bytes of erased content. Only a rebuild removes them."""
+        """Whether the files still contain bytes of erased content. `purge` removes them."""
         ...
 
     @property
@@ -62,6 +62,10 @@ class Projection(Protocol):
 
     def seal(self) -> None:
         """Settle, then record the state of the files, to which the store returns after a crash."""
+        ...
+
+    def purge(self) -> None:
+        """Remove stale bytes from the files while reads continue."""
         ...
 
     def release_memory(self) -> None:

@@ -264,7 +264,7 @@ class ProjectionWorker(Worker):
         self._source.clear_cache()
         self._settle()
         if self.projection.has_stale_bytes:
-            self.rebuild()
+            self.projection.purge()
         self._is_purging = False
 
     def _settle(self) -> None:

@@ -25,8 +25,8 @@ RESERVED = frozenset(
 """Properties that every item has. A kind cannot declare a property with one of these names."""
 
 
-_NO_GRAPH_COLUMNS = ("utc_offset", "tense", "exclusivity", "payload", "consolidate")
-"""Properties for which graphs of earlier releases have no column."""
+_NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate")
+"""Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
 ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Event", "utc_offset"): "integer", ("Memory", "utc_offset"): "integer", ("Insight", "title"): "string",
@@ -72,9 +72,9 @@ class Kind:
         return self.text or "text"
 
     def graph_properties(self) -> list[Property]:
-        """Return the declared scalar properties that the graph store holds. The long text is only in the text index,
-        and graphs of earlier releases lack the titles of insights and the roles of memories."""
-        omitted = (self.text, *_NO_GRAPH_COLUMNS, {"Insight": "title", "Memory": "role"}.get(self.name))
+        """Return the declared scalar properties that the graph store holds. It has no contents of events: their
+        memories quote them."""
+        omitted = (*_NO_GRAPH_COLUMNS, self.text if self.name == "Event" else "")
         return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
 
@@ -253,7 +253,6 @@ KINDS = (
         "sqry",
         None,
         "query",
-        # Their names are those of other kinds, so that graphs of earlier versions have the columns.
         _create_properties(name="string", query="string", parameters="map", description="string", **_SOURCE_PROPERTIES),
         "a MemQL query that somebody keeps to run it again",
     ),

@@ -12,7 +12,7 @@ from datetime import date, datetime
 from memql.catalog.catalog import Property
 from memql.types.values import INT64, Value, check_text, micros
 
-SCHEMA = 4
+SCHEMA = 5
 """Schema version of the store. Increase it when stores written by earlier code must not be read any more."""
 
 NODE_COLUMNS = {
@@ -22,15 +22,19 @@ NODE_COLUMNS = {
     "kind": "STRING",
     "labels": "STRING[]",
     "erased": "BOOL",
+    "retired": "BOOL",
 }
 """Fixed columns of each node, besides its properties. `root` is the dense id of the identity and `dense` that of its
-current version. `erased` is true if the content was erased before it was written here, or has been since."""
+current version. `erased` is true if the content was erased before it was written here, or has been since. `retired`
+is true if the item was forgotten or replaced."""
 
 DEDICATED_TABLES = frozenset(
     {"DERIVED_FROM", "MENTIONS", "ABOUT", "FOLLOWS", "SIMILAR_TO", "SUPERSEDES", "PART_OF", "DEPENDS_ON"}
 )
 SHARED_TABLE = "Related"
 """The table of all other kinds of relation: each table costs some 4 MB on disk, however few rows it has."""
+TABLES = (*sorted(DEDICATED_TABLES), SHARED_TABLE)
+"""Every file has all of them, so that a statement doesn't depend on the data. An empty table takes no space."""
 
 # Times are stored as integers of microseconds or days rather than as TIMESTAMP or DATE: the engines drop the time zone
 # of a parameter, and MemQL itself defines which values can be compared.
@@ -52,13 +56,12 @@ COMMIT = "COMMIT"
 CHECKPOINT = "CHECKPOINT"
 CLOSE_WITHOUT_CHECKPOINT = "CALL force_checkpoint_on_close=false"
 
-CREATE_META = "CREATE NODE TABLE Meta(id STRING PRIMARY KEY, stale BOOL, declarations STRING)"
-START_META = "CREATE (:Meta {id: 'meta', stale: false, declarations: '[]'})"
-READ_META = "MATCH (m:Meta {id: 'meta'}) RETURN m.stale, m.declarations"
-WRITE_META = "MATCH (m:Meta {id: 'meta'}) SET m.stale = $stale, m.declarations = $declarations"
+CREATE_META = "CREATE NODE TABLE Meta(id STRING PRIMARY KEY, declarations STRING)"
+START_META = "CREATE (:Meta {id: 'meta', declarations: '[]'})"
+READ_META = "MATCH (m:Meta {id: 'meta'}) RETURN m.declarations"
+WRITE_META = "MATCH (m:Meta {id: 'meta'}) SET m.declarations = $declarations"
 
 LIST_COLUMNS = "CALL table_info('Node') RETURN name"
-LIST_TABLES = "CALL show_tables() RETURN name, type"
 
 
 def quote(name: str) -> str:
@@ -161,21 +164,24 @@ def update_node(columns: Sequence[str], null_columns: Sequence[str], *, erased: 
     assignments += [f"n.{quote(name)} = NULL" for name in null_columns]
     # A version without content does not reset `erased`: the content of an earlier version is still in the file.
     assignments += [] if erased else ["n.erased = false"]
-    return f"MATCH (n:Node {{id: $id}}) SET {', '.join(['n.dense = $dense', 'n.labels = $labels', *assignments])}"
+    fixed = ["n.dense = $dense", "n.labels = $labels", "n.retired = $retired"]
+    return f"MATCH (n:Node {{id: $id}}) SET {', '.join(fixed + assignments)}"
 
 
 def load_node_updates(columns: Sequence[str]) -> str:
-    """Write new versions of many nodes from the Arrow table `$rows` (`c_id`, `c_dense`, `c_labels`, `c_erased`, `c0`,
-    …).
+    """Write new versions of many nodes from the Arrow table `$rows` (`c_id`, `c_dense`, `c_labels`, `c_erased`,
+    `c_retired`, `c0`, …).
 
     Unlike `UNWIND … MATCH … SET` this is planned as one scan: 6 ms for a thousand rows instead of 430.
     """
-    fixed = ["n.dense = c_dense", "n.labels = c_labels", "n.erased = n.erased AND c_erased"]
+    fixed = ["n.dense = c_dense", "n.labels = c_labels", "n.erased = n.erased AND c_erased", "n.retired = c_retired"]
     assignments = [f"n.{quote(name)} = c{index}" for index, name in enumerate(columns)]
     return f"LOAD FROM $rows MATCH (n:Node) WHERE n.id = c_id SET {', '.join(fixed + assignments)}"
 
 
-READ_ERASED = "MATCH (n:Node {id: $id}) RETURN n.erased"
+READ_ERASED = "MATCH (n:Node {id: $id}) RETURN n.erased, n.dense"
+RETIRE_NODE = "MATCH (n:Node {id: $id}) SET n.retired = true"
+LOAD_RETIREMENTS = "LOAD FROM $rows MATCH (n:Node) WHERE n.id = c_id SET n.retired = true"
 
 
 def erase_node(columns: Iterable[str]) -> str:
@@ -211,43 +217,27 @@ def update_relation(table: str) -> str:
 # Reads
 
 
-def scan_nodes(columns: Sequence[str]) -> str:
-    """Return the current versions of the kind `$kind` whose columns equal `$p0`, …"""
-    conditions = "".join(f" AND n.{quote(name)} = $p{index}" for index, name in enumerate(columns))
-    return f"MATCH (n:Node) WHERE n.kind = $kind{conditions} RETURN n.dense"
-
-
-def match_steps(steps: Sequence[tuple[int, Sequence[str], int]], restricted_nodes: Sequence[int], max_rows: int) -> str:
-    """Return the relation rows of every match of connected steps, one column per step.
-
-    Each step is (source node, tables, target node), with nodes given as numbers. The nodes in `restricted_nodes` must
-    have a kind in `$k0`, … At most `max_rows` rows are returned. The engine may use one relation for several steps.
-
-    A step that closes a cycle leads to a node of its own, which is compared with the target. Kùzu would intersect
-    neighbours for a cycle, and then returns parallel relations only once (0.11.3).
-    """
-    patterns, conditions, matched_nodes = [], [], set[int]()
-    for index, (source, tables, target) in enumerate(steps):
-        end = f"n{target}"
-        if source == target or {source, target} <= matched_nodes:
-            end = f"e{index}"
-            conditions.append(f"{end}.root = n{target}.root")
-        matched_nodes |= {source, target}
-        patterns.append(f"(n{source}:Node)-[r{index}:{'|'.join(map(quote, tables))}]->({end}:Node)")
-    conditions += [f"n{node}.kind IN $k{index}" for index, node in enumerate(restricted_nodes)]
-    where = f" WHERE {' AND '.join(conditions)}" if conditions else ""
-    rows = ", ".join(f"r{index}.row" for index in range(len(steps)))
-    return f"MATCH {', '.join(patterns)}{where} RETURN {rows} LIMIT {max_rows}"
+LAST_ROOT = "MATCH (n:Node) RETURN n.root ORDER BY n.root DESC LIMIT 1"
 
 
 def read_nodes(columns: Sequence[str]) -> str:
-    properties = "".join(f", n.{quote(name)}" for name in columns)
-    return f"MATCH (n:Node) RETURN {', '.join(f'n.{name}' for name in NODE_COLUMNS)}{properties}"
+    """Return the nodes with roots from `$first` to before `$stop`."""
+    names = ", ".join(f"n.{quote(name)}" for name in (*NODE_COLUMNS, *columns))
+    return f"MATCH (n:Node) WHERE n.root >= $first AND n.root < $stop RETURN {names}"
+
+
+def first_relation(table: str) -> str:
+    return f"MATCH (:Node)-[r:{quote(table)}]->(:Node) RETURN r.root LIMIT 1"
 
 
 def read_relations(table: str) -> str:
+    """Return the relations from the nodes with roots from `$first` to before `$stop`: the roots of their ends, then the
+    columns of the table in order."""
     kind = ", r.kind" if table == SHARED_TABLE else ""
-    return f"MATCH (a:Node)-[r:{quote(table)}]->(b:Node) RETURN r.root, r.row, a.root, b.root, r.weight{kind}"
+    return (
+        f"MATCH (a:Node)-[r:{quote(table)}]->(b:Node) WHERE a.root >= $first AND a.root < $stop "
+        f"RETURN a.root, b.root, r.root, r.row, r.weight{kind}"
+    )
 
 
 _READ_STATEMENT = re.compile(r"\s*(MATCH|OPTIONAL\s+MATCH|UNWIND|WITH|RETURN)\b", re.IGNORECASE)

@@ -1,7 +1,7 @@
 """The database file of one tenant's graph, and its engine: Kùzu, or its maintained fork Ladybug.
 
-One connection writes; each read opens its own. Messages of the engine are never passed on: a failed read raises a
-`GraphError` with a message of ours, and a failed write raises an exception that makes the whole file invalid.
+One connection writes; each running read has its own. Messages of the engine are never passed on: a failed read raises
+a `GraphError` with a message of ours, and a failed write raises an exception that makes the whole file invalid.
 """
 
 import ctypes
@@ -10,6 +10,7 @@ import os
 import sys
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
+from dataclasses import dataclass, field
 from importlib import metadata
 from pathlib import Path
 from threading import Condition
@@ -30,6 +31,10 @@ _MIN_BUFFER_BYTES: dict[GraphEngine, int] = {"kuzu": 64 << 20, "ladybug": 128 <<
 
 _MAX_STATEMENTS = 256
 """Prepared statements that are cached. Each set of columns has its own."""
+
+_MAX_IDLE_READERS, _MAX_READ_STATEMENTS = 2, 64
+"""Connections that are kept for later reads, and the statements that each keeps prepared. On a small graph, to plan a
+pattern takes as long as to run it."""
 
 
 class EngineUnavailableError(Exception):
@@ -69,6 +74,14 @@ def return_free_memory() -> None:
         libc.malloc_trim(0)
 
 
+@dataclass(frozen=True, slots=True)
+class _Reader:
+    """A connection for reads, with its prepared statements by their text."""
+
+    connection: Any
+    statements: dict[str, Any] = field(default_factory=dict)
+
+
 class GraphFile:
     """The file is opened on first use, so that tenants whose graph is never read pay nothing for it.
 
@@ -84,7 +97,9 @@ class GraphFile:
         self._is_exclusive = False
         self._is_interrupting = False
         self._is_closed = False
+        self._is_initialized = False
         self._read_connections: set[Any] = set()
+        self._idle_readers: list[_Reader] = []
         self._library: Any = None
         self._database: Any = None
         self._write_connection: Any = None
@@ -93,6 +108,11 @@ class GraphFile:
     @property
     def is_open(self) -> bool:
         return self._database is not None
+
+    @property
+    def is_readable(self) -> bool:
+        """Whether a read would start at once."""
+        return self._is_initialized and not self._is_exclusive
 
     def open(self) -> None:
         with self._condition:
@@ -120,16 +140,20 @@ class GraphFile:
         # Otherwise Kùzu writes to the file on closing even if nothing changed, and the file no longer matches its seal.
         self.execute(cypher.CLOSE_WITHOUT_CHECKPOINT)
         self._on_open(is_new)
+        self._is_initialized = True
 
     def close(self, *, is_broken: bool = False) -> None:
         """Close the file permanently. Running reads are aborted; nothing changes on disk."""
         self._is_closed = True
         self.release(is_broken=is_broken)
 
-    def release(self, *, is_broken: bool = False, interrupt_reads: bool = True) -> None:
+    def release(
+        self, *, is_broken: bool = False, interrupt_reads: bool = True, replacement: Path | None = None
+    ) -> None:
         """Release the database; the next use opens it again. `is_broken`: a write failed, and the file will be
-        deleted."""
+        deleted. `replacement` is a closed file that takes its place."""
         with self.exclusive(interrupt_reads=interrupt_reads):
+            self._is_initialized = False
             self._statements.clear()
             if is_broken:
                 self._abandon()
@@ -138,6 +162,9 @@ class GraphFile:
                     self._write_connection.close()
                 if self._database is not None:
                     self._database.close()
+            if replacement is not None:
+                self.path.with_name(f"{self.path.name}.wal").unlink(missing_ok=True)
+                replacement.replace(self.path)
             with self._condition:  # A read may open the file as soon as there is no database.
                 self._library = self._database = self._write_connection = None
 
@@ -165,6 +192,8 @@ class GraphFile:
                     for connection in self._read_connections:
                         connection.interrupt()
                 self._condition.wait(0.05 if interrupt_reads else None)
+            while self._idle_readers:  # Their plans were made for the data as it was.
+                self._idle_readers.pop().connection.close()
         try:
             yield
         finally:
@@ -181,6 +210,14 @@ class GraphFile:
         result = self._run(text, parameters)
         try:
             return result.get_all()  # type: ignore[no-any-return]
+        finally:
+            result.close()
+
+    def fetch_table(self, text: str, parameters: Mapping[str, object]) -> Any:
+        """Return the result of a statement as an Arrow table."""
+        result = self._write_connection.execute(text, dict(parameters))
+        try:
+            return result.get_as_arrow()
         finally:
             result.close()
 
@@ -205,16 +242,22 @@ class GraphFile:
     # Reads, by any thread
 
     def read(
-        self, statement: str, parameters: Mapping[str, object], deadline_ms: int, convert: Callable[[Any], T]
-    ) -> T:
+        self, statement: str, parameters: Mapping[str, object], deadline_ms: int, convert: Callable[[Any], T], *,
+        waits: bool,
+    ) -> T:  # fmt: skip
         """Run a read and return `convert` of the engine's result. Only the engine is interrupted at the deadline, so
-        `convert` must be fast."""
-        with self._read_session(deadline_ms) as connection:
+        `convert` must be fast. Unless it `waits`, the read is refused while the file is closed or being written."""
+        with self._read_session(deadline_ms, waits=waits) as reader:
+            connection = reader.connection
             try:
                 connection.set_query_timeout(deadline_ms)
                 with current_cancellation().on_cancel(connection.interrupt):
                     connection.execute(cypher.BEGIN_READ).close()
-                    result = connection.execute(statement, dict(parameters))
+                    if statement not in reader.statements:
+                        reader.statements[statement] = self._library.PreparedStatement(
+                            connection, statement, dict(parameters)
+                        )
+                    result = connection.execute(reader.statements[statement], dict(parameters))
                 try:
                     return convert(result)
                 finally:
@@ -224,21 +267,29 @@ class GraphFile:
                 raise self._read_error(str(error), deadline_ms) from error
 
     @contextmanager
-    def _read_session(self, deadline_ms: int) -> Iterator[Any]:
+    def _read_session(self, deadline_ms: int, *, waits: bool) -> Iterator[_Reader]:
         """Wait until no write excludes reads, and yield a connection for one read. Raise `GraphError` at the
         deadline."""
         with self._condition:
+            if not (waits or self.is_readable):
+                raise GraphError("GRAPH_BUSY", "the graph is closed or being written")
             if not self._condition.wait_for(lambda: not self._is_exclusive, deadline_ms / 1000):
                 raise GraphError("GRAPH_DEADLINE", f"the graph was locked by a write for {deadline_ms:,} ms")
             self.open()
-            connection = self._library.Connection(self._database)
-            self._read_connections.add(connection)
+            idle_readers = self._idle_readers
+            reader = idle_readers.pop() if idle_readers else _Reader(self._library.Connection(self._database))
+            self._read_connections.add(reader.connection)
+        is_reusable = False
         try:
-            yield connection
+            yield reader
+            is_reusable = len(reader.statements) < _MAX_READ_STATEMENTS
         finally:
             with self._condition:
-                connection.close()
-                self._read_connections.remove(connection)
+                if is_reusable and len(idle_readers) < _MAX_IDLE_READERS:
+                    idle_readers.append(reader)
+                else:
+                    reader.connection.close()
+                self._read_connections.remove(reader.connection)
                 self._condition.notify_all()
 
     def _read_error(self, engine_message: str, deadline_ms: int) -> GraphError:

@@ -1,6 +1,7 @@
-"""The graph store of one tenant, a projection of the journal: identities, current declared scalars, and relations.
+"""The graph store of one tenant, a projection of the journal: the newest version of each item with its text and its
+declared scalars, and the weighted relations.
 
-It also contains retired items and relations, and handles neither time nor visibility: reads return dense ids, which the
+It also contains retired items and relations, and handles neither time nor visibility: reads return numbers, which the
 caller masks. The engine's own recovery is never used. On opening, its write-ahead log is deleted, the file must match
 its seal, and the journal is applied from the sealed position. For the same reason no transaction is rolled back: a
 store that failed to apply a record is invalid until it is cleared.
@@ -8,12 +9,14 @@ store that failed to apply a record is invalid until it is cleared.
 
 from collections.abc import Callable, Mapping, Sequence
 from pathlib import Path
-from typing import Any, TypeAlias, TypeVar
+from threading import RLock, Timer
+from typing import Any, NamedTuple, TypeAlias
 
 import numpy as np
 import numpy.typing as npt
 import orjson
 import pyarrow as pa
+import structlog
 
 from engine.environment import GraphEngine
 from engine.journal.store_seal import StoreSeal
@@ -22,7 +25,14 @@ from engine.model.events import EVENTS, RelationRecorded
 from engine.model.record_format import Record
 from engine.projections.contract import ProjectionError
 from engine.projections.graph import cypher
-from engine.projections.graph.database import GraphError, GraphFile, installed_version, return_free_memory
+from engine.projections.graph.database import (
+    EngineUnavailableError,
+    GraphError,
+    GraphFile,
+    installed_version,
+    return_free_memory,
+)
+from engine.projections.graph.file_copy import copy_graph, create_schema
 from engine.projections.graph.write_buffer import (
     PAGE_CACHE_BYTES_PER_ROW,
     VERSION_BYTES,
@@ -33,9 +43,9 @@ from engine.projections.graph.write_buffer import (
     nodes_to_arrow,
 )
 from memql.catalog.catalog import KINDS, Catalog
-from memql.types.values import Value, ValueMismatch, convert_value
 
-T = TypeVar("T")
+log = structlog.get_logger(__name__)
+
 IdLookup: TypeAlias = Callable[[Sequence[int]], Sequence[str]]
 """Returns the public ids of roots, in their order."""
 
@@ -52,28 +62,41 @@ _MAX_CACHED_IDS = 200_000
 """Ids cached while the store catches up, so that a rebuild need not look them up again for its relations."""
 
 
-class GraphStore:
-    """The graph store, in one file. One thread applies records; any number of threads read concurrently.
+class GraphRows(NamedTuple):
+    """The result of a read, in columns, and the position that the file showed."""
 
+    columns: list[npt.NDArray[np.int64]]
+    position: int
+
+
+class GraphStore:
+    """The graph store, in one file. One thread at a time changes it; any number of threads read between its writes.
+
+    A small tenant has no file until it is opened for a query: the store keeps what it has applied in its buffer.
     `lookup_ids` returns the public ids of roots: relations name their ends by root, and the engine finds nodes by id.
     """
 
     name = "graph"
-    flush_delay_ms = 0
     needs_seal = False
 
     def __init__(
         self, directory: Path, *, tenant: str, engine: GraphEngine, limits: Limits, lookup_ids: IdLookup
     ) -> None:
-        self._limits, self._lookup_ids = limits, lookup_ids
-        self.unread_delay_ms = limits.graph_gather_ms
+        self._engine, self._limits, self._lookup_ids = engine, limits, lookup_ids
+        self._is_needed = limits.pattern_store == "graph"
+        self.unread_delay_ms = 0 if self._is_needed else limits.graph_gather_ms
+        self.flush_delay_ms = min(limits.graph_delay_ms, self.unread_delay_ms // 2)
         self.idle_delay_ms: int | None = limits.graph_idle_ms
         format_version = f"{engine} {installed_version(engine)}, schema {cypher.SCHEMA}"
         self._seal = StoreSeal(
             directory / "graph.seal", tenant=tenant, file_format=format_version, base=directory, pattern="graph.kuzu*"
         )
         self._file = GraphFile(directory / "graph.kuzu", engine, limits, self._initialize)
-        self._is_invalid = False
+        self._stale_marker = directory / "graph.kuzu.stale"
+        """Exists, and is sealed, while the file has stale bytes. To read this from the file would mean to open it."""
+        self._lock = RLock()
+        self._open_timer: Timer | None = None
+        self._is_invalid = self._is_closed = False
         sealed_position = self._seal.restore()
         if sealed_position is None:
             self.clear()
@@ -83,32 +106,28 @@ class GraphStore:
     def _reset(self, position: int) -> None:
         """Reset the state in memory to that of an unopened file at `position`."""
         self._is_loaded = False
-        self._position = self._applied_position = self._sealed_position = position
+        self._position = self._applied_position = self._written_position = self._sealed_position = position
         self._buffer = WriteBuffer(Catalog(), self._limits.graph_buffer // PAGE_CACHE_BYTES_PER_ROW)
         self._declarations: list[tuple[str, Any]] = []
         self._columns: set[str] = set()
-        self._tables: set[str] = set()
         self._id_cache: dict[int, str] = {}
-        self._has_stale_bytes = False
         self._has_unsealed_writes = False
         self._unsealed_rows = self._unsealed_versions = 0
         self._is_invalid = False
 
     def _initialize(self, is_new: bool) -> None:
-        """Create the schema of a new file, then load columns, tables and declarations. Called when the file is opened,
-        also after `release_memory`, when they are still known."""
+        """Create the schema of a new file, then load columns and declarations. Called when the file is opened, also
+        after `release_memory`, when they are still known."""
         if self._is_loaded:
             return
         if is_new:
             built_in = {name: None for kind in KINDS for name in cypher.columns_of(kind.graph_properties())}
-            for statement in (cypher.create_node_table(built_in), cypher.CREATE_META, cypher.START_META):
-                self._file.execute(statement)
+            create_schema(self._file, built_in)
             self._has_unsealed_writes = True
         self._columns = {
             name for (name,) in self._file.fetch_rows(cypher.LIST_COLUMNS) if name not in cypher.NODE_COLUMNS
         }
-        self._tables = {name for name, table_type in self._file.fetch_rows(cypher.LIST_TABLES) if table_type == "REL"}
-        ((self._has_stale_bytes, declarations),) = self._file.fetch_rows(cypher.READ_META)
+        ((declarations,),) = self._file.fetch_rows(cypher.READ_META)
         for tag, fields in orjson.loads(declarations):
             self._declarations.append((tag, fields))
             self._buffer.declare(EVENTS[tag](**fields))  # type: ignore[arg-type]
@@ -126,134 +145,212 @@ class GraphStore:
 
     @property
     def has_stale_bytes(self) -> bool:
-        if not self._is_loaded and self.has_files:
-            self._file.open()
-        return self._has_stale_bytes
+        return self._stale_marker.exists()
 
     def load(self) -> None:
         """Do nothing: opening defers no work."""
 
     def apply(self, records: Sequence[Record]) -> None:
         """Buffer the records, and write whenever the buffer is full. `settle` writes the rest."""
-        self._require_valid()
-        if not self._is_loaded and self.has_files:
-            self._open_to_write()  # Reading events requires the declarations stored in the file.
-        for record in records:
-            if record.position <= self._applied_position:
-                continue
-            for event in record.events:
-                self._buffer.add_event(event)
-            self._applied_position = record.position
-            if self._buffer.is_full:
-                self._write()
+        with self._lock:
+            self._require_valid()
+            if not self._is_loaded and self.has_files:
+                self._open_to_write()  # Reading events requires the declarations stored in the file.
+            for record in records:
+                if record.position <= self._applied_position:
+                    continue
+                for event in record.events:
+                    self._buffer.add_event(event)
+                self._applied_position = record.position
+                if self._buffer.is_full:
+                    self._write()
 
     def settle(self) -> None:
-        self._require_valid()
-        self._write()
-        self._id_cache.clear()
+        with self._lock:
+            self._require_valid()
+            is_small = max(self._applied_position, self._buffer.last_dense + 1) <= self._limits.small_tenant_items
+            if is_small and not self._is_needed and not self.has_files:
+                self._position = self._applied_position
+                return
+            self._write()
+            self._id_cache.clear()
 
     def seal(self) -> None:
-        self.settle()
-        self._checkpoint()
+        with self._lock:
+            self._require_valid()
+            self._write()
+            self._id_cache.clear()
+            self._checkpoint()
+
+    def purge(self) -> None:
+        """Remove stale bytes from the files while reads continue.
+
+        The engine never overwrites what it has deleted, so the rows are copied to a new file, which then replaces the
+        old one. The new file is in no seal before that, and is deleted after a crash. A crash between the replacement
+        and the seal costs a rebuild.
+        """
+        with self._lock:
+            self._require_valid()
+            if not self.has_files:
+                return
+            self._open_to_write()
+            self._write()
+            new_path = self._file.path.with_name("graph.kuzu.new")
+            new_file = GraphFile(new_path, self._engine, self._limits, lambda _: None)
+            try:
+                new_file.open()
+                copy_graph(self._file, new_file, sorted(self._columns), self._buffer.max_rows)
+                new_file.close()
+                self._file.release(interrupt_reads=False, replacement=new_path)
+            # As after any error of the engine, the files are deleted and built again from the journal.
+            except Exception as error:
+                if new_file.is_open:
+                    new_file.close(is_broken=True)
+                raise self._invalidate("the graph could not be copied to a new file") from error
+            self._stale_marker.unlink(missing_ok=True)
+            self._write_seal()
+            return_free_memory()
 
     def release_memory(self) -> None:
         """Close the file after the reads that are running; its engine takes most of the memory of an idle tenant."""
-        if self._file.is_open and not self._is_invalid:
-            self._checkpoint()
-            self._file.release(interrupt_reads=False)
-            return_free_memory()
+        with self._lock:
+            if self._file.is_open and not self._is_invalid:
+                self._checkpoint()
+                self._file.release(interrupt_reads=False)
+                return_free_memory()
 
     def clear(self) -> None:
-        self._file.release(is_broken=self._is_invalid)
-        for path in self._seal.files().values():
-            path.unlink()
-        self._seal.remove()
-        self._reset(0)
+        with self._lock:
+            self._file.release(is_broken=self._is_invalid)
+            for path in self._seal.files().values():
+                path.unlink()
+            self._seal.remove()
+            self._reset(0)
 
     def close(self) -> None:
         """Close the store permanently and abort running reads."""
-        try:
-            if not self._is_invalid:
-                self.seal()
-        finally:
-            self._file.close(is_broken=self._is_invalid)
+        self._is_closed = True
+        if timer := self._open_timer:
+            timer.cancel()
+        with self._lock:
+            try:
+                if not self._is_invalid:
+                    self.seal()
+            finally:
+                self._file.close(is_broken=self._is_invalid)
 
-    # Reads
+    # Opening for queries
+
+    def open(self) -> None:
+        """Open the file. If there is none, create it with the records that were applied."""
+        with self._lock:
+            if self._is_closed:
+                raise GraphError("GRAPH_CLOSED", "the graph was closed")
+            if self._is_invalid or self._file.is_open:
+                return
+            self._is_needed = True
+            self._open_to_write()
+            self._write()
+
+    def create_soon(self) -> None:
+        """If there is no file, create it in the background after `limits.graph_delay_ms`, unless the store is closed
+        before."""
+        if not self._file.is_open and self._open_timer is None and not self.has_files:
+            timer = self._open_timer = Timer(self._limits.graph_delay_ms / 1000, self._open_in_background)
+            timer.name, timer.daemon = "create-graph", True
+            timer.start()
+
+    def _open_in_background(self) -> None:
+        try:
+            self.open()
+        except (GraphError, ProjectionError, EngineUnavailableError, OSError) as error:
+            # The cache goes on answering. An invalid store is rebuilt when it gets its next record.
+            if not self._is_closed:
+                log.error("store not opened", store=self.name, problem=type(error).__name__)
+        finally:
+            self._open_timer = None
+
+    # Reads of queries, which never wait for another thread
+
+    @property
+    def written_position(self) -> int:
+        """Position up to which the file shows the journal."""
+        return self._written_position
+
+    @property
+    def unavailability(self) -> str:
+        """Why a query can't read the store now, to follow the words "the graph store"; empty if it can."""
+        if self._is_invalid:
+            return "has failed"
+        if self._file.is_readable:
+            return ""
+        if self._file.is_open:
+            return "is being written"
+        return "" if self.has_files else "has no file yet"
+
+    def read_columns(self, statement: str, parameters: Mapping[str, object], *, deadline_ms: int) -> GraphRows:
+        """Run one generated read statement and return its columns, which must be integers. Raise `GraphError` at once
+        if the store is unavailable."""
+
+        def convert(result: Any) -> GraphRows:
+            self._require_readable()
+            return GraphRows([column.to_numpy() for column in result.get_as_arrow().columns], self._written_position)
+
+        self._require_readable()
+        _require_read_statement(statement, parameters)
+        if not self._file.is_open:
+            self._open_idle_file()
+        return self._file.read(statement, parameters, deadline_ms, convert, waits=False)
+
+    def _open_idle_file(self) -> None:
+        """Open the file, unless there is none or another thread is changing the store."""
+        if not self._lock.acquire(blocking=False):
+            return
+        try:
+            if self.has_files:
+                self._file.open()
+        except EngineUnavailableError as error:
+            raise GraphError("GRAPH_UNOPENED", str(error)) from error
+        finally:
+            self._lock.release()
+
+    # Reads that inspect the file, and open it if necessary
 
     def run(
         self, statement: str, parameters: Mapping[str, object], *, deadline_ms: int, limit: int
     ) -> list[tuple[Any, ...]]:
         """Run one generated read statement and return its first `limit` rows. It is interrupted at the deadline."""
-        if problem := cypher.statement_problem(statement, parameters):
-            raise GraphError("GRAPH_STATEMENT", problem)
-        rows = self._read(statement, parameters, deadline_ms, lambda result: result.get_n(limit))
+        _require_read_statement(statement, parameters)
+        if not self._file.is_open:
+            self.open()
+        self._require_readable()
+        rows = self._file.read(statement, parameters, deadline_ms, lambda result: result.get_n(limit), waits=True)
         return [tuple(row) for row in rows]
-
-    def scan(self, kind: str, equals: Mapping[str, Value], *, deadline_ms: int | None = None) -> npt.NDArray[np.int64]:
-        """Return the dense ids, sorted, of the current versions of `kind` whose declared properties have these
-        values."""
-        self._file.open()
-        kind_definition = self._buffer.catalog.kinds.get(kind)
-        definitions = kind_definition.graph_properties() if kind_definition else ()
-        types = {definition.name: definition.type for definition in definitions}
-        columns: list[str] = []
-        parameters: dict[str, object] = {"kind": kind}
-        for name, value in equals.items():
-            if name not in types:
-                raise GraphError("GRAPH_STATEMENT", f"the graph does not hold `{name}` of {kind}")
-            type_name = types[name]
-            column_value = convert_value(value, type_name)
-            if (
-                column_value is None
-                or isinstance(column_value, ValueMismatch)
-                or cypher.column_name(name, type_name) not in self._columns
-            ):
-                return np.empty(0, np.int64)
-            parameters[f"p{len(columns)}"] = cypher.to_engine_value(column_value, type_name)
-            columns.append(cypher.column_name(name, type_name))
-        table = self._read(
-            cypher.scan_nodes(columns),
-            parameters,
-            self._limits.read_ms if deadline_ms is None else deadline_ms,
-            lambda result: result.get_as_arrow(),
-        )
-        return np.sort(table.column(0).to_numpy())
-
-    def read_columns(self, statement: str, parameters: Mapping[str, object]) -> list[npt.NDArray[np.int64]]:
-        """Run one generated read statement and return its columns, which must be integers."""
-        if problem := cypher.statement_problem(statement, parameters):
-            raise GraphError("GRAPH_STATEMENT", problem)
-        table = self._read(statement, parameters, self._limits.read_ms, lambda result: result.get_as_arrow())
-        return [column.to_numpy() for column in table.columns]
 
     def dump(self) -> tuple[list[tuple[Any, ...]], list[tuple[Any, ...]]]:
         """Return all nodes and all relations, sorted by root. The result depends neither on the engine nor on how they
         were written. Tests compare stores by it."""
-        self._file.open()
-        columns = sorted(self._columns)
-        fixed = len(cypher.NODE_COLUMNS)
 
-        def read_all(statement: str) -> list[list[Any]]:
-            rows: list[list[Any]] = self._read(statement, {}, self._limits.read_ms, lambda result: result.get_all())
-            return rows
+        def read_all(statement: str) -> list[tuple[Any, ...]]:
+            return self.run(statement, {"first": 0, "stop": 2**62}, deadline_ms=self._limits.read_ms, limit=2**62)
 
+        self.open()
+        columns, fixed = sorted(self._columns), len(cypher.NODE_COLUMNS)
         nodes = []
         for row in read_all(cypher.read_nodes(columns)):
-            public_id, root, dense, kind, labels, erased = row[:fixed]
+            public_id, root, dense, kind, labels, erased, retired = row[:fixed]
             values = [(name, value) for name, value in zip(columns, row[fixed:], strict=True) if value is not None]
-            nodes.append((root, public_id, dense, kind, tuple(labels), erased, tuple(values)))
-        relations = []
-        for table in sorted(self._tables):
-            for root, row, source, target, weight, *kind in read_all(cypher.read_relations(table)):
-                relations.append((root, row, kind[0] if kind else table, source, target, weight))
+            nodes.append((root, public_id, dense, kind, tuple(labels), erased, retired, tuple(values)))
+        relations = [
+            (root, row, kind[0] if kind else table, source, target, weight)
+            for table in cypher.TABLES
+            for source, target, root, row, weight, *kind in read_all(cypher.read_relations(table))
+        ]
         return sorted(nodes), sorted(relations)
 
-    def _read(
-        self, statement: str, parameters: Mapping[str, object], deadline_ms: int, convert: Callable[[Any], T]
-    ) -> T:
+    def _require_readable(self) -> None:
         if self._is_invalid:
             raise GraphError("GRAPH_VOID", "the graph failed to apply a record, and is to be rebuilt")
-        return self._file.read(statement, parameters, deadline_ms, convert)
 
     # Writes
 
@@ -277,27 +374,23 @@ class GraphStore:
         buffer = self._buffer
         if buffer:
             self._open_to_write()
-            try:
-                self._has_unsealed_writes = True
-                self._extend_schema(buffer)
-                is_bulk = len(buffer.nodes) >= _MIN_COPIED_NODES or any(
-                    len(new) > _MAX_SINGLE_WRITES for new in buffer.relations.values()
-                )
-                if is_bulk:
-                    # In Kùzu, COPY ends with a checkpoint, which fails while a read is running.
-                    with self._file.exclusive():
-                        self._write_transaction(buffer)
-                else:
+            # In Kùzu, COPY ends with a checkpoint, which fails while a read is running. Without a transaction beside
+            # it, a read also knows the position that it sees.
+            with self._file.exclusive(interrupt_reads=self._is_closed):
+                try:
+                    self._has_unsealed_writes = True
+                    self._add_columns(buffer)
                     self._write_transaction(buffer)
-            # After any error of the engine or of Arrow, the store no longer matches the journal.
-            except Exception as error:
-                raise self._invalidate(
-                    f"records {self._position + 1} to {self._applied_position} were not taken"
-                ) from error
+                # After any error of the engine or of Arrow, the store no longer matches the journal.
+                except Exception as error:
+                    raise self._invalidate(
+                        f"records {self._written_position + 1} to {self._applied_position} were not taken"
+                    ) from error
+                self._written_position = self._applied_position
             self._unsealed_rows += buffer.row_count
             self._unsealed_versions += buffer.version_count
             buffer.clear()
-        self._position = self._applied_position
+        self._position = self._written_position = self._applied_position
         # Until a checkpoint, Ladybug keeps what was written in its page cache, and fails when that is full. Kùzu keeps
         # each version for readers that began before it, whether there are any or not.
         is_full = self._unsealed_rows >= buffer.max_rows
@@ -305,50 +398,63 @@ class GraphStore:
             self._checkpoint()
 
     def _checkpoint(self) -> None:
-        if self._position == self._sealed_position and not self._has_unsealed_writes:
+        if self._written_position == self._sealed_position and not self._has_unsealed_writes:
             return
         if self._has_unsealed_writes:
             try:
-                with self._file.exclusive():
+                with self._file.exclusive(interrupt_reads=self._is_closed):
                     self._file.execute(cypher.CHECKPOINT)
             except RuntimeError as error:
                 raise self._invalidate("the graph's file could not be checkpointed") from error
-        self._seal.write(self._position)
-        self._sealed_position, self._has_unsealed_writes = self._position, False
+        self._write_seal()
+
+    def _write_seal(self) -> None:
+        self._seal.write(self._written_position)
+        self._sealed_position, self._has_unsealed_writes = self._written_position, False
         self._unsealed_rows = self._unsealed_versions = 0
 
-    def _extend_schema(self, buffer: WriteBuffer) -> None:
-        """Add the columns and tables that the buffered rows need and the file does not have yet."""
+    def _add_columns(self, buffer: WriteBuffer) -> None:
+        """Add the columns that the buffered rows need and the file does not have yet."""
         column_sets = buffer.columns.values() if buffer.declarations else ()
-        new_columns = {name for columns in column_sets for name in columns} - self._columns
-        new_tables = buffer.relations.keys() - self._tables
-        for name in sorted(new_columns):
+        for name in sorted({name for columns in column_sets for name in columns} - self._columns):
             self._file.execute(cypher.add_column(name))
-            self._columns.add(name)
-        for table in sorted(new_tables):
-            self._file.execute(cypher.create_relation_table(table))
-            self._tables.add(table)
-        if new_columns or new_tables:
             self._file.clear_statements()
+            self._columns.add(name)
 
     def _write_transaction(self, buffer: WriteBuffer) -> None:
         self._file.execute(cypher.BEGIN)
         self._create_nodes(list(buffer.nodes.values()))
-        has_stale_bytes = self._has_stale_bytes or buffer.has_erased_versions
-        for public_id in buffer.erased_ids.values():
-            ((erased,),) = self._file.fetch_rows(cypher.READ_ERASED, {"id": public_id})
-            has_stale_bytes = has_stale_bytes or not erased
-            self._file.execute(cypher.erase_node(sorted(self._columns)), {"id": public_id})
+        self._erase_nodes(buffer)
         self._update_nodes(list(buffer.updated_nodes.values()), buffer)
+        self._retire_nodes(list(buffer.retired_ids.values()))
         for table, relations in buffer.relations.items():
             self._create_relations(table, relations)
         self._update_relations(list(buffer.updated_relations.values()))
-        if buffer.declarations or has_stale_bytes != self._has_stale_bytes:
+        if buffer.declarations:
             self._declarations += [(event.tag, event) for event in buffer.declarations]
-            declarations = orjson.dumps(self._declarations).decode()
-            self._file.execute(cypher.WRITE_META, {"stale": has_stale_bytes, "declarations": declarations})
+            self._file.execute(cypher.WRITE_META, {"declarations": orjson.dumps(self._declarations).decode()})
         self._file.execute(cypher.COMMIT)
-        self._has_stale_bytes = has_stale_bytes
+
+    def _erase_nodes(self, buffer: WriteBuffer) -> None:
+        """Remove erased content from the rows, and note whether its bytes stay in the file."""
+        erase_node, has_stale_bytes = cypher.erase_node(sorted(self._columns)), bool(buffer.erased_versions)
+        for public_id in buffer.erased_ids.values():
+            ((erased, _),) = self._file.fetch_rows(cypher.READ_ERASED, {"id": public_id})
+            has_stale_bytes = has_stale_bytes or not erased
+            self._file.execute(erase_node, {"id": public_id})
+        for event in buffer.erased_versions:
+            ((_, dense),) = self._file.fetch_rows(cypher.READ_ERASED, {"id": event.id})
+            if dense in event.versions:
+                self._file.execute(erase_node, {"id": event.id})
+        if has_stale_bytes:
+            self._stale_marker.touch()
+
+    def _retire_nodes(self, ids: Sequence[str]) -> None:
+        if len(ids) > _MAX_SINGLE_WRITES:
+            self._file.load_rows(cypher.LOAD_RETIREMENTS, pa.table({"c_id": pa.array(ids, pa.string())}))
+            return
+        for public_id in ids:
+            self._file.execute(cypher.RETIRE_NODE, {"id": public_id})
 
     def _create_nodes(self, nodes: Sequence[NodeRow]) -> None:
         if len(self._id_cache) + len(nodes) > _MAX_CACHED_IDS:
@@ -370,7 +476,7 @@ class GraphStore:
             for node in nodes:
                 columns = sorted(node.values)
                 null_columns = sorted(buffer.columns.get(node.kind, {}).keys() - node.values.keys())
-                parameters = {"id": node.id, "dense": node.dense, "labels": list(node.labels)}
+                parameters = {"id": node.id, "dense": node.dense, "labels": list(node.labels), "retired": node.retired}
                 statement = cypher.update_node(columns, null_columns, erased=node.erased)
                 self._file.execute(statement, parameters | _value_parameters(node, columns))
             return
@@ -417,6 +523,11 @@ class GraphStore:
         missing_roots = [root for root in roots if root not in self._id_cache]
         loaded_ids = dict(zip(missing_roots, self._lookup_ids(missing_roots), strict=True)) if missing_roots else {}
         return [self._id_cache.get(root) or loaded_ids[root] for root in roots]
+
+
+def _require_read_statement(statement: str, parameters: Mapping[str, object]) -> None:
+    if problem := cypher.statement_problem(statement, parameters):
+        raise GraphError("GRAPH_STATEMENT", problem)
 
 
 def _value_parameters(node: NodeRow, columns: Sequence[str]) -> dict[str, object]:

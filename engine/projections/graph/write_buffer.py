@@ -18,6 +18,7 @@ from engine.model.events import (
     Event,
     ItemErased,
     ItemRecorded,
+    ItemRetired,
     KindDeclared,
     PropertyDeclared,
     RelationKindDeclared,
@@ -41,8 +42,9 @@ million, and 6.1 s in writes of a quarter of a million.
 ROWS_PER_NODE = 5
 """A buffered node counts as this many relations, by the memory it uses."""
 
-MAX_CHARACTERS = 32_000_000
-"""Characters of text in buffered nodes."""
+CHARACTERS_PER_ROW = 16
+"""So many characters of text count as one relation: the page cache holds them too, in up to four bytes each, and more
+than once during a checkpoint."""
 
 _NODES_PER_VECTOR = 2_048
 """Nodes that Kùzu stores together. If a transaction sets a value of one of them, Kùzu keeps a version of all their
@@ -75,6 +77,7 @@ class NodeRow:
     kind: str
     labels: tuple[str, ...]
     erased: bool
+    retired: bool
     values: dict[str, bool | int | float | str]
 
     def without_content(self) -> "NodeRow":
@@ -136,6 +139,8 @@ class WriteBuffer:
         }
         self._empty_versions: set[int] = set()
         """Versions that were erased before they were added."""
+        self.last_dense = 0
+        """The dense id of the last version that was added."""
         self.clear()
 
     def clear(self) -> None:
@@ -144,12 +149,12 @@ class WriteBuffer:
         self.nodes: dict[int, NodeRow] = {}
         self.updated_nodes: dict[int, NodeRow] = {}
         self.erased_ids: dict[int, str] = {}
-        self.has_erased_versions = False
-        """Whether the file holds content of single versions that were erased since."""
+        self.retired_ids: dict[int, str] = {}
+        self.erased_versions: list[VersionsErased] = []
+        """Erasures of single versions whose content the file may hold."""
         self.relations: dict[str, RelationRows] = {}
         self.updated_relations: dict[int, RelationRecorded] = {}
         self.row_count = 0
-        self._character_count = 0
 
     def __bool__(self) -> bool:
         return bool(
@@ -158,16 +163,17 @@ class WriteBuffer:
             or self.relations
             or self.updated_relations
             or self.erased_ids
-            or self.has_erased_versions
+            or self.retired_ids
+            or self.erased_versions
             or self.declarations
         )
 
     @property
     def is_full(self) -> bool:
-        return self.row_count >= self.max_rows or self._character_count >= MAX_CHARACTERS
+        return self.row_count >= self.max_rows
 
     def add_event(self, event: Event) -> None:
-        """Add one event. The graph ignores retirements, label declarations, state and accepted losses."""
+        """Add one event. The graph ignores retirements of relations, label declarations, state and accepted losses."""
         match event:
             case RelationRecorded():
                 self._add_relation(event)
@@ -175,8 +181,10 @@ class WriteBuffer:
                 self._add_item(event)
             case ItemErased():
                 self._add_erasure(event)
-            case VersionsErased() if event.root not in self.nodes:
-                self.has_erased_versions |= not self._empty_versions.issuperset(event.versions)
+            case ItemRetired():
+                self._add_retirement(event)
+            case VersionsErased():
+                self._add_erased_versions(event)
             case KindDeclared() | RelationKindDeclared() | PropertyDeclared():
                 self.declare(event)
                 self.declarations.append(event)
@@ -185,7 +193,9 @@ class WriteBuffer:
     def version_count(self) -> int:
         """How many versions of Kùzu's vectors the transaction creates, at most. Nodes are stored in the order of their
         roots, and the new relations of a table next to each other."""
-        updated_vectors = {root // _NODES_PER_VECTOR for root in (*self.updated_nodes, *self.erased_ids)}
+        updated_vectors = {
+            root // _NODES_PER_VECTOR for root in (*self.updated_nodes, *self.erased_ids, *self.retired_ids)
+        }
         relation_vectors = sum(1 + len(relations) // _NODES_PER_VECTOR for relations in self.relations.values())
         return len(updated_vectors) + relation_vectors + len(self.updated_relations)
 
@@ -204,15 +214,31 @@ class WriteBuffer:
                 and (value := cypher.to_engine_value(property_value, declaration.type)) is not None
             ):
                 values[column] = value
-                self._character_count += len(value) if isinstance(value, str) else 0
+                self.row_count += len(value) // CHARACTERS_PER_ROW if isinstance(value, str) else 0
         if event.erased:
             self._empty_versions.add(event.dense)
-        node = NodeRow(event.id, event.root, event.dense, event.kind, event.labels, event.erased, values)
+        node = NodeRow(event.id, event.root, event.dense, event.kind, event.labels, event.erased, False, values)
+        self.retired_ids.pop(event.root, None)
+        self.last_dense = event.dense
         self.row_count += ROWS_PER_NODE
         if event.previous == 0 or event.root in self.nodes:
             self.nodes[event.root] = node
         else:
             self.updated_nodes[event.root] = node
+
+    def _add_retirement(self, event: ItemRetired) -> None:
+        for nodes in (self.nodes, self.updated_nodes):
+            if event.root in nodes:
+                nodes[event.root] = replace(nodes[event.root], retired=True)
+                return
+        self.retired_ids[event.root] = event.id
+
+    def _add_erased_versions(self, event: VersionsErased) -> None:
+        for nodes in (self.nodes, self.updated_nodes):
+            if event.root in nodes and nodes[event.root].dense in event.versions:
+                nodes[event.root] = nodes[event.root].without_content()
+        if event.root not in self.nodes and not self._empty_versions.issuperset(event.versions):
+            self.erased_versions.append(event)
 
     def _add_erasure(self, event: ItemErased) -> None:
         if event.root in self.nodes:

@@ -303,6 +303,9 @@ class TextIndex:
                 self._kinds_path.write_bytes(orjson.dumps(kinds))
             self._seal.write(self._position)
 
+    def purge(self) -> None:
+        """Do nothing: `settle` leaves no stale bytes."""
+
     def release_memory(self) -> None:
         """Do nothing: the index is mapped into memory, and its writer is closed after each commit."""
 

@@ -188,6 +188,9 @@ class VectorIndex:
                 space.store()
             self._seal.write(self._position)
 
+    def purge(self) -> None:
+        """Do nothing: `settle` leaves no stale bytes."""
+
     def release_memory(self) -> None:
         """Do nothing: reads need the vectors in memory."""
 

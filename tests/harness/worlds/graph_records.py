@@ -40,7 +40,7 @@ SAMPLES: dict[str, list[tuple[Any, Any]]] = {
     ],
 }
 
-# Properties of each kind that the graph stores. It has no long texts, lists and maps.
+# Properties of each kind that the graph stores. It has no lists and maps, and no contents of events.
 GRAPH_PROPERTIES = {
     "Memory": {"category": "string", "importance": "float", "confidence": "float", "external_key": "string"},
     "Task": {"status": "string", "priority": "integer", "progress": "float", "due_at": "datetime"},
@@ -82,19 +82,25 @@ class World:
         root = root or self.dense
         public_id = f"{kind.lower()[:3]}_{root:026}"
         properties: dict[str, Any] = {"text": f"{MARK} long", "tags": [MARK], "metadata": {MARK: 1}, "unheard": MARK}
-        values = {}
+        values = {"text:string": properties["text"]} if kind == "Memory" else {}
         for name, type_name in self.graph_properties.get(kind, {}).items():
             if self.rng.random() < 0.6:
                 properties[name], values[f"{name}:{type_name}"] = self.rng.choice(SAMPLES[type_name])
         labels = tuple(self.rng.sample([f"{MARK} red", f"{MARK} blue"], self.rng.randrange(3)))
         self.nodes[root] = {
-            "id": public_id, "dense": self.dense, "kind": kind, "labels": labels, "erased": False, "values": values
+            "id": public_id, "dense": self.dense, "kind": kind, "labels": labels, "erased": False, "retired": False,
+            "values": values
         }  # fmt: skip
         if not previous:
             self.roots.append(root)
         return ItemRecorded(
             public_id, root, self.dense, 1, previous, kind, "usr_me", "user", 0, labels=labels, properties=properties
         )
+
+    def retire_item(self, root: int) -> ItemRetired:
+        node = self.nodes[root]
+        node["retired"] = True
+        return ItemRetired(node["id"], root, node["dense"], reason=MARK)
 
     def erase_item(self, root: int) -> ItemErased:
         node = self.nodes[root]
@@ -146,7 +152,7 @@ class World:
                     self.add_declaration()
                 case 13:
                     root = self.rng.choice(self.roots)
-                    self.record(ItemRetired(self.nodes[root]["id"], root, self.nodes[root]["dense"], reason=MARK))
+                    self.record(self.retire_item(root))
                 case 14 if self.relations:
                     root = self.rng.choice(list(self.relations))
                     self.record(RelationRetired(f"rel_{root}", root, self.relations[root][0]))
@@ -212,9 +218,8 @@ class World:
         nodes = []
         for root, node in sorted(self.nodes.items()):
             values = [(name.replace("dueAt", "due$At"), value) for name, value in node["values"].items()]
-            nodes.append(
-                (root, node["id"], node["dense"], node["kind"], node["labels"], node["erased"], tuple(sorted(values)))
-            )
+            fixed = (node[name] for name in ("id", "dense", "kind", "labels", "erased", "retired"))
+            nodes.append((root, *fixed, tuple(sorted(values))))
         return nodes, [(root, *relation) for root, relation in sorted(self.relations.items())]
 
 

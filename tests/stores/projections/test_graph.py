@@ -6,12 +6,15 @@ The tests run with Kùzu, and once more with Ladybug in a separate process. MEMQ
 import hashlib
 import os
 import random
+import shutil
 import subprocess
 import sys
 import threading
 import time
 import traceback
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
 from dataclasses import replace
 from importlib import metadata
 from pathlib import Path
@@ -26,7 +29,7 @@ from engine.environment import GraphEngine
 from engine.limits import Limits
 from engine.model.record_format import Record
 from engine.projections.contract import ProjectionError
-from engine.projections.graph import cypher
+from engine.projections.graph import cypher, file_copy, projection
 from engine.projections.graph.database import EngineUnavailableError, GraphError
 from engine.projections.graph.projection import GraphStore
 from memql.catalog.catalog import PROPERTY_NAME
@@ -45,12 +48,14 @@ needs_both = pytest.mark.skipif(
 )
 
 GraphFactory = Callable[..., GraphStore]
+SECRET = "the code of the safe is 7Q4X"
 
 
 def open_graph_in(
     directory: Path, world: World, *, tenant: str = "ten_a", engine: GraphEngine = ENGINE, limits: Limits | None = None
 ) -> GraphStore:
-    return GraphStore(directory, tenant=tenant, engine=engine, limits=limits or Limits(), lookup_ids=world.ids)
+    limits = limits or Limits(small_tenant_items=0)
+    return GraphStore(directory, tenant=tenant, engine=engine, limits=limits, lookup_ids=world.ids)
 
 
 @pytest.fixture
@@ -146,6 +151,7 @@ def test_bulk_writes_equal_the_journal(open_graph: GraphFactory) -> None:
     world.add_bulk_records(12_000, 3_000)
     world.add_random_records(60)
     world.revise_items(2_000)
+    world.record(*map(world.retire_item, world.roots[1_000:4_000]))
     live_graph, rebuilt_graph = open_graph(world, "live"), open_graph(world, "rebuilt")
     for record in world.records:
         live_graph.apply([record])
@@ -180,12 +186,12 @@ def test_only_declared_scalars_have_columns(open_graph: GraphFactory) -> None:
     graph.apply(world.records)
     graph.settle()
     columns = {name for node in graph.dump()[0] for name, _ in node[-1]}
-    assert {"due$At:datetime", "dueat:string"} <= columns
-    assert not any("unheard" in name or "text" in name or "metadata" in name for name in columns)
+    assert {"due$At:datetime", "dueat:string", "text:string"} <= columns
+    assert not any("unheard" in name or "tags" in name or "metadata" in name for name in columns)
 
 
-def test_scan_returns_current_versions(open_graph: GraphFactory) -> None:
-    """By kind, and by any declared property of any type."""
+def test_columns_have_the_values_of_current_versions(open_graph: GraphFactory) -> None:
+    """For any declared property of any type. One prepared statement is run with all values."""
     world = World(5)
     world.add_random_records(300)
     graph = open_graph(world)
@@ -193,21 +199,18 @@ def test_scan_returns_current_versions(open_graph: GraphFactory) -> None:
     graph.settle()
     for kind, properties in world.graph_properties.items():
         for name, type_name in properties.items():
-            for value, encoded in SAMPLES[type_name]:
+            column = cypher.quote(cypher.column_name(name, type_name))
+            statement = f"MATCH (n:Node) WHERE n.kind = $kind AND n.{column} = $value RETURN n.dense"
+            for _, encoded in SAMPLES[type_name]:
                 expected = sorted(
                     node["dense"]
                     for node in world.nodes.values()
                     if node["kind"] == kind and node["values"].get(f"{name}:{type_name}") == encoded
                 )
-                assert graph.scan(kind, {name: value}).tolist() == expected
-    all_memories = sorted(node["dense"] for node in world.nodes.values() if node["kind"] == "Memory")
-    dense_ids = graph.scan("Memory", {})
-    assert dense_ids.dtype == np.int64
-    assert dense_ids.tolist() == all_memories
-    assert graph.scan("Memory", {"category": None}).size == 0
-    assert graph.scan("Memory", {"category": 3}).size == 0
-    with pytest.raises(GraphError, match="`unheard`"):
-        graph.scan("Memory", {"unheard": MARK})
+                (dense_ids,), position = graph.read_columns(
+                    statement, {"kind": kind, "value": encoded}, deadline_ms=60_000
+                )
+                assert (dense_ids.dtype, sorted(dense_ids), position) == (np.int64, expected, len(world.records))
 
 
 # Erasure
@@ -244,6 +247,84 @@ def test_erased_content_stays_in_the_file_until_a_rebuild(open_graph: GraphFacto
         rebuilt_graph.settle()
     assert rebuilt_graph.has_stale_bytes
     assert rebuilt_graph.dump() == world.expected_dump
+
+
+def write_secret(world: World) -> int:
+    """Record a memory with the text `SECRET`, and return its root."""
+    event = world.write_item("Memory")
+    world.nodes[event.root]["values"]["text:string"] = SECRET
+    world.record(replace(event, properties={**event.properties, "text": SECRET}))
+    return event.root
+
+
+def files_with_secret(directory: Path) -> list[str]:
+    return [path.name for path in directory.iterdir() if SECRET.encode() in path.read_bytes()]
+
+
+def test_purge_removes_erased_bytes_and_keeps_all_else(
+    open_graph: GraphFactory, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The old file answers during the copy. After a crash then, the new one is deleted and the store is stale."""
+    monkeypatch.setattr(file_copy, "_ROOTS_PER_PIECE", 50)
+    world, directory = World(2), tmp_path / "tenant"
+    world.add_random_records(120)
+    root = write_secret(world)
+    graph = open_graph(world)
+    graph.apply(world.records)
+    graph.seal()
+    world.record(world.erase_item(root))
+    graph.apply(world.records)
+    graph.seal()
+    assert graph.has_stale_bytes
+    assert files_with_secret(directory) == ["graph.kuzu"]
+    roots_during_copy: list[int] = []
+
+    def copy_and_read(*arguments: Any) -> None:
+        file_copy.copy_graph(*arguments)
+        with ThreadPoolExecutor() as pool:
+            rows = pool.submit(graph.read_columns, "MATCH (n:Node) RETURN n.root", {}, deadline_ms=60_000).result()
+        roots_during_copy.extend(rows.columns[0])
+        shutil.copytree(directory, tmp_path / "crashed")
+
+    monkeypatch.setattr(projection, "copy_graph", copy_and_read)
+    graph.purge()
+    assert sorted(roots_during_copy) == sorted(world.nodes)
+    assert not graph.has_stale_bytes
+    assert not files_with_secret(directory)
+    assert sorted(path.name for path in directory.iterdir()) == ["graph.kuzu", "graph.seal"]
+    assert graph.dump() == world.expected_dump
+
+    assert (tmp_path / "crashed" / "graph.kuzu.new").exists()
+    crashed_graph = open_graph(world, "crashed")
+    assert (crashed_graph.position, crashed_graph.has_stale_bytes) == (len(world.records), True)
+    assert not (tmp_path / "crashed" / "graph.kuzu.new").exists()
+
+    graph.close()
+    reopened_graph = open_graph(world)
+    assert (reopened_graph.position, reopened_graph.has_stale_bytes) == (len(world.records), False)
+    world.add_random_records(30)
+    reopened_graph.apply(world.records)
+    reopened_graph.settle()
+    assert reopened_graph.dump() == world.expected_dump
+
+
+def test_small_store_has_no_file_until_it_is_opened(tmp_path: Path) -> None:
+    """Neither an erasure nor a purge creates it, and it never gets what was erased before."""
+    world = World(4)
+    world.add_random_records(20)
+    root = write_secret(world)
+    with closing(open_graph_in(tmp_path, world, limits=Limits())) as graph:
+        graph.apply(world.records)
+        graph.settle()
+        world.record(world.erase_item(root))
+        graph.apply(world.records)
+        graph.settle()
+        graph.purge()
+        assert (graph.position, graph.has_stale_bytes, [*tmp_path.iterdir()]) == (len(world.records), False, [])
+        with pytest.raises(GraphError, match="closed or being written"):
+            graph.read_columns("RETURN 1", {}, deadline_ms=60_000)
+        assert graph.dump() == world.expected_dump
+    assert not files_with_secret(tmp_path)
 
 
 def test_content_erased_in_the_buffer_leaves_no_bytes(open_graph: GraphFactory) -> None:
