@@ -78,14 +78,6 @@ class CompiledQuery:
         return {}
 
     @cached_property
-    def consults_graph(self) -> bool:
-        """Whether the graph engine could answer a part of the query, if it has the newest records."""
-        return any(
-            isinstance(operator, operators.GraphMatch) or (isinstance(operator, operators.Scan) and operator.equals)
-            for operator in traversal.walk_operators(self.plan)
-        )
-
-    @cached_property
     def required_stores(self) -> tuple[Store, ...]:
         """The stores that must have reached the position of the read: those that are searched. The graph engine only
         proposes candidates, so it may be ahead or behind."""

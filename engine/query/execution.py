@@ -32,7 +32,9 @@ from engine.query.read_times import early_read_notice, resolve_read_time, view_a
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from memql import ir
+from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.errors import Problem, Reason, Refusal
+from memql.explain.store_calls import StoreCall
 from memql.functions.function import UndefinedResultError, measure_value
 from memql.interpreter import CompiledExpression, Evaluator, evaluation_error
 from memql.ir import Expression, Variable
@@ -96,6 +98,12 @@ class QueryExecution:
     """Variables that the sources of an operator must supply, by its identity; all where there is no entry."""
     analysis_cache: dict[int, object] = field(default_factory=dict)
     """Results of expression analysis by the expression's identity, shared by all runs of the compiled query."""
+    statistics: Statistics = UNKNOWN
+    """The counts of what the caller can see, by which the plan was chosen."""
+    store_calls: dict[int, list[StoreCall]] = field(default_factory=dict)
+    """The calls that operators have recorded for PROFILE, by their identity."""
+    wants_graph: bool = False
+    """Whether an operator has used the graph store, or would have if it had been ready."""
     evaluator: Evaluator = field(init=False)
     _step_budget: StepBudget = field(init=False)
     _time_indexes: dict[ReadTime, int] = field(default_factory=dict)
@@ -182,6 +190,11 @@ class QueryExecution:
                 )
             )
         return length
+
+    def record_call(self, operator: Operator, call: StoreCall) -> None:
+        """Note for PROFILE that an operator calls a store. Equal calls are listed once."""
+        if self.monotonic is not None and call not in (calls := self.store_calls.setdefault(id(operator), [])):
+            calls.append(call)
 
     def add_notice(self, text: str) -> None:
         """Add a notice to the result, once per text."""

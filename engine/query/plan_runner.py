@@ -25,7 +25,7 @@ from engine.query.columns.built_in_properties import create_column
 from engine.query.execution import QueryExecution
 from engine.query.operators.aggregation import aggregate
 from engine.query.operators.expand import expand, trace_paths
-from engine.query.operators.graph_match import match_in_graph
+from engine.query.operators.graph_match import match_pattern
 from engine.query.operators.row_operators import distinct, filter_rows, order, page, project, union, unwind
 from engine.query.operators.scan import scan
 from engine.query.operators.search import search_rows
@@ -76,8 +76,8 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
             return filter_visible_matches(execution, operator, sources[0])
         case operators.AcyclicFilter():
             return filter_acyclic(execution, operator, sources[0])
-        case operators.GraphMatch(otherwise=fallback):
-            return match_in_graph(execution, operator, lambda: run_operator(execution, fallback, argument))
+        case operators.GraphMatch():
+            return match_pattern(execution, operator, sources[0])
         case operators.PathConstruction():
             return trace_paths(execution, operator, sources[0])
         case operators.Filter():

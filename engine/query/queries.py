@@ -20,11 +20,11 @@ from engine.query.batch import Batch, Nodes, dense_ids_of
 from engine.query.columns.column_filters import COLUMN_PROPERTIES
 from engine.query.execution import QueryExecution
 from engine.query.lazy_values import LazyGraph
-from engine.query.operators.graph_match import add_cypher_statements
 from engine.query.operators.scan import FIRST_BATCH_ROWS, MAX_BATCH_ROWS
 from engine.query.parameters import bind_parameters
 from engine.query.plan_cache import PlanCache
 from engine.query.plan_runner import run_operator
+from engine.query.planned_calls import plan_store_calls
 from engine.query.read_times import (
     ResolvedReadTime,
     early_read_notice,
@@ -58,7 +58,7 @@ from memql.interpreter import EvaluationError, Evaluator
 from memql.ir import Expression
 from memql.ir.visitor import conjuncts
 from memql.optimizer.rules import use_id_lookups, use_property_lookups
-from memql.planner import operators, traversal
+from memql.planner import operators
 from memql.planner.lowering import add_filter
 from memql.types.graph_values import EmptyGraph
 from memql.types.values import FOREVER, instant
@@ -138,8 +138,6 @@ def _read_result(
     min_position = max(options.at_least, _required_position(tenant, compiled, params, now))
     is_past = options.now is None and (options.as_of is not None or options.as_of_time is not None)
     options = replace(options, stores=compiled.required_stores, at_least=min_position)
-    if compiled.consults_graph:
-        tenant.request_flush("graph")
     with tenant.read_view(request.principal, options) as view:
         # After waiting for a position, use the time at which it was reached: else the newest writes are not valid yet.
         if options.valid_at == "now" and view.scope.valid_at is not None:
@@ -148,6 +146,9 @@ def _read_result(
         with tenant.slow_queries.measure(request.text, request.principal.id) as measurement:
             result = unwrap(execute(query_view, compiled, params, now=now, clock=tenant.clock, past=is_past))
             measurement.rows = len(result.rows)
+        if result.wants_graph:
+            tenant.request_flush("graph")
+            view.stores.graph.create_soon()
         if compiled.required_stores and not is_past and compiled.statement.prefix != "live":
             # A live query runs for each change, whether or not somebody looks at it.
             items = collect_items(result.rows)
@@ -174,10 +175,25 @@ def plan_query(tenant: TenantInterface, text: str, principal: Principal) -> Quer
     compiled = compile_cached(text, tenant.catalog, tenant.statistics.statistics(principal, tenant.clock.now()))
     if isinstance(compiled, Refusal):
         return compiled
-    estimates = add_cypher_statements(
-        compiled.estimates, traversal.walk_operators(compiled.plan), tenant.limits.query_steps
+    try:
+        with tenant.read_view(principal) as view:
+            return QueryPlan(compiled, *_explain_plan(view, compiled, {}, "", past=False))
+    except RefusedError as error:
+        return error.refusal
+
+
+def _explain_plan(
+    view: ReadView, compiled: CompiledQuery, params: Mapping[str, Any], stage: str, *, past: bool
+) -> tuple[str, PlanNode]:
+    """Return the plan as text and as a tree, with the stores that would run it now. Parameters may be missing."""
+    parameters = bind_parameters(compiled.parameters, params)
+    time = compiled.query.time
+    graph = LazyGraph(view, 0, past=past or (time is not None and (time.as_of is not None or time.history)))
+    execution = QueryExecution(
+        view, graph, {} if isinstance(parameters, Refusal) else parameters, statistics=compiled.statistics
     )
-    return QueryPlan(compiled, explain_query(compiled, "", None, estimates), plan_tree(compiled.plan, None, estimates))
+    calls = plan_store_calls(execution, compiled.plan)
+    return explain_query(compiled, stage, None, calls), plan_tree(compiled.plan, None, compiled.estimates, calls)
 
 
 def _required_position(tenant: TenantInterface, compiled: CompiledQuery, params: Mapping[str, Any], now: int) -> int:
@@ -262,12 +278,12 @@ def execute(
     prefix = compiled.statement.prefix
     if prefix == "explain":
         stage = compiled.statement.stage
-        estimates = add_cypher_statements(
-            compiled.estimates, traversal.walk_operators(compiled.plan), view.limits.query_steps
-        )
-        plan_node = None if stage in ("AST", "BOUND") else plan_tree(compiled.plan, None, estimates)
+        plan = run_or_refuse(lambda: _explain_plan(view, compiled, params, stage, past=past))
+        if isinstance(plan, Refusal):
+            return plan
+        text, tree = plan
         return QueryResult(
-            columns, [], view.position, compiled.notices, explain_query(compiled, stage, None, estimates), plan_node
+            columns, [], view.position, compiled.notices, text, None if stage in ("AST", "BOUND") else tree
         )
     if compiled.writes and (refusal := refuse_writes(compiled.text)):
         return refusal  # A read view alone cannot write.
@@ -285,6 +301,7 @@ def execute(
     execution = QueryExecution(
         view, graph, parameters, clock.monotonic if clock and prefix == "profile" else None,
         required_variables=compiled.required_columns, analysis_cache=compiled.runtime_cache,
+        statistics=compiled.statistics,
     )  # fmt: skip
     if past and (notice := early_read_notice(view)):
         execution.add_notice(notice)
@@ -297,8 +314,10 @@ def execute(
     profile: PlanNode | None = None
     if prefix == "profile":
         costs = {key: (cost.rows, cost.seconds) for key, cost in execution.costs.items()}
-        text, profile = explain_query(compiled, "", costs), plan_tree(compiled.plan, costs, compiled.estimates)
-    return QueryResult(columns, rows, view.position, (*compiled.notices, *execution.notices), text, profile, now)
+        text = explain_query(compiled, "", costs, execution.store_calls)
+        profile = plan_tree(compiled.plan, costs, compiled.estimates, execution.store_calls)
+    notices = (*compiled.notices, *execution.notices)
+    return QueryResult(columns, rows, view.position, notices, text, profile, now, wants_graph=execution.wants_graph)
 
 
 def matching_items(

@@ -73,6 +73,8 @@ class QueryResult:
     """The first changes of a previewed statement."""
     change_count: int = 0
     """Number of all changes of a previewed statement."""
+    wants_graph: bool = False
+    """Whether the query has used the graph store, or would have if it had been ready."""
 
 
 def measure_size(value: Datum, maximum: int) -> int:

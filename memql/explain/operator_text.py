@@ -71,8 +71,7 @@ def describe_operator(operator: Operator) -> tuple[str, str]:
 
 
 def _scan(scan: operators.Scan) -> tuple[str, str]:
-    kinds = f":{'|'.join(sorted(scan.kinds))}" if scan.kinds is not None else ""
-    node = f"({name_of(scan.variable)}{kinds})" + (" including retired" if scan.includes_retired else "")
+    node = _node_text(scan.variable, scan.kinds) + (" including retired" if scan.includes_retired else "")
     if scan.ids is not None:
         match scan.ids:
             case ir.ListLiteral(members=(only,)):
@@ -83,7 +82,11 @@ def _scan(scan: operators.Scan) -> tuple[str, str]:
     return "Scan", node
 
 
-def _expand(expand: operators.Expand) -> str:
+def _node_text(variable: Variable, kinds: frozenset[str] | None) -> str:
+    return f"({name_of(variable)}{'' if kinds is None else ':' + '|'.join(sorted(kinds))})"
+
+
+def _relation_text(expand: operators.Expand) -> str:
     step = expand.step
     inside = name_of(step.variable) if step.variable.name else ""
     inside += f":{'|'.join(step.kinds)}" if step.kinds is not None else ""
@@ -92,8 +95,12 @@ def _expand(expand: operators.Expand) -> str:
         inside += f"*{step.repetition.minimum}..{maximum}"
         inside += {"": "", "one": " shortest", "all": " all shortest"}[step.repetition.shortest]
     left, right = ("<-" if expand.direction == "in" else "-"), ("->" if expand.direction == "out" else "-")
-    kinds = f":{'|'.join(sorted(expand.kinds))}" if expand.kinds is not None else ""
-    line = f"({name_of(expand.origin)}){left}{f'[{inside}]' if inside else ''}{right}({name_of(expand.end)}{kinds})"
+    return f"{left}{f'[{inside}]' if inside else ''}{right}"
+
+
+def _expand(expand: operators.Expand) -> str:
+    step = expand.step
+    line = f"({name_of(expand.origin)}){_relation_text(expand)}{_node_text(expand.end, expand.kinds)}"
     line += " closing" if expand.end_is_bound else ""
     line += " reading all relations" if expand.reads_all else ""
     line += " acyclic" if step.acyclic and step.repetition is not None else ""
@@ -140,15 +147,15 @@ def conditions_text(conditions: Sequence[Expression]) -> str:
 
 
 def _graph_match(match: operators.GraphMatch) -> str:
-    kinds = {node: f":{'|'.join(sorted(node_kinds))}" for node, node_kinds in match.kinds}
-    paths = []
-    for step in match.steps:
-        left, right = (f"({name_of(node)}{kinds.pop(node, '')})" for node in (step.left, step.right))
-        inside = f"{name_of(step.variable) if step.variable.name else ''}:{'|'.join(step.kinds or ())}"
-        paths.append(f"{left}<-[{inside}]-{right}" if step.direction == "in" else f"{left}-[{inside}]->{right}")
-    distinct = [f"{name_of(one)} distinct from {name_of(other)}" for one, other in match.distinct_pairs]
-    condition = f" WHERE {conditions_text(match.conditions)}" if match.conditions else ""
-    return f"{', '.join([*paths, *distinct])}{condition}"
+    """Return the whole pattern with its conditions: the operators below are not shown if the graph store runs it."""
+    text, last_node = _node_text(match.scan.variable, match.scan.kinds), match.scan.variable
+    for expand in match.expands:
+        text += "" if expand.origin == last_node else f", ({name_of(expand.origin)})"
+        text, last_node = text + _relation_text(expand) + _node_text(expand.end, expand.kinds), expand.end
+    conditions = [each for part in match.parts if isinstance(part, operators.Filter) for each in part.conditions]
+    text += f" WHERE {conditions_text(conditions)}" if conditions else ""
+    element_conditions = [expand.step.element_condition for expand in match.expands]
+    return text + "".join(f" each {as_text(each)}" for each in element_conditions if each is not None)
 
 
 def _repeat(repeat: operators.Repeat) -> str:

@@ -1,6 +1,7 @@
 """Plans for people and programs: a tree with a node for each operator, and the same tree as text.
 
-The node of an operator that reads names the store, time and visibility, and whether it filters before a SEARCH.
+The node of an operator that reads names its calls of stores, its time and visibility, and whether it filters before a
+SEARCH.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -12,6 +13,7 @@ from memql.compiler import CompiledQuery
 from memql.explain.expression_text import bound_query_text, name_of
 from memql.explain.live_dependencies import describe_footprint
 from memql.explain.operator_text import describe_operator, time_text
+from memql.explain.store_calls import StoreCall, StoreCalls, fixed_store_calls
 from memql.invalidation.footprint import compute_footprint
 from memql.ir import Variable
 from memql.optimizer.cardinality import Estimate, Estimates
@@ -26,42 +28,53 @@ NOW = "now"
 """The read time of a query that names none: what is known now and true now."""
 VISIBILITY = "only what the caller may see"
 NO_ESTIMATES: Estimates = MappingProxyType({})
+NO_CALLS: StoreCalls = MappingProxyType({})
 
 
 @dataclass(frozen=True, slots=True)
 class PlanNode:
     """An operator of a plan. `role` is its role for the operator above; empty for the source of that one's rows.
-    `engine` is the store it reads; empty if it only reads its input. `filtering` says whether it filters before a
-    search or after it, and `search_variables` for which variables. `time` and `visibility` are set if it reads the
-    tenant. PROFILE sets `rows`, `ms` (the operator alone) and `total_ms` (with all operators below it)."""
+    `store_calls` are empty if it only reads its input, or with PROFILE if it never ran. `filtering` says whether it
+    filters before a search or after it, and `search_variables` for which variables. `time` and `visibility` are set if
+    it reads the tenant. PROFILE sets `rows`, `ms` (the operator alone) and `total_ms` (with all operators below it)."""
 
     operator: str
     detail: str
     role: str = ""
-    engine: str = ""
+    store_calls: tuple[StoreCall, ...] = ()
     filtering: Literal["", "pre", "post"] = ""
     search_variables: tuple[str, ...] = ()
     time: str = ""
     visibility: str = ""
     estimated_rows: float | None = None
     reason: str = ""
-    store_query: str = ""
     rows: int | None = None
     ms: float | None = None
     total_ms: float | None = None
     children: tuple["PlanNode", ...] = ()
 
+    @property
+    def engine(self) -> str:
+        """The stores that the operator reads, with commas between them."""
+        return ", ".join(dict.fromkeys(call.store for call in self.store_calls))
+
+    @property
+    def store_query(self) -> str:
+        """The subqueries of all calls, one below the other."""
+        return "\n".join(call.query for call in self.store_calls if call.query)
+
 
 def explain_query(
-    compiled: CompiledQuery, stage: str = "", costs: Costs | None = None, estimates: Estimates | None = None
+    compiled: CompiledQuery, stage: str = "", costs: Costs | None = None, calls: StoreCalls = NO_CALLS
 ) -> str:
-    """Return the query at a stage as text: parsed (`AST`), bound (`BOUND`) or, by default, the plan."""
+    """Return the query at a stage as text: parsed (`AST`), bound (`BOUND`) or, by default, the plan. See `plan_tree`
+    for the other arguments."""
     match stage:
         case "AST":
             return print_tree(compiled.statement.query)
         case "BOUND":
             return bound_query_text(compiled.query)
-    tree = plan_tree(compiled.plan, costs, compiled.estimates if estimates is None else estimates)
+    tree = plan_tree(compiled.plan, costs, compiled.estimates, calls)
     lines = [*_lines(tree, 0, with_details=True)]
     if stage == "LIVE":
         lines += ["updated by:", *(f"  {line}" for line in describe_footprint(compute_footprint(compiled.query)))]
@@ -76,15 +89,19 @@ def plan_text(operator: Operator) -> str:
 # Plans as trees
 
 
-def plan_tree(operator: Operator, costs: Costs | None = None, estimates: Estimates = NO_ESTIMATES) -> PlanNode:
-    """Return a plan as a tree of nodes."""
-    return _TreeBuilder(costs, estimates).node(operator, "", NOW, ())
+def plan_tree(
+    operator: Operator, costs: Costs | None = None, estimates: Estimates = NO_ESTIMATES, calls: StoreCalls = NO_CALLS
+) -> PlanNode:
+    """Return a plan as a tree of nodes. `calls` are those of the operators that choose their stores when they run: the
+    calls that they made if there are `costs`, else those that they would make now."""
+    return _TreeBuilder(costs, estimates, calls).node(operator, "", NOW, ())
 
 
 @dataclass(frozen=True, slots=True)
 class _TreeBuilder:
     costs: Costs | None
     estimates: Estimates
+    calls: StoreCalls
 
     def node(self, operator: Operator, role: str, time: str, searched: tuple[str, ...]) -> PlanNode:
         """`time` is the read time around the operator, `searched` the variables of a SEARCH that it filters for."""
@@ -98,22 +115,30 @@ class _TreeBuilder:
             else None
         )
         post_filtered = tuple(map(name_of, _post_filtered_variables(operator)))
-        engine = _engine(operator)
+        calls = self._store_calls(operator)
         estimate = self.estimates.get(id(operator), Estimate())
         rows, ms, total = self._cost(operator)
         includes_retired = isinstance(operator, operators.Scan) and operator.includes_retired
         return PlanNode(
-            name, detail, role, engine,
+            name, detail, role, calls,
             filtering="pre" if searched else "post" if post_filtered else "",
             search_variables=searched or post_filtered,
-            time=(time_text(own_time) if own_time is not None else time) if engine else "",
-            visibility=(f"{VISIBILITY}, including retired items" if includes_retired else VISIBILITY) if engine else "",
-            estimated_rows=estimate.rows, reason=estimate.reason, store_query=estimate.store_query,
+            time=(time_text(own_time) if own_time is not None else time) if calls else "",
+            visibility=(f"{VISIBILITY}, including retired items" if includes_retired else VISIBILITY) if calls else "",
+            estimated_rows=estimate.rows, reason=estimate.reason,
             rows=rows, ms=ms, total_ms=total,
             children=tuple(self._children(operator, time, searched)),
         )  # fmt: skip
 
+    def _store_calls(self, operator: Operator) -> tuple[StoreCall, ...]:
+        if self.costs is not None and id(operator) not in self.costs:
+            return ()
+        return (*fixed_store_calls(operator), *self.calls.get(id(operator), ()))
+
     def _children(self, operator: Operator, time: str, searched: tuple[str, ...]) -> Iterator[PlanNode]:
+        stores = {call.store for call in self._store_calls(operator)}
+        if isinstance(operator, operators.GraphMatch) and stores == {"graph"}:
+            return  # The store runs the whole pattern.
         for place, below in traversal.inputs(operator):
             if not isinstance(below, operators.Unit):
                 names = searched
@@ -134,28 +159,8 @@ def _input_role(above: Operator, place: str) -> str:
     return _INNER_ROLES.get(type(above), "each row") if place == "inner" else _INPUT_ROLES.get(place, "")
 
 
-_INPUT_ROLES = {
-    "candidates": "pre-filter", "row_filter": "pre-filter of each row", "otherwise": "otherwise", "matches": "once"
-}  # fmt: skip
+_INPUT_ROLES = {"candidates": "pre-filter", "row_filter": "pre-filter of each row", "matches": "once"}
 _INNER_ROLES = {operators.Repeat: "each repetition", operators.PathSelection: "all matches"}
-
-
-def _engine(operator: Operator) -> str:
-    """Return the store that an operator reads, or an empty string."""
-    match operator:
-        case operators.Scan(ids=ids, equals=equals):
-            return "index" if ids is not None else "graph" if equals else "columns"
-        case operators.Expand() | operators.PathSearch():
-            return "adjacency"
-        case operators.GraphMatch():
-            return "graph"
-        case operators.Search(signals=signals):
-            return ", ".join(dict.fromkeys(_SIGNAL_STORES[signal.method] for signal in signals))
-    return ""
-
-
-_SIGNAL_STORES = {"meaning": "vectors", "words": "texts", "graph": "adjacency"}
-"""The store that each signal of a search reads."""
 
 
 def walk_nodes(node: PlanNode, depth: int = 0) -> Iterator[tuple[int, PlanNode]]:
@@ -173,8 +178,9 @@ def _lines(node: PlanNode, depth: int, *, with_details: bool) -> Iterator[str]:
     suffix = f" (post-filter of {', '.join(node.search_variables)})" if node.filtering == "post" else ""
     line = f"{'  ' * depth}{node.operator}{f' {node.detail}' if node.detail else ''}{suffix}"
     yield f"{line:<72}  {_details(node)}".rstrip() if with_details and _details(node) else line
-    if with_details and node.store_query:
-        yield from (f"{'  ' * depth}  | {query_line}" for query_line in node.store_query.splitlines())
+    for call in node.store_calls if with_details else ():
+        call_lines = [*([f"{call.store}: {call.reason}"] if call.reason else []), *call.query.splitlines()]
+        yield from (f"{'  ' * depth}  | {call_line}" for call_line in call_lines)
     for child in node.children:
         if child.role:
             yield f"{'  ' * (depth + 1)}{child.role}:"

@@ -22,12 +22,11 @@ DEFAULT_LIST_LENGTH = 10.0
 
 @dataclass(frozen=True, slots=True)
 class Estimate:
-    """An estimate for an operator before it runs: its number of rows, why the pattern starts or continues there, and
-    the query that its store receives, in the language of that store."""
+    """An estimate for an operator before it runs: its number of rows, and why the pattern starts or continues
+    there."""
 
     rows: float | None = None
     reason: str = ""
-    store_query: str = ""
 
 
 def estimate_plan(operator: Operator, statistics: Statistics) -> dict[int, Estimate]:
@@ -62,9 +61,6 @@ def _reason(operator: Operator, statistics: Statistics) -> str:
             return (
                 f"starts at a property value, among about {item_count}" if equals else f"starts at about {item_count}"
             )
-        case operators.GraphMatch(otherwise=otherwise):
-            relation_count = sum(relations_read(otherwise, statistics).values())
-            return f"the graph engine closes the cycle; expansion would read about {relation_count:,.0f} relations"
         case operators.SemiJoin():
             return "the pattern is matched once, from its most selective node"
         case operators.Expand(step=step, origin=origin, direction=direction) if step.repetition is None:
@@ -89,8 +85,6 @@ def _operator_rows(
             return 1.0
         case operators.Argument():
             return argument_rows
-        case operators.GraphMatch(otherwise=otherwise):
-            return _estimate_rows(otherwise, statistics, argument_rows, row_counts)
         case operators.Union(parts=parts):
             return sum(_estimate_rows(part, statistics, argument_rows, row_counts) for part in parts)
     below = dict(traversal.inputs(operator))
@@ -140,19 +134,6 @@ def _operator_rows(
             match_count = _estimate_rows(matches, statistics, 1.0, row_counts)
             return source if is_negated else min(source, match_count)
     return source
-
-
-def relations_read(operator: Operator, statistics: Statistics) -> dict[Variable, float]:
-    """Estimate for each relation step of a plan how many relations it reads: all relations of one end, even if only one
-    of them can lead to the other end."""
-    rows: dict[int, float] = {}
-    _estimate_rows(operator, statistics, 1.0, rows)
-    counts: dict[Variable, float] = {}
-    for part in traversal.walk_operators(operator):
-        if isinstance(part, operators.Expand):
-            degree = statistics.average_degree(part.origin.type.kinds, part.step.kinds, part.direction)
-            counts[part.step.variable] = rows[id(part.source)] * degree
-    return counts
 
 
 def _is_applied_by_scan(condition: Expression, below: Operator) -> bool:

@@ -1,93 +1,85 @@
-"""Patterns that the graph engine matches faster than expansion in memory."""
+"""Mark the patterns that the graph store can match. Whether it does is decided each time that the query runs."""
 
-from collections.abc import Sequence
+import math
+from dataclasses import replace
 
-from memql.catalog.catalog import LASTING
+from memql import ir
 from memql.catalog.statistics import UNKNOWN, Statistics
-from memql.ir import Expression, RelationStep, Variable
-from memql.optimizer.cardinality import growth, relations_read
+from memql.ir import Expression
+from memql.optimizer.filter_pushdown import cannot_fail
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
-from memql.planner.traversal import transform_plan
 
-RELATION_COST, QUERY_COST, RESULT_COST = 0.1, 4_000.0, 0.3
-"""Measured costs in microseconds: expanding one relation in memory, the fixed overhead of one query to the engine, and
-each row that it returns. The engine processes its own rows as fast as expansion does, but it closes a cycle by
-intersecting neighbours, where expansion reads all relations of one end."""
-_MIN_SPEEDUP = 2.0
-"""How many times more expensive the estimate for expansion must be before the engine is used."""
-KINDS_WITH_TABLE = frozenset({"MENTIONS", "ABOUT", "FOLLOWS", "SIMILAR_TO", "PART_OF", "DEPENDS_ON"})
-"""Relation kinds that have their own table in the engine and whose ends are checked for visibility individually."""
+MAX_RELATIONS = 8
+"""Relations in the longest match of a pattern. The store plans a join for each, and tries all their orders."""
+MAX_VARIANTS = 12
+"""Combinations of the lengths of a pattern's chains. The store gets a pattern of fixed length for each."""
 
 
-def use_graph_engine(operator: Operator, statistics: Statistics = UNKNOWN) -> Operator:
-    """Let the graph engine match a cycle of relations that starts without a restriction. The engine intersects the
-    neighbours of both ends, where expansion reads all relations of one end for every row."""
-    if not statistics.is_known:
-        return operator
-    return transform_plan(operator, lambda part: _replace_cycle(part, statistics))
+def use_graph_engine(operator: Operator, _: Statistics = UNKNOWN) -> Operator:
+    """Put a `GraphMatch` above each scan with the relations that are followed from it, and their conditions.
+
+    Expand (m)-[:MENTIONS]->(e)          GraphMatch (m:Memory)-[:MENTIONS]->(e)
+      Scan (m:Memory)                →     Expand (m)-[:MENTIONS]->(e)
+                                             Scan (m:Memory)
+    """
+    return _mark_patterns(operator, ())
 
 
-def _replace_cycle(operator: Operator, statistics: Statistics) -> Operator:
-    if not (isinstance(operator, operators.Expand) and operator.end_is_bound):
-        return operator
-    graph_match = _graph_match(operator)
-    if graph_match is None:
-        return operator
-    expansion_cost = RELATION_COST * sum(relations_read(operator, statistics).values())
-    return graph_match if expansion_cost > _MIN_SPEEDUP * _engine_cost(operator, statistics) else operator
+def _mark_patterns(operator: Operator, first: tuple[Expression, ...]) -> Operator:
+    """`first`: the number of rows after which the operators above stop is the sum of these. Empty: they read all."""
+    parts = operators.pattern_parts(operator)
+    if any(isinstance(part, operators.Expand) for part in parts) and not find_obstacle(operator):
+        return operators.GraphMatch(operator, first)
+    match operator:
+        case operators.Page(skip=skip, limit=limit) if limit is not None:
+            first = (limit,) if skip is None else (skip, limit)
+        case operators.Aggregate() | operators.Order() | operators.Search():
+            first = ()
+    if isinstance(operator, operators.Union):
+        return replace(operator, parts=tuple(_mark_patterns(part, first) for part in operator.parts))
+    changes = {
+        name: _mark_patterns(below, first if name == "source" else ()) for name, below in traversal.inputs(operator)
+    }
+    return replace(operator, **changes) if changes else operator  # type: ignore[type-var]
 
 
-def _engine_cost(operator: Operator, statistics: Statistics) -> float:
-    """Estimate the microseconds that the engine takes. It enumerates every path along the steps that close no cycle,
-    whatever the conditions, which are tested outside the engine."""
-    parts = [part for part in traversal.walk_operators(operator) if isinstance(part, operators.Expand | operators.Scan)]
-    rows = relations = 0.0
-    for part in reversed(parts):
-        if isinstance(part, operators.Scan):
-            rows = statistics.item_count(part.kinds)
-        elif not part.end_is_bound:
-            rows *= statistics.average_degree(part.origin.type.kinds, part.step.kinds, part.direction)
-            relations += rows
-    results = rows
-    for part in parts:
-        if isinstance(part, operators.Expand) and part.end_is_bound:
-            results *= growth(part.step, part.origin, part.end, part.direction, statistics, closes=True)
-    return QUERY_COST + RELATION_COST * relations + RESULT_COST * results
+def find_obstacle(operator: Operator) -> str:
+    """Return why the graph store can't match the pattern that ends with this operator; empty if it can."""
+    start, *parts = operators.pattern_parts(operator)
+    if not isinstance(start, operators.Scan) or start.ids is not None:
+        return "the start is already bound"
+    if not isinstance(start.source, operators.Unit):
+        return "the pattern is matched for each row before it"
+    expands = [part for part in parts if isinstance(part, operators.Expand)]
+    if start.time is not None or any(expand.time is not None for expand in expands):
+        return "the pattern has a read time of its own"
+    conditions = [each for part in parts if isinstance(part, operators.Filter) for each in part.conditions]
+    conditions += [expand.step.element_condition for expand in expands if expand.step.element_condition is not None]
+    if not all(map(cannot_fail, conditions)):
+        # It must fail for the same rows as without the store, also for those that lead to no match.
+        return "a condition before this step can fail"
+    if any(expand.relation_is_bound for expand in expands):
+        return "a relation is already bound"
+    return _find_length_obstacle([expand.step for expand in expands])
 
 
-def _graph_match(operator: Operator) -> operators.GraphMatch | None:
-    """Return the pattern of `operator` as a match for the engine, or None if the engine can't run it. The pattern must
-    start with a scan of all rows, and each step must be one relation of a kind with its own table, in one direction,
-    read at the time of the whole query."""
-    steps: list[RelationStep] = []
-    distinct_pairs: list[tuple[Variable, Variable]] = []
-    kinds: list[tuple[Variable, frozenset[str]]] = []
-    conditions: list[Expression] = []
-    current: Operator = operator
-    while True:
-        match current:
-            case operators.Filter(source=source, conditions=filter_conditions):
-                conditions += filter_conditions
-                current = source
-            case operators.Expand(source=source, step=step, time=None, relation_is_bound=False) if _is_supported(step):
-                steps.insert(0, step)
-                distinct_pairs += [(step.variable, other_relation) for other_relation in current.distinct_from]
-                kinds += [(current.end, current.kinds)] if current.kinds is not None else []
-                current = source
-            case operators.Scan(source=operators.Unit(), ids=None, includes_retired=False, time=None):
-                kinds += [(current.variable, current.kinds)] if current.kinds is not None else []
-                return operators.GraphMatch(
-                    operator, tuple(steps), tuple(distinct_pairs), tuple(kinds), tuple(conditions)
-                )
-            case _:
-                return None
+def _find_length_obstacle(steps: list[ir.RelationStep]) -> str:
+    repetitions = [step.repetition for step in steps if step.repetition is not None]
+    if any(repetition.shortest for repetition in repetitions):
+        return "shortest paths are searched in memory"
+    if any(repetition.maximum is None for repetition in repetitions):
+        return "the graph store needs an upper bound for the length of a chain"
+    if sum(step_lengths(step).stop - 1 for step in steps) > MAX_RELATIONS:
+        return f"the graph store matches at most {MAX_RELATIONS} relations"
+    if not 0 < math.prod(len(step_lengths(step)) for step in steps) <= MAX_VARIANTS:
+        return f"the graph store matches 1 to {MAX_VARIANTS} combinations of lengths"
+    return ""
 
 
-def _is_supported(step: RelationStep) -> bool:
-    return step.repetition is None and step.direction != "any" and step.kinds is not None and _have_tables(step.kinds)
-
-
-def _have_tables(kinds: Sequence[str]) -> bool:
-    assert not KINDS_WITH_TABLE & LASTING
-    return bool(kinds) and {*kinds} <= KINDS_WITH_TABLE
+def step_lengths(step: ir.RelationStep) -> range:
+    """Return the numbers of relations that a step may have. A chain must have an upper bound."""
+    if step.repetition is None:
+        return range(1, 2)
+    assert step.repetition.maximum is not None
+    return range(step.repetition.minimum, step.repetition.maximum + 1)

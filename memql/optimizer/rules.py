@@ -32,11 +32,11 @@ OPTIMIZER_RULES: tuple[Rule, ...] = (
     push_down_kinds,
     use_id_lookups,
     use_property_lookups,
-    use_graph_engine,
     use_relation_scans,
     defer_projections,
     use_top_n_sorts,
     merge_projections,
+    use_graph_engine,
 )
 
 

@@ -78,18 +78,36 @@ class Expand(Operator):
 
 @dataclass(frozen=True, slots=True)
 class GraphMatch(Operator):
-    """Return the rows of the plan `otherwise` from the graph engine, if that has exactly the data that the query may
-    read. Each step is a single relation; the relations of each pair in `distinct_pairs` must differ."""
+    """Return the rows of `source` in their order, either from the graph store or by running `source` on its cache.
+    `source` is a scan with expansions and filters above it. The operators above stop after as many rows as the sum of
+    `first`; if it is empty, they read all."""
 
-    otherwise: Operator
-    steps: tuple[RelationStep, ...]
-    distinct_pairs: tuple[tuple[Variable, Variable], ...]
-    kinds: tuple[tuple[Variable, frozenset[str]], ...]
-    conditions: tuple[Expression, ...]
+    source: Operator
+    first: tuple[Expression, ...] = ()
 
     @property
-    def nodes(self) -> tuple[Variable, ...]:
-        return tuple(dict.fromkeys(node for step in self.steps for node in (step.left, step.right)))
+    def parts(self) -> list[Operator]:
+        """The operators of the pattern, from the scan on."""
+        return pattern_parts(self.source)
+
+    @property
+    def scan(self) -> Scan:
+        scan = self.parts[0]
+        assert isinstance(scan, Scan)
+        return scan
+
+    @property
+    def expands(self) -> list[Expand]:
+        return [part for part in self.parts if isinstance(part, Expand)]
+
+
+def pattern_parts(operator: Operator) -> list[Operator]:
+    """Return the expansions and filters that end with this operator, after the operator that they start from."""
+    parts = [operator]
+    while isinstance(operator, Expand | Filter):
+        operator = operator.source
+        parts.append(operator)
+    return parts[::-1]
 
 
 @dataclass(frozen=True, slots=True)

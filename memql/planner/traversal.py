@@ -12,7 +12,6 @@ from memql.planner.operators import (
     Apply,
     Argument,
     Expand,
-    GraphMatch,
     Operator,
     OptionalMatch,
     PathConstruction,
@@ -132,8 +131,6 @@ def row_variables(operator: Operator) -> frozenset[Variable]:
             return frozenset(variable for variable, _ in (*keys, *aggregates))
         case Write(source=source, steps=steps):
             return row_variables(source) | {step.subject for step in steps if step.creates_subject}
-        case GraphMatch(otherwise=fallback):
-            return row_variables(fallback)
         case Unit():
             return frozenset()
     return row_variables(operator.source)  # type: ignore[attr-defined]

@@ -31,6 +31,7 @@ from tests.harness.oracle.comparison import (
     run_on_engine,
     run_on_oracle,
 )
+from tests.harness.store_calls import graph_statements, with_limits
 from tests.harness.worlds.queries import Question, QuestionGenerator
 from tests.harness.worlds.tavern import ADMIN, Tavern
 from tests.harness.worlds.tenants import PRINCIPALS, fill, open_tenant
@@ -61,10 +62,12 @@ def use_graph_store() -> Iterator[None]:
 @given(st.integers(0, 2**32))
 @pytest.mark.slow
 def test_engine_and_oracle_return_the_same_rows(seed: int) -> None:
-    """With all optimizer rules and with none, by columns and by items. Both refuse the same queries."""
+    """With all optimizer rules and with none, by columns and by items, in the graph store and in its cache. Both refuse
+    the same queries."""
     rng = random.Random(seed)
     with tempfile.TemporaryDirectory() as folder, open_tenant(Path(folder) / "t") as tenant:
         fill(tenant, rng)
+        assert tenant.wait_for_stores(60)
         principal = rng.choice(PRINCIPALS)
 
         def check(view: ReadView) -> None:
@@ -74,9 +77,16 @@ def test_engine_and_oracle_return_the_same_rows(seed: int) -> None:
                 if isinstance(query, Refusal):
                     continue
                 expected = run_on_oracle(view, principal, query, question)
-                assert run_on_engine(view, query, question) == expected, question
-                with patch.object(execution, "MIN_COLUMN_ROWS", 0):
+                with graph_statements() as statements:
+                    assert run_on_engine(with_limits(view, pattern_store="graph"), query, question) == expected, (
+                        question
+                    )
+                if statements:
                     assert run_on_engine(view, query, question) == expected, question
+                with patch.object(execution, "MIN_COLUMN_ROWS", 0):
+                    assert run_on_engine(with_limits(view, pattern_store="cache"), query, question) == expected, (
+                        question
+                    )
                 unoptimized = compile_question(question.text, view.catalog, ())
                 assert not isinstance(unoptimized, Refusal)
                 assert run_on_engine(view, unoptimized, question) == expected, question

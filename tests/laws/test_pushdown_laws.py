@@ -13,13 +13,21 @@ from hypothesis import strategies as st
 from engine.clock import SystemClock
 from engine.environment import Environment, GraphEngine
 from engine.limits import Limits
-from engine.model.commands import Command, Relate, Remember, RetireItem, RetireRelation, ReviseItem, SetGoal
+from engine.model.commands import (
+    Command,
+    Relate,
+    Remember,
+    RetireItem,
+    RetireRelation,
+    ReviseItem,
+    ReviseRelation,
+    SetGoal,
+)
 from engine.model.record_format import Receipt
 from engine.projections.columns import adjacency
 from engine.projections.graph import cypher
-from engine.projections.graph.projection import GraphStore
+from engine.query.graph.statements import pattern_statement
 from engine.query.operators import relation_scan
-from engine.query.operators.graph_match import cypher_statement
 from engine.query.queries import QueryResult, execute
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
@@ -34,6 +42,7 @@ from memql.optimizer.rules import OPTIMIZER_RULES
 from memql.planner.operators import Expand, GraphMatch, Operator
 from memql.planner.traversal import walk_operators
 from tests.harness.other_engine import run_tests_with_ladybug
+from tests.harness.store_calls import graph_statements
 from tests.harness.worlds import tenants
 from tests.harness.worlds.commands import ADMIN, STEPS, Step
 from tests.laws.test_query_laws import (
@@ -177,7 +186,8 @@ HIGH_STATISTICS = Statistics(
         for relation in sorted((*RELATION_KINDS, "MENTIONS")) for kind in sorted(KINDS) for direction in ("out", "in")
     ),
 )  # fmt: skip
-"""Counts so high that the optimizer avoids expansion."""
+"""Counts of a large tenant."""
+IN_GRAPH = Limits(pattern_store="graph")
 
 
 def write_cycles(tenant: Tenant, rng: random.Random) -> None:
@@ -215,7 +225,7 @@ def test_graph_engine_matches_the_same_cycles_as_expansion(
     """The data has retired, changed and hidden items and relations, and relations from an item to itself. No match
     contains a relation twice. The queries also run at an earlier position, which the graph engine does not have."""
     with tempfile.TemporaryDirectory() as folder:
-        tenant = Tenant.open("t", Path(folder) / "t", Environment(SystemClock(), Limits(), engine=GRAPH))
+        tenant = Tenant.open("t", Path(folder) / "t", Environment(SystemClock(), IN_GRAPH, engine=GRAPH))
         assert isinstance(tenant, Tenant)
         try:
             write_cycles(tenant, rng)
@@ -235,7 +245,7 @@ def test_graph_engine_matches_the_same_cycles_as_expansion(
 @pytest.mark.parametrize("last_arrow", ["-[z:SIMILAR_TO]->", "<-[z:SIMILAR_TO]-"])
 def test_graph_engine_finds_cycles_of_parallel_relations(tmp_path: Path, last_arrow: str) -> None:
     """Kùzu loses some of them if it intersects neighbours."""
-    tenant = Tenant.open("t", tmp_path / "t", Environment(SystemClock(), Limits(), engine=GRAPH))
+    tenant = Tenant.open("t", tmp_path / "t", Environment(SystemClock(), IN_GRAPH, engine=GRAPH))
     assert isinstance(tenant, Tenant)
     with closing(tenant):
         receipts = [tenant.write_sync(Remember(text=f"tea {n}"), ADMIN) for n in range(3)]
@@ -256,7 +266,7 @@ def test_graph_engine_finds_cycles_of_parallel_relations(tmp_path: Path, last_ar
 
 @pytest.fixture
 def tenant_with_cycles(tmp_path: Path) -> Tenant:
-    tenant = Tenant.open("t", tmp_path / "t", Environment(SystemClock(), Limits(), engine=GRAPH))
+    tenant = Tenant.open("t", tmp_path / "t", Environment(SystemClock(), IN_GRAPH, engine=GRAPH))
     assert isinstance(tenant, Tenant)
     write_cycles(tenant, random.Random(3))
     return tenant
@@ -265,59 +275,40 @@ def tenant_with_cycles(tmp_path: Path) -> Tenant:
 TRIANGLE = (
     "MATCH (a:Memory)-[:SIMILAR_TO]->(b:Memory)-[:SIMILAR_TO]->(c:Memory), (a)-[:SIMILAR_TO]->(c) RETURN a.id, b.id"
 )
+FIRST_RELATION = "MATCH ()-[r:SIMILAR_TO]->() RETURN r.id LIMIT 1"
 
 
-def test_cycle_query_uses_the_graph_engine_only_at_its_position(
-    tenant_with_cycles: Tenant, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    """At an earlier position, expansion returns the rows."""
-    statements: list[str] = []
-    original = GraphStore.read_columns
-
-    def record_statement(graph: GraphStore, statement: str, parameters: object) -> object:
-        statements.append(statement)
-        return original(graph, statement, parameters)  # type: ignore[arg-type]
-
-    monkeypatch.setattr(GraphStore, "read_columns", record_statement)
-    try:
-        assert tenant_with_cycles.wait_for_stores(60)
-        expected = tenant_with_cycles.read_sync(lambda view: run_query(view, TRIANGLE, ()), ADMIN)
+def test_cycle_query_uses_the_graph_engine_only_with_its_data(tenant_with_cycles: Tenant) -> None:
+    """Before a relation was revised, expansion returns the rows."""
+    with closing(tenant_with_cycles) as tenant, graph_statements() as statements:
+        ((relation,),) = tenant.read_sync(lambda view: run_query(view, FIRST_RELATION, ()), ADMIN)
+        assert isinstance(tenant.write_sync(ReviseRelation(id=relation, weight=0.5), ADMIN), Receipt)
+        assert tenant.wait_for_stores(60)
+        expected = tenant.read_sync(lambda view: run_query(view, TRIANGLE, ()), ADMIN)
         assert not statements
-        assert (
-            tenant_with_cycles.read_sync(
-                lambda view: run_query(view, TRIANGLE, OPTIMIZER_RULES, HIGH_STATISTICS), ADMIN
-            )
-            == expected
-        )
-        assert len(statements) == 1
-        tenant_with_cycles.read_sync(
-            lambda view: run_query(view, TRIANGLE, OPTIMIZER_RULES, HIGH_STATISTICS),
-            ADMIN,
-            ReadOptions(as_of=tenant_with_cycles.position - 1),
-        )
-        assert len(statements) == 1
-    finally:
-        tenant_with_cycles.close()
+        for options in (ReadOptions(), ReadOptions(as_of=tenant.position - 1)):
+            assert tenant.read_sync(lambda view: run_query(view, TRIANGLE, OPTIMIZER_RULES), ADMIN, options) == expected
+            assert len(statements) == 1
 
 
 @given(st.text(min_size=1, max_size=20))
 @pytest.mark.slow
 def test_graph_statement_contains_no_user_input(words: str) -> None:
-    """Conditions on values are tested outside of the graph engine; kinds of nodes are parameters."""
-    text = f"{TRIANGLE.partition(' RETURN')[0]} WHERE a.text <> $words AND b.text <> '{{}}' RETURN a"
-    query = text.replace("{}", words.encode("unicode_escape").decode().replace("\\", "").replace("'", ""))
-    catalog = Catalog()
-    compiled = compile_query(query, catalog, OPTIMIZER_RULES, HIGH_STATISTICS)
+    """Values and kinds of nodes are parameters, whether the query has them as parameters or as literals."""
+    literal = "x" + words.encode("unicode_escape").decode().replace("\\", "").replace("'", "")
+    text = f"{TRIANGLE.partition(' RETURN')[0]} WHERE a.text <> $words AND b.text <> '{literal}' RETURN a"
+    compiled = compile_query(text, Catalog())
     assert not isinstance(compiled, Refusal), compiled
     (operator,) = (step for step in walk_operators(compiled.plan) if isinstance(step, GraphMatch))
-    statement = cypher_statement(operator, 10)
-    assert statement == (
-        "MATCH (n0:Node)-[r0:`SIMILAR_TO`]->(n1:Node), (n1:Node)-[r1:`SIMILAR_TO`]->(n2:Node), "
-        "(n0:Node)-[r2:`SIMILAR_TO`]->(e2:Node) WHERE e2.root = n2.root "
-        "AND n2.kind IN $k0 AND n1.kind IN $k1 AND n0.kind IN $k2 "
-        "RETURN r0.row, r1.row, r2.row LIMIT 10"
+    statement = pattern_statement(operator, {"words": words}, HIGH_STATISTICS, 10, with_conditions=True)
+    assert statement.text == (
+        "MATCH (n0:Node)-[r0:`SIMILAR_TO`]->(n1:Node)-[r1:`SIMILAR_TO`]->(n2:Node), (n0)-[r2:`SIMILAR_TO`]->(n3:Node)\n"
+        "WHERE n0.kind = $p0 AND n1.kind = $p0 AND n2.kind = $p0 AND n3.root = n2.root "
+        "AND n0.`text:string` <> $p1 AND n1.`text:string` <> $p2\n"
+        "RETURN n0.root AS c0, r0.row AS c1, r1.row AS c2, r2.row AS c3 LIMIT 10"
     )
-    assert cypher.statement_problem(statement, {"k0": ["Memory"]}) is None
+    assert statement.parameters == {"p0": "Memory", "p1": words, "p2": literal}
+    assert cypher.statement_problem(statement.text, statement.parameters) is None
 
 
 @pytest.mark.skipif(GRAPH == "ladybug", reason="this process already runs the tests on Ladybug")

@@ -311,16 +311,16 @@ async def test_threads_and_coroutines_can_write_concurrently(tmp_path: Path) -> 
 
 def test_graph_is_written_when_a_query_could_use_it(tmp_path: Path) -> None:
     """Until then it may lag behind, since few large writes are cheaper."""
-    tenant = Tenant.open("t", tmp_path, Environment(SystemClock(), Limits()))
+    tenant = Tenant.open("t", tmp_path, Environment(SystemClock(), Limits(graph_delay_ms=10)))
     assert isinstance(tenant, Tenant)
     try:
         assert isinstance(tenant.write_sync(Remember(text="a", category="food"), ME), Receipt)
         time.sleep(0.3)
         assert tenant.stores.graph.position == 0
-        result = run(tenant, "MATCH (m:Memory {category: 'food'}) RETURN m.text", {}, ME)
+        result = run(tenant, "MATCH (m:Memory)-[:ABOUT]->(e) RETURN count(*)", {}, ME)
         assert isinstance(result, QueryResult)
-        assert result.rows == [("a",)]
-        wait_until(lambda: tenant.stores.graph.position == tenant.position)
+        assert result.rows == [(0,)]
+        wait_until(lambda: tenant.stores.graph.written_position == tenant.position)
     finally:
         tenant.close()
 
@@ -350,7 +350,7 @@ def test_small_tenant_has_no_files_for_graph_and_vectors(tmp_path):
     with open_tenant("queried") as tenant:
         tenant.request_flush("graph")
         wait_until(lambda: tenant.stores.graph.position == tenant.stores.vectors.position == 3)
-        assert len(tenant.stores.graph.scan("Memory", {"category": "food"})) == 3
+        assert len(tenant.stores.graph.dump()[0]) == 3
         assert list(tenant.stores.vectors.spaces().values()) == [3]
     assert list_stores("queried") == {"graph.kuzu"}
 
@@ -362,7 +362,7 @@ def test_small_tenant_has_no_files_for_graph_and_vectors(tmp_path):
 
 def test_idle_graph_releases_its_memory(tmp_path: Path) -> None:
     """The next query opens it again."""
-    limits = Limits(graph_gather_ms=0, graph_idle_ms=50)
+    limits = Limits(graph_gather_ms=0, graph_idle_ms=50, small_tenant_items=0)
     tenant = Tenant.open("t", tmp_path, Environment(SystemClock(), limits))
     assert isinstance(tenant, Tenant)
     try:
@@ -370,7 +370,8 @@ def test_idle_graph_releases_its_memory(tmp_path: Path) -> None:
             assert isinstance(tenant.write_sync(Remember(text=text, category="food"), ME), Receipt)
             assert tenant.wait_for_stores(60)
             wait_until(lambda: not tenant.stores.graph._file.is_open)
-        assert len(tenant.stores.graph.scan("Memory", {"category": "food"})) == 2
+        rows = tenant.stores.graph.read_columns("MATCH (n:Node) RETURN n.dense", {}, deadline_ms=60_000)
+        assert sorted(rows.columns[0]) == [1, 2]
         assert tenant.stores.graph._file.is_open
     finally:
         tenant.close()

@@ -1,4 +1,5 @@
-"""Relations in memory: compressed sparse rows (CSR) for both directions, plus a small delta of recent relations.
+"""The cache of the graph store: relations in memory, as compressed sparse rows (CSR) for both directions, plus a small
+delta of recent relations.
 
 Expanding from many start nodes takes half a millisecond here and fifty milliseconds in Cypher.
 """
@@ -246,20 +247,28 @@ class Adjacency:
             rows = rows[isin_codes(self._arrays["kind"][rows], codes)]
         rows = rows[self.is_current(scope, rows)]
         origins, ends = self._arrays[near_end][rows], self._arrays[far_end][rows]
+        is_visible = self.has_visible_ends(scope, rows, origins, ends, is_outgoing or include_retired_sources, kinds)
+        return RelationSteps(
+            rows[is_visible], origins[is_visible], ends[is_visible], self._arrays["weight"][rows[is_visible]]
+        )
+
+    def has_visible_ends(
+        self, scope: Scope, rows: Numbers, origins: Numbers, ends: Numbers, reaches_retired: Mask | bool,
+        kinds: Sequence[str] | None,
+    ) -> Mask:  # fmt: skip
+        """Return which of these relations of `kinds` may be followed from their origins to their ends. Provenance may
+        start at a retired item, and with `reaches_retired` also lead to one."""
         is_visible: Mask
         is_origin_visible: Mask
         is_visible, is_origin_visible = (scope.visible_versions(np.concatenate([ends, origins])) > 0).reshape(2, -1)
         if kinds is None or not LASTING.isdisjoint(kinds):
             codes = [self._columns.codes[kind] for kind in LASTING if kind in self._columns.codes]
-            provenance_rows = np.flatnonzero(isin_codes(self._arrays["kind"][rows], codes))
+            is_provenance = isin_codes(self._arrays["kind"][rows], codes)
             # A path that reached a retired item by such a relation continues from it, or provenance would end there.
-            is_origin_visible[provenance_rows] |= scope.last_known_versions(origins[provenance_rows]) > 0
-            if is_outgoing or include_retired_sources:
-                is_visible[provenance_rows] |= scope.last_known_versions(ends[provenance_rows]) > 0
-        is_visible &= is_origin_visible
-        return RelationSteps(
-            rows[is_visible], origins[is_visible], ends[is_visible], self._arrays["weight"][rows[is_visible]]
-        )
+            is_origin_visible[is_provenance] |= scope.last_known_versions(origins[is_provenance]) > 0
+            is_provenance &= reaches_retired
+            is_visible[is_provenance] |= scope.last_known_versions(ends[is_provenance]) > 0
+        return is_visible & is_origin_visible
 
     def current_rows(self, scope: Scope, block: int, kinds: Sequence[str] | None) -> Numbers | slice:
         """Return the rows of a block of `BLOCK_ROWS` that are current relations of these kinds, whether or not their

@@ -42,17 +42,20 @@ class PropertyColumns:
         self._lock = threading.Lock()
 
     def get_column(
-        self, name: str, count: int, rows: int, index: ItemIndex, check: Callable[[], None]
+        self, name: str, count: int, rows: int, index: ItemIndex, check: Callable[[], None], *, is_read: bool = True
     ) -> PropertyColumn | None:
         """Return the column with all versions below the dense id `count`; None while reading the requested `rows` items
-        is cheaper. `check` is called repeatedly and may raise to abort."""
+        is cheaper. `check` is called repeatedly and may raise to abort. `is_read` is false for EXPLAIN,
+        whose rows don't count towards later requests."""
         with self._lock:
             self._discard_if_erased()
             column = self._cache.get(name)
             missing = count - (column.next_dense if column else 1)
             if column is not None and missing <= 0:
                 return column
-            self._requested_rows[name] = requested_rows = self._requested_rows.get(name, 0) + rows
+            requested_rows = self._requested_rows.get(name, 0) + rows
+            if is_read:
+                self._requested_rows[name] = requested_rows
             if name in self._too_large:
                 return None
             if column is None and requested_rows * ITEM_READ_COST * _FILE_SPEEDUP >= missing:

@@ -1,20 +1,22 @@
-"""Scan: join each row with each visible item, found by id, through the graph engine or by a full scan.
+"""Scan: join each row with each visible item, found by id, through the graph store or by a full scan.
 
-The graph engine only narrows the candidates. It holds the current versions of its own position, which may be before or
+The graph store only narrows the candidates. It holds the current versions of its own position, which may be before or
 after that of the read view. Versions that may differ between the two positions are therefore added, and every condition
-is tested again on the items themselves. The rows do not depend on what the engine returns.
+is tested again on the items themselves. The rows do not depend on what the store returns.
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 import numpy as np
 
 from engine.projections.columns.visibility import Numbers
-from engine.projections.graph.database import EngineUnavailableError, GraphError
+from engine.projections.graph.database import GraphError
 from engine.query.batch import Batch
 from engine.query.execution import QueryExecution, kind_mask
-from memql.catalog.catalog import KINDS
-from memql.ir import Expression
+from engine.query.graph.availability import may_test_values
+from engine.query.graph.statements import Statement, scan_statement
+from memql.explain.store_calls import StoreCall
 from memql.planner.operators import Scan
 from memql.types.graph_values import NODE_PROPERTIES, Datum
 
@@ -23,19 +25,10 @@ FIRST_BATCH_ROWS, MAX_BATCH_ROWS = 512, 16_384
 FULL_BATCH_ROWS = 65_536
 """Rows of each batch if all rows are needed."""
 MIN_GRAPH_SCAN_ITEMS = 400
-"""Items below which reading them all is faster than a query of the graph engine (about 3 ms)."""
+"""Items below which reading them all is faster than a query of the graph store (about 3 ms)."""
 GRAPH_QUERY_READS = 2_000
-"""Items that can be read in the time of one query of the graph engine."""
-_PUSHDOWN_TYPES = ("string", "integer", "boolean")
-"""Types whose equality is the same in the graph engine and in MemQL. Floats and times compare differently."""
-_GRAPH_PROPERTIES = {
-    kind.name: {
-        definition.name: definition.type for definition in kind.graph_properties() if definition.type in _PUSHDOWN_TYPES
-    }
-    for kind in KINDS
-}
-"""Properties that the graph engine holds for every item of a kind. A property declared later may be missing there for
-items older than its declaration."""
+"""Items that can be read in the time of one query of the graph store."""
+_GRAPH_REASON = "the property has no column in memory yet"
 
 
 def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) -> Iterator[Batch]:
@@ -46,7 +39,9 @@ def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) ->
             yield from _scan_by_id(execution, operator, batch, ids.datums(batch))
             continue
         if candidates is None:
-            candidates = _find_candidates(execution, operator)
+            candidates = _visible_items(execution, operator)
+            if operator.equals:
+                candidates = _filter_by_graph(execution, operator, candidates)
         yield from _cross_join(execution, operator, batch, candidates)
 
 
@@ -93,8 +88,8 @@ def _cross_join(execution: QueryExecution, operator: Scan, batch: Batch, dense_i
             yield repeated.with_columns({operator.variable: execution.nodes(np.tile(chunk, len(rows)), operator.time)})
 
 
-def _find_candidates(execution: QueryExecution, operator: Scan) -> Numbers:
-    """Return the dense ids that the scan yields, in order."""
+def _visible_items(execution: QueryExecution, operator: Scan) -> Numbers:
+    """Return the dense ids of the items of the scan's kinds, in order."""
     view = execution.view_at(operator.time)
     if operator.includes_retired and view.scope.history:
         dense_ids = np.flatnonzero(view.scope.accessible_mask)
@@ -108,53 +103,46 @@ def _find_candidates(execution: QueryExecution, operator: Scan) -> Numbers:
         kinds = operator.kinds
         mask = view.scope.visible_mask if kinds is None else view.scope.visible_of_kinds(*kinds)
         dense_ids = np.flatnonzero(mask)
-    if (
-        operator.equals
-        and operator.kinds
-        and len(dense_ids) > MIN_GRAPH_SCAN_ITEMS
-        and not _has_property_column(execution, operator)
-    ):
-        return _filter_by_graph(execution, operator, dense_ids)
     return dense_ids
 
 
-def _has_property_column(execution: QueryExecution, operator: Scan) -> bool:
-    """Return whether one of the properties has an in-memory column, which finds the items faster than the graph engine.
-    Repeated scans cause the column to be loaded."""
-    names = [name for name, _ in operator.equals if name not in NODE_PROPERTIES]
-    return any(execution.property_column(name, GRAPH_QUERY_READS) is not None for name in names)
+def plan_scan_calls(execution: QueryExecution, operator: Scan) -> list[StoreCall]:
+    """Return the calls that a scan by values would make now."""
+    item_count = len(_visible_items(execution, replace(operator, time=None)))
+    statement = _choose_statement(execution, operator, item_count, is_read=False)
+    if statement is None or execution.view.stores.graph.unavailability:
+        return [StoreCall("columns")]
+    return [StoreCall("columns"), StoreCall("graph", _GRAPH_REASON, statement.text)]
+
+
+def _choose_statement(execution: QueryExecution, operator: Scan, item_count: int, *, is_read: bool) -> Statement | None:
+    """Return the statement that narrows so many items; None if the graph store is of no use. A column in memory finds
+    them faster, and repeated scans cause it to be loaded."""
+    view = execution.view
+    if not operator.kinds or item_count <= MIN_GRAPH_SCAN_ITEMS or view.limits.pattern_store == "cache":
+        return None
+    for name in (name for name, _ in operator.equals if name not in NODE_PROPERTIES):
+        count, check = view.scope.count, execution.graph.check
+        if view.properties.get_column(name, count, GRAPH_QUERY_READS, view.index, check, is_read=is_read) is not None:
+            return None
+    statement = scan_statement(operator, execution.parameters)
+    return statement if statement.conditions and may_test_values(view) else None
 
 
 def _filter_by_graph(execution: QueryExecution, operator: Scan, dense_ids: Numbers) -> Numbers:
-    """Return the items that may have the required values, according to the graph engine."""
-    view, columns = execution.view, execution.view.scope.columns
-    position_before = view.stores.graph.position
-    matches = []
-    for kind in sorted(operator.kinds or ()):
-        equals = {
-            name: value
-            for name, expression in operator.equals
-            if (value := _pushdown_value(execution, kind, name, expression)) is not None
-        }
-        if not equals:
-            return dense_ids
-        try:
-            matches.append(view.stores.graph.scan(kind, equals))
-        except (GraphError, EngineUnavailableError):
-            return dense_ids
-    position_after = view.stores.graph.position
-    undecided = dense_ids[
-        (columns.column("born")[dense_ids] > position_before) | (columns.column("died")[dense_ids] <= position_after)
-    ]
-    return np.intersect1d(dense_ids, np.concatenate([*matches, undecided]))
-
-
-def _pushdown_value(execution: QueryExecution, kind: str, name: str, expression: Expression) -> str | int | bool | None:
-    """Return the value to compare with in the graph engine, or None if the engine cannot decide the comparison."""
-    type_name = _GRAPH_PROPERTIES.get(kind, {}).get(name)
-    value = execution.constant(expression)
-    python_types = {"string": str, "integer": int, "boolean": bool}
-    if type_name is None or type(value) is not python_types[type_name]:
-        return None
-    assert isinstance(value, str | int)
-    return value
+    """Return the items that may have the required values: all of them, unless the graph store narrows them."""
+    graph, columns = execution.view.stores.graph, execution.view.scope.columns
+    execution.record_call(operator, StoreCall("columns"))
+    statement = _choose_statement(execution, operator, len(dense_ids), is_read=True)
+    execution.wants_graph |= statement is not None
+    if statement is None or graph.unavailability:
+        return dense_ids
+    execution.record_call(operator, StoreCall("graph", _GRAPH_REASON, statement.text))
+    deadline_ms = execution.view.limits.graph_match_ms
+    try:
+        (matches,), position = graph.read_columns(statement.text, statement.parameters, deadline_ms=deadline_ms)
+    except GraphError as error:
+        execution.record_call(operator, StoreCall("columns", f"fallback: {error}"))
+        return dense_ids
+    is_undecided = (columns.column("born")[dense_ids] > position) | (columns.column("died")[dense_ids] <= position)
+    return np.intersect1d(dense_ids, np.concatenate([matches, dense_ids[is_undecided]]))

@@ -11,6 +11,7 @@ from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.batch import Batch, Column, Floats, Values, concat_batches, dense_ids_of
 from engine.query.execution import QueryExecution, limit_refusal
 from engine.query.operators.search_operands import SignalOperands, resolve_fusion
+from engine.query.search_calls import plan_search_calls
 from engine.refusals import RefusedError, unwrap
 from engine.search.ranking import MAX_CANDIDATES, Ranking, ScorePart
 from engine.search.search import SearchSession, SearchSignal
@@ -166,6 +167,8 @@ class _SearchRun:
             return cached
         execution = self.execution
         execution.graph.check()
+        for call in plan_search_calls(execution, self.operator):
+            execution.record_call(self.operator, call)
         ranking = unwrap(
             self._searches.search(signals, mask, max_candidates=max(self.limit, MAX_CANDIDATES), fusion=self._fusion)
         )

@@ -6,7 +6,7 @@ the same key, a statement writes nothing. It reads again at its original positio
 
 import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 import numpy as np
@@ -30,6 +30,7 @@ from engine.write.decide.dependents import FOLLOWED_SOURCE
 from memql.compiler import CompiledQuery
 from memql.errors import Problem, Reason, Refusal
 from memql.explain.plan_tree import explain_query, plan_tree
+from memql.explain.store_calls import StoreCall
 from memql.ir import Variable
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
@@ -60,17 +61,20 @@ class WriteStatement:
     request: Curate
     costs: dict[int, tuple[int, float]]
     """Rows and seconds of each operator, by its identity; filled for PROFILE."""
+    store_calls: dict[int, list[StoreCall]] = field(default_factory=dict)
+    """The calls of stores that each operator made; filled for EXPLAIN too, which also reads the rows."""
 
     @property
     def write_operator(self) -> operators.Write:
         return next(part for part in traversal.walk_operators(self.compiled.plan) if isinstance(part, operators.Write))
 
     def create_execution(self, view: ReadView, now: int) -> QueryExecution:
-        is_profiled = self.compiled.statement.prefix == "profile"
+        is_profiled = self.compiled.statement.prefix in ("explain", "profile")
         return QueryExecution(
             view, LazyGraph(view, min(now, FOREVER - 1), self.clock.entropy), self.parameters,
             self.clock.monotonic if is_profiled else None,
             required_variables=self.compiled.required_columns, analysis_cache=self.compiled.runtime_cache,
+            statistics=self.compiled.statistics,
         )  # fmt: skip
 
 
@@ -109,6 +113,7 @@ def draft_statement(statement: WriteStatement, view: ReadView) -> Draft | Refusa
     execution = statement.create_execution(view, view.scope.valid_at or 0)
     draft = run_or_refuse(lambda: build_draft(execution, statement.write_operator))
     statement.costs.update({key: (cost.rows, cost.seconds) for key, cost in execution.costs.items()})
+    statement.store_calls.update(execution.store_calls)
     return draft
 
 
@@ -146,10 +151,10 @@ def preview_statement(statement: WriteStatement, view: ReadView) -> QueryResult 
             return locate_at_verb(decision, draft)
         events = decision.events
     first, counts = preview_changes(view, events), count_actions(events)
-    text = f"{explain_query(compiled)}\n\n{format_preview(counts, first)}"
+    text = f"{explain_query(compiled, calls=statement.store_calls)}\n\n{format_preview(counts, first)}"
     return replace(
         _empty_result(statement, view, draft.position, (*draft.notices, *_describe_effects(view, draft, events)), text),
-        plan=plan_tree(compiled.plan),
+        plan=plan_tree(compiled.plan, calls=statement.store_calls),
         changes=first,
         change_count=sum(counts),
     )
@@ -236,10 +241,15 @@ def build_result(
         for key, cost in execution.costs.items():
             if key in original_operators:
                 statement.costs[original_operators[key]] = cost.rows, write_seconds + cost.seconds
+            else:  # An operator of a nested plan, which was not copied.
+                statement.costs[key] = cost.rows, cost.seconds
+        for key, calls in execution.store_calls.items():
+            statement.store_calls[original_operators.get(key, key)] = calls
     if isinstance(rows, Refusal):
         return rows
     if compiled.statement.prefix == "profile":
-        text, tree = explain_query(compiled, "", statement.costs), plan_tree(compiled.plan, statement.costs)
+        text = explain_query(compiled, "", statement.costs, statement.store_calls)
+        tree = plan_tree(compiled.plan, statement.costs, calls=statement.store_calls)
         result = replace(result, plan_text=text, plan=tree)
     return replace(result, rows=rows)
 

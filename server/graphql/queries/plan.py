@@ -20,6 +20,13 @@ class SearchFilterPhase(Enum):
     POST = member("post", "After the search: the step filters its hits.")
 
 
+@strawberry.type(description="One use of a store by a step of a query plan.")
+class MemqlStoreCall:
+    store: str = field("The store: index, columns, adjacency, graph, vectors or texts.")
+    reason: str = field("Why this store is used; empty if there was no choice.")
+    query: str = field("The subquery as the store gets it, with placeholders for values; empty if it gets none.")
+
+
 @strawberry.type(description="One step of a query plan.")
 class MemqlPlanNode:
     number: int = field("Index of the step in the list, starting at 0.")
@@ -40,6 +47,10 @@ class MemqlPlanNode:
     store_query: str = field(
         "The query that is sent to the store, in the store's own language; empty if there is none."
     )
+    store_calls: list[MemqlStoreCall] = field(
+        "The stores that the step would use now, or with PROFILE those that it used, in order. A store that could not "
+        "answer is followed by the one that did."
+    )
     rows: int | None = field("Number of rows that the step returned; null without PROFILE.")
     ms: float | None = field("Time spent in the step itself, in milliseconds; null without PROFILE.")
     total_ms: float | None = field("Time spent in the step and all steps below it; null without PROFILE.")
@@ -51,12 +62,14 @@ def plan_nodes(root: PlanNode | None) -> list[MemqlPlanNode]:
 
 def _flatten(node: PlanNode, parent: int | None, number: int, depth: int) -> Iterator[MemqlPlanNode]:
     """Yield the node and all nodes below it, numbered from `number`."""
+    store_calls = [MemqlStoreCall(store=each.store, reason=each.reason, query=each.query) for each in node.store_calls]
     yield MemqlPlanNode(
         number=number, parent=parent, depth=depth, role=node.role, operator=node.operator, detail=node.detail,
         engine=node.engine, filtering=SearchFilterPhase(node.filtering) if node.filtering else None,
         search_variables=list(node.search_variables),
         time=node.time, visibility=node.visibility, estimated_rows=node.estimated_rows,
         reason=node.reason, store_query=node.store_query, rows=node.rows, ms=node.ms, total_ms=node.total_ms,
+        store_calls=store_calls,
     )  # fmt: skip
     next_number = number + 1
     for child in node.children:

@@ -1,6 +1,7 @@
 """Small random tenants in which every type of value occurs: missing, empty, negative and very large values, strings in
 any script, times, lists and maps. The items have labels, versions, owners and validity periods."""
 
+import os
 import random
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -29,6 +30,7 @@ from engine.model.record_format import Receipt
 from engine.tenant.tenant import Tenant
 from tests.harness.worlds.commands import ADMIN, DOMAINS, PEOPLE
 
+ENGINE: GraphEngine = "ladybug" if os.environ.get("MEMQL_TEST_GRAPH") == "ladybug" else "kuzu"
 KINDS = ("Thing", "Other", "Memory")
 RELATIONS = ("LINKS", "ABOUT", "DERIVED_FROM")
 LABELS = ("Red", "Blue")
@@ -54,7 +56,7 @@ VALUES: dict[str, tuple[Any, ...]] = {
 
 
 @contextmanager
-def open_tenant(directory: Path, engine: GraphEngine = "kuzu") -> Iterator[Tenant]:
+def open_tenant(directory: Path, engine: GraphEngine = ENGINE) -> Iterator[Tenant]:
     # Laws run many queries in one read view. On a busy machine its deadline would refuse some of them.
     tenant = Tenant.open(
         "t", directory, Environment(SystemClock(), Limits(read_ms=600_000, small_tenant_items=0), engine=engine)

@@ -4,6 +4,7 @@ cost."""
 from memql.catalog.catalog import Catalog
 from memql.compiler import CompiledQuery, compile_query
 from memql.explain.plan_tree import VISIBILITY, PlanNode, explain_query, plan_tree, walk_nodes
+from memql.explain.store_calls import StoreCall
 from memql.optimizer.cardinality import Estimate
 from memql.planner.traversal import walk_operators as operators
 
@@ -25,7 +26,6 @@ def test_node_has_the_store_that_it_reads() -> None:
     nodes = nodes_by_operator("MATCH (m:Memory {id: $id})-[:MENTIONS]->(e) WHERE e.name = 'Ada' RETURN e.name AS name")
     assert (nodes["Lookup"].engine, nodes["Expand"].engine, nodes["Filter"].engine) == ("index", "adjacency", "")
     assert (nodes["Lookup"].visibility, nodes["Filter"].visibility) == (VISIBILITY, "")
-    assert nodes_by_operator("SEARCH m:Memory SIMILAR TO $q, MATCHES $q RETURN m")["Search"].engine == "vectors, texts"
     assert nodes_by_operator("MATCH (e:Entity) RETURN e")["Scan"].engine == "columns"
 
 
@@ -55,14 +55,19 @@ def test_node_has_its_estimate_reason_and_store_query() -> None:
     """They are passed by operator, and the text of the plan includes them."""
     compiled_query = compile_text("MATCH (m:Memory) RETURN m.text")
     scan = next(operator for operator in operators(compiled_query.plan) if type(operator).__name__ == "Scan")
-    estimates = {id(scan): Estimate(1200, "fewest rows of its kind", "MATCH (m) RETURN m.dense")}
+    estimates = {id(scan): Estimate(1200, "fewest rows of its kind")}
+    calls = {id(scan): [StoreCall("graph", "no column yet", "MATCH (m) RETURN m.dense")]}
     (node,) = (
-        node for _, node in walk_nodes(plan_tree(compiled_query.plan, None, estimates)) if node.operator == "Scan"
+        node
+        for _, node in walk_nodes(plan_tree(compiled_query.plan, None, estimates, calls))
+        if node.operator == "Scan"
     )
     assert (node.estimated_rows, node.reason) == (1200, "fewest rows of its kind")
-    text = explain_query(compiled_query, "", None, estimates)
-    assert "about 1,200 rows  [columns]  fewest rows of its kind" in text
-    assert "| MATCH (m) RETURN m.dense" in text
+    assert (node.engine, node.store_query) == ("columns, graph", "MATCH (m) RETURN m.dense")
+    compiled_query.__dict__["estimates"] = estimates
+    lines = [line.strip() for line in explain_query(compiled_query, "", None, calls).splitlines()]
+    assert lines[-3].endswith("about 1,200 rows  [columns, graph]  fewest rows of its kind")
+    assert lines[-2:] == ["| graph: no column yet", "| MATCH (m) RETURN m.dense"]
 
 
 def test_time_of_a_step_excludes_its_inputs() -> None:
