@@ -2,9 +2,10 @@
 
     python -m bench.scale [--memories 100000 1000000] [--data DIRECTORY]
 
-Each user has 200 private memories. At each size the tenant is opened by a new process, which measures the restart, its
-memory, searches, a write and queries. With `--data`, a copy of each size is kept for later runs; a million memories
-take half an hour and 9 GB.
+Each user has 200 private memories. To save time, their records are appended to the journal directly, and the stores are
+built from it. At each size the tenant is then opened by a new process, which measures the restart, its memory,
+searches, queries and writes. With `--data`, a copy of each size is kept for later runs; a million memories take twenty
+minutes and 9 GB.
 """
 
 import argparse
@@ -20,10 +21,13 @@ from pathlib import Path
 import numpy as np
 from numpy.typing import NDArray
 
-from bench.harness.measure import median_cpu_ms, open_tenant, print_line, random_text, temporary_directory
+from bench.harness.measure import CLOCK, median_cpu_ms, open_tenant, print_line, random_text, temporary_directory
+from engine.journal.recovery import open_journal
 from engine.limits import Limits
 from engine.model.commands import Command, Embedding, Link, Principal, Remember
-from engine.model.record_format import Receipt
+from engine.model.events import ItemRecorded, RelationRecorded, Vector
+from engine.model.ids import ULID_ENTROPY_BYTES, generate_id
+from engine.model.record_format import Receipt, Record, StoredRecord, encode_record
 from engine.query.queries import QueryResult, run
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
@@ -33,10 +37,7 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 
 MODEL, WIDTH = "bench", 384
-USERS_PER_BATCH, MEMORIES_PER_ROUND = 40, 25
-LINKS_BY_ROUND = (0, 11, 11, 11, 11, 12, 12, 12)
-"""A user's memories are written in rounds, and link to those of earlier rounds: ten times on average."""
-USER_MEMORIES = MEMORIES_PER_ROUND * len(LINKS_BY_ROUND)
+USER_MEMORIES, LINKS = 200, 10
 ADMIN = Principal("usr_admin", admin=True)
 LIMITS = Limits(wait_ms=3_600_000, read_ms=600_000, query_steps=10**9, expand_relations=10**9)
 CENTRES = np.random.default_rng(3).normal(size=(500, WIDTH)).astype(np.float32)
@@ -54,31 +55,52 @@ def random_vector(rng: np.random.Generator) -> NDArray[np.float32]:
     return vector / np.linalg.norm(vector)
 
 
-def create_memory(rng: np.random.Generator, owner: str, targets: list[str], link_count: int) -> Command:
-    numbers, weights = rng.permutation(len(targets))[:link_count].tolist(), rng.random(link_count).tolist()
-    links = tuple(Link(kind="SIMILAR_TO", target=targets[n], weight=w) for n, w in zip(numbers, weights, strict=True))
-    return Remember(
-        text=random_text(rng, int(rng.integers(6, 30))), importance=rng.random(), owner=owner, links=links,
-        embedding=Embedding(model=MODEL, vector=random_vector(rng).tobytes()),
+def create_memory(rng: np.random.Generator, targets: list[str]) -> Command:
+    links = (Link(kind="SIMILAR_TO", target=targets[n], weight=0.5) for n in rng.permutation(len(targets))[:LINKS])
+    embedding = Embedding(model=MODEL, vector=random_vector(rng).tobytes())
+    return Remember(text=random_text(rng), importance=rng.random(), links=tuple(links), embedding=embedding)
+
+
+def create_record(rng: np.random.Generator, dense: int, first_row: int, now: int) -> Record:
+    """Return the record of a memory with links to earlier ones of its user; the first ones of a user have fewer."""
+    user_number, earlier_count = divmod(dense - 1, USER_MEMORIES)
+    properties = {"text": random_text(rng, int(rng.integers(6, 30))), "importance": rng.random()}
+    memory = ItemRecorded(
+        generate_id("mem", now, rng.bytes(ULID_ENTROPY_BYTES)), dense, dense, 1, 0, "Memory", f"usr_{user_number}",
+        "user", now, properties=properties, vector=Vector(MODEL, random_vector(rng).tobytes()),
     )  # fmt: skip
+    targets = (dense - 1 - rng.permutation(earlier_count)[: LINKS + dense % 2]).tolist()
+    relations = [
+        RelationRecorded(f"rel_{row:026}", row, row, 1, 0, "SIMILAR_TO", dense, target, weight, now)
+        for row, target, weight in zip(itertools.count(first_row), targets, rng.random(len(targets)).tolist())
+    ]
+    return Record(dense, now, memory.owner, "Remember", (memory, *relations), (memory.id,))
 
 
-def grow_tenant(path: Path, old_count: int, count: int) -> None:
-    """Add users until the tenant has `count` memories, and print what that costs."""
-    tenant, rng = open_tenant(path, LIMITS), np.random.default_rng(old_count)
-    start, users = time.process_time(), range(old_count // USER_MEMORIES, count // USER_MEMORIES)
-    for first in range(0, len(users), USERS_PER_BATCH):
-        ids: dict[str, list[str]] = {f"usr_{number}": [] for number in users[first : first + USERS_PER_BATCH]}
-        owners = [owner for owner in ids for _ in range(MEMORIES_PER_ROUND)]
-        for link_count in LINKS_BY_ROUND:
-            commands = [(create_memory(rng, owner, ids[owner], link_count), None) for owner in owners]
-            for owner, receipt in zip(owners, tenant.write_batch(commands, ADMIN), strict=True):
-                assert isinstance(receipt, Receipt), receipt
-                ids[owner].append(receipt.ids[0])
+def grow_tenant(path: Path, count: int) -> None:
+    """Add users until the tenant has `count` memories, and print what the stores need for them."""
+    opened = open_journal(path, CLOCK)
+    assert isinstance(opened, tuple), opened
+    (journal, index), rng = opened, np.random.default_rng(count)
+    old_count, (next_row,) = journal.position, journal.db.execute("SELECT count(*) + 1 FROM relations").fetchone()
+    while journal.position < count:
+        batch: list[StoredRecord] = []
+        now = max(CLOCK.now(), journal.last_recorded_at + 1)
+        journal.begin()
+        for offset, dense in enumerate(range(journal.position + 1, min(journal.position + 2_000, count) + 1)):
+            record = create_record(rng, dense, next_row, now + offset)
+            batch.append(encode_record(record, batch[-1].hash if batch else journal.last_hash, CLOCK.entropy))
+            index.apply(record, batch[-1])
+            next_row += len(record.events) - 1
+        journal.append(batch)
+    journal.close()
+    tenant, start = open_tenant(path, LIMITS), time.process_time()
     assert tenant.wait_for_stores(3_600)
     tenant.close()
     milliseconds = 1e3 * (time.process_time() - start) / (count - old_count)
-    print_line(f"from {old_count:,} to {count:,} memories: {milliseconds:.2f} ms of CPU for each, with its relations")
+    print_line(
+        f"{count:,} memories, {next_row - 1:,} relations: the stores took {milliseconds:.2f} ms for each new memory"
+    )
 
 
 def search_once(tenant: Tenant, principal: Principal, rng: np.random.Generator) -> None:
@@ -116,9 +138,13 @@ def measure_tenant(path: Path, count: int) -> dict[str, float]:
         costs[f"{name}, ms"] = median_cpu_ms(lambda: query_rows(tenant, query, ADMIN), 5)  # noqa: B023
     writer = next(users)
     targets = query_rows(tenant, "MATCH (m:Memory) RETURN m.id", writer)
-    costs["write of a user, ms"] = median_cpu_ms(
-        lambda: tenant.write_sync(create_memory(rng, writer.id, targets, 10), writer), 200
-    )
+    costs["write of a user, ms"] = median_cpu_ms(lambda: tenant.write_sync(create_memory(rng, targets), writer), 200)
+    start = time.process_time()
+    for _ in range(10):
+        receipts = tenant.write_batch([(create_memory(rng, targets), None) for _ in range(200)], writer)
+        assert all(isinstance(receipt, Receipt) for receipt in receipts)
+    assert tenant.wait_for_stores(3_600)
+    costs["load of 2,000 more, with the stores, s"] = time.process_time() - start
     costs["peak memory, MB"] = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1e3
     tenant.close()
     return costs
@@ -139,11 +165,14 @@ def main() -> None:
                 shutil.rmtree(growing, ignore_errors=True)
                 if old_count:
                     shutil.copytree(directory / str(old_count), growing)
-                grow_tenant(growing, old_count, count)
+                growing.mkdir(parents=True, exist_ok=True)
+                grow_tenant(growing, count)
                 growing.rename(path)
         for count in sizes:
+            copy = shutil.copytree(directory / str(count), temporary_path / "copy")
             with ProcessPoolExecutor(1, multiprocessing.get_context("spawn")) as process:
-                costs.append(process.submit(measure_tenant, directory / str(count), count).result())
+                costs.append(process.submit(measure_tenant, copy, count).result())
+            shutil.rmtree(copy)
     print_line(f"{'memories':<42}" + "".join(f"{count:>12,}" for count in sizes) + "       ratio")
     for name, first in costs[0].items():
         print_line(

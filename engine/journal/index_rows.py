@@ -6,6 +6,7 @@ SQLite does not detect a flipped byte. Each row therefore has a checksum of its 
 import struct
 import zlib
 from collections.abc import Callable, Sequence
+from functools import cache
 from itertools import chain
 from operator import mul
 from typing import Any, TypeAlias
@@ -72,19 +73,18 @@ def float_bits(weight: float) -> int:
     return int(struct.unpack("<q", struct.pack("<d", weight))[0])
 
 
+@cache
+def _row_type(columns: tuple[str, ...]) -> np.dtype[np.void]:
+    return np.dtype([(name, np.float64 if name == "weight" else np.int64) for name in (*columns, "sum")])
+
+
 def verified_numbers(rows: Sequence[Row], columns: Sequence[str]) -> NDArray[np.int64] | None:
     """Return the numbers of rows that begin with these columns and their checksum. A weight is returned as the bits of
     its float. Return None if a row does not match its checksum."""
     count = len(columns)
     try:
-        if "weight" in columns:
-            weights = np.array([row[WEIGHT_COLUMN] for row in rows], np.float64)
-            numbers = np.array(
-                [(*row[:WEIGHT_COLUMN], 0, *row[WEIGHT_COLUMN + 1 : count + 1]) for row in rows], np.int64
-            )
-            numbers[:, WEIGHT_COLUMN] = weights.view(np.int64)
-        else:
-            numbers = np.array([row[: count + 1] for row in rows], np.int64)
+        records = np.array([row[: count + 1] for row in rows], _row_type(tuple(columns)))
+        numbers = records.view(np.int64).reshape(-1, count + 1)
     except (TypeError, ValueError, OverflowError):  # A value has another type than the one it was written with.
         return None
     is_valid = np.array_equal(numbers[:, :-1] @ _SIGNED_FACTORS[:count], numbers[:, -1])

@@ -43,7 +43,7 @@ _COLUMN_TYPES: Mapping[str, type[np.generic]] = {
     "recorded_at": np.int64,
 }
 _ALWAYS = np.iinfo(np.int64).min
-_ROWS_PER_FETCH = 50_000
+_ROWS_PER_FETCH = 2_000
 _MAX_COMPARED_CODES = 6
 _ORGANIZATION = DOMAINS.index("organization")
 _SHARED = -1
@@ -57,14 +57,15 @@ def load_numbers(db: sqlite3.Connection, table: str, names: Sequence[str]) -> ND
 
     A weight is returned as the bits of its float.
     """
-    chunks = [np.empty((0, len(names)), np.int64)]
+    (count,) = db.execute(f"SELECT count(*) FROM {table}").fetchone()
+    numbers, start = np.empty((count, len(names)), np.int64), 0
     cursor = db.execute(f"SELECT {', '.join(names)}, sum FROM {table} ORDER BY {names[0]}")
     while rows := cursor.fetchmany(_ROWS_PER_FETCH):
-        if (chunk := verified_numbers(rows, names)) is None:
+        if (chunk := verified_numbers(rows, names)) is None or start + len(rows) > count:
             raise JournalError(f"rows of {table} do not match their checksums")
-        chunks.append(chunk)
-    numbers = np.concatenate(chunks)
-    if len(numbers) and not np.array_equal(numbers[:, 0], np.arange(1, len(numbers) + 1)):
+        numbers[start : start + len(rows)] = chunk
+        start += len(rows)
+    if not np.array_equal(numbers[:start, 0], np.arange(1, count + 1)):
         raise JournalError(f"rows of {table} are missing")
     return numbers
 
