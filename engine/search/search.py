@@ -18,9 +18,11 @@ from engine.search.question_parser import Question, find_names, parse_question
 from engine.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
 from engine.search.scoring import SearchScorer
 from engine.search.signals import SearchSignal, question_of, question_signals, sort_signals
+from engine.search.store_calls import NEAR_CALL, PROPERTY_WORDS_CALL, describe_vector_search, describe_word_search
 from engine.text.analyzer import compose
 from engine.text.time_expressions import DAY, has_time_phrase
 from memql.errors import Problem, Reason, Refusal
+from memql.explain.store_calls import StoreCall
 
 __all__ = ["SearchSession", "SearchSignal", "question_signals", "search"]
 
@@ -87,6 +89,21 @@ class SearchSession:
             if refusal := scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None):
                 return refusal
         return scorer.rank_candidates(fusion, min_relevance)
+
+    def describe(self, signals: Sequence[SearchSignal], keep: Mask, fusion: Fusion = ZSUM) -> list[StoreCall]:
+        """Return what `search` asks of the stores. A signal's query is None if it isn't known yet."""
+        view, question_text = self._view, question_of(signals, fusion)
+        calls: list[StoreCall] = []
+        for signal in sort_signals(signals):
+            if signal.method == "words":
+                text = signal.query if question_text is None else self._parse_question(question_text).text
+                calls.append(describe_word_search(view.word_query(text) if isinstance(text, str) else None, keep))
+                calls += [PROPERTY_WORDS_CALL] if signal.properties is not None else []
+            elif signal.method == "graph":
+                calls.append(NEAR_CALL)
+            elif view.embedder or not isinstance(signal.query, str):
+                calls += describe_vector_search(view, self.query_vectors.model, self.query_vectors.width, keep)
+        return list(dict.fromkeys(calls))
 
     def valid_items(self, text: str, kinds: Sequence[str]) -> Mask:
         """Return the items of these kinds that are valid now, or were at a time that the question names: "where did Ada

@@ -14,7 +14,7 @@ import math
 from collections.abc import Set
 from functools import cached_property
 from itertools import pairwise
-from typing import NamedTuple
+from typing import Literal, NamedTuple
 
 import numpy as np
 import orjson
@@ -80,7 +80,9 @@ class WordQuery:
         self._occurrences = tokenize_query(text)
         self._words = sorted((self._count_documents(word), word) for word in self._occurrences)
         """Each word after the number of the caller's documents that have it."""
-        self._unit = 1.0
+        matching_words = [pair for pair in self._words if pair[0]][:MAX_QUERY_WORDS]
+        self._weights = {word: self._weigh_word(word, frequency) for frequency, word in matching_words}
+        self._unit = sum(self._weights.values()) * _SATURATION[-1] / _UNITS
         self._terms = self._weigh_terms()
 
     # Statistics
@@ -99,12 +101,9 @@ class WordQuery:
         return count
 
     def _weigh_terms(self) -> list[_Term]:
-        """Return the terms that the index has for the rarest words, and choose the unit of their weights."""
-        words = [pair for pair in self._words if pair[0]][:MAX_QUERY_WORDS]
-        weights = {word: self._weigh_word(word, frequency) for frequency, word in words}
-        self._unit = sum(weights.values()) * _SATURATION[-1] / _UNITS
+        """Return the terms that the index has for the words."""
         terms = []
-        for word, weight in weights.items():
+        for word, weight in self._weights.items():
             for occurrence, share in zip(COUNTED_OCCURRENCES, _OCCURRENCE_WEIGHTS, strict=True):
                 term = occurrence_term(word, occurrence)
                 if not (index_frequency := self._searcher.doc_freq("words", term)):
@@ -164,15 +163,14 @@ class WordQuery:
         that the caller sees. Return fewer if fewer match. The mask must have no version that the caller can't see."""
         if not self._terms or limit < 1:
             return _NO_HITS
+        restriction = self._choose_restriction(mask)
+        if restriction == "dense" and mask is not None:
+            return _select_best(self._search_versions(np.flatnonzero(mask)), None, limit)
         if self._is_small:
             return _select_best(self._all_hits, mask, limit)
+        query = _intersect(self._audience_filter if restriction else None, self._query)
+        searched_count = self._size.documents if restriction else self._searcher.num_docs
         qualifying_count = self._size.documents if mask is None else int(np.count_nonzero(mask))
-        if mask is not None and qualifying_count <= MAX_LISTED_DOCUMENTS:
-            return _select_best(self._search_versions(np.flatnonzero(mask)), None, limit)
-        # Without a filter, Tantivy skips the documents that can't be among the best.
-        is_filtered = mask is None or 2 * self._size.documents < self._searcher.num_docs
-        query = _intersect(self._audience_filter if is_filtered else None, self._query)
-        searched_count = self._size.documents if is_filtered else self._searcher.num_docs
         # A little more than their share: repeating the search costs more than reading some documents in vain.
         fetch_limit = limit * searched_count * 5 // (4 * qualifying_count) + 16
         max_ratio = max(1.0, self._mean_length / self._index_statistics[1]) * (1 + 1 / _UNITS)
@@ -183,6 +181,23 @@ class WordQuery:
             if len(hits) < fetch_limit or (len(dense) == limit and scores[-1] > hits[-1][0] * self._unit * max_ratio):
                 return dense, scores
             fetch_limit *= 4
+
+    def _choose_restriction(self, mask: Mask | None) -> Literal["dense", "audience"] | None:
+        """Return the field by which Tantivy restricts a search. Without one, it can skip all documents that can't be
+        among the best."""
+        if mask is not None and not self._is_small:
+            if np.count_nonzero(mask) <= MAX_LISTED_DOCUMENTS:
+                return "dense"
+            if 2 * self._size.documents >= self._searcher.num_docs:
+                return None
+        return None if self._audiences is None else "audience"
+
+    def describe(self, mask: Mask | None) -> str:
+        """Return the query of `search` in Tantivy's syntax; empty if it needs none. It shows no hidden word:
+        each word stands for its terms, and has its weight before Tantivy's own is divided out."""
+        words = " ".join(f"words:{word}^{weight:.2f}" for word, weight in self._weights.items())
+        restriction = self._choose_restriction(mask)
+        return f"+{restriction}:IN ${restriction}_ids +({words})" if words and restriction else words
 
     def scores(self, dense_ids: DenseIds) -> Scores:
         """Return how well each of these versions matches, in their order; 0 for no match."""

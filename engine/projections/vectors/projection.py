@@ -39,6 +39,7 @@ from engine.projections.vectors.nearest import (
     merge_hits,
     rank_newest_first,
 )
+from engine.projections.vectors.snapshot import SearchPlan
 from engine.projections.vectors.space import APPEND_ROWS, Space
 from engine.projections.vectors.table import FORMAT, REWRITTEN_FILE, Table, translate_errors
 from memql.errors import Refusal, invalid
@@ -315,6 +316,10 @@ class VectorIndex:
         for space in spaces if limit > 0 else ():
             hits = merge_hits(hits, space.search(direction, mask, limit), limit)
         return hits
+
+    def plan_search(self, model: str, width: int, mask: Mask | None) -> list[SearchPlan]:
+        """Return how `search` would search each space."""
+        return [space.plan_search(mask) for space in self._combined_spaces(model, width)]
 
     def find_similar(
         self, model: str, queries: UnitVectors, *, mask: Mask | None, min_cosine: float, limit: int

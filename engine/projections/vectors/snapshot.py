@@ -64,6 +64,8 @@ class SearchPlan(NamedTuple):
     table_count: int
     table_offsets: Offsets
     memory_offsets: Offsets
+    is_on_disk: bool
+    """Whether the rows of the table are not in memory too."""
 
     def count_candidates(self, limit: int) -> int:
         """Return how many rows Lance's search is asked for first: it doesn't know which of them qualify."""
@@ -81,10 +83,10 @@ def plan_search(snapshot: SpaceSnapshot, mask: Mask | None, min_indexed_rows: fl
     if snapshot.table and uses_index:
         table_count = snapshot.table.indexed_count
     table_offsets, memory_offsets = np.split(offsets, [np.searchsorted(offsets, table_count)])
-    if not len(table_offsets):
-        return SearchPlan(None, table_count, table_offsets, memory_offsets)
-    is_searched = uses_index or len(table_offsets) > MAX_FETCHED_ROWS
-    return SearchPlan("search" if is_searched else "read", table_count, table_offsets, memory_offsets)
+    method: Literal["search", "read"] = "search" if uses_index or len(table_offsets) > MAX_FETCHED_ROWS else "read"
+    return SearchPlan(
+        method if len(table_offsets) else None, table_count, table_offsets, memory_offsets, bool(snapshot.disk_count)
+    )
 
 
 def search_snapshot(snapshot: SpaceSnapshot, query: Query, plan: SearchPlan, limit: int) -> Hits:

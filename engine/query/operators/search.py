@@ -11,7 +11,6 @@ from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.batch import Batch, Column, Floats, Values, concat_batches, dense_ids_of
 from engine.query.execution import QueryExecution, limit_refusal
 from engine.query.operators.search_operands import SignalOperands, resolve_fusion
-from engine.query.search_calls import plan_search_calls
 from engine.refusals import RefusedError, unwrap
 from engine.search.ranking import MAX_CANDIDATES, Ranking, ScorePart
 from engine.search.search import SearchSession, SearchSignal
@@ -26,6 +25,8 @@ EMBEDDING_BATCH_ROWS = 128
 """Rows whose texts are embedded together. A LIMIT of an outer operator should not wait for thousands of them."""
 MAX_CACHED_RANKINGS = 256
 """Rankings cached for rows with the same signals; about ten megabytes."""
+MAX_LISTED_CALLS = 10
+"""Calls that PROFILE lists for a SEARCH: each row may have its own words."""
 
 RowFilter = Callable[[Batch], Iterator[Batch]]
 """Filters rows that are joined with candidate items by the conditions that depend on the row."""
@@ -167,8 +168,11 @@ class _SearchRun:
             return cached
         execution = self.execution
         execution.graph.check()
-        for call in plan_search_calls(execution, self.operator):
-            execution.record_call(self.operator, call)
+        if execution.monotonic is not None and len(execution.store_calls.get(id(self.operator), ())) < MAX_LISTED_CALLS:
+            for call in self._searches.describe(
+                [each for each in signals if each.query is not None], mask, self._fusion
+            ):
+                execution.record_call(self.operator, call)
         ranking = unwrap(
             self._searches.search(signals, mask, max_candidates=max(self.limit, MAX_CANDIDATES), fusion=self._fusion)
         )
