@@ -3,7 +3,10 @@ that uses ONNX Runtime and tokenizers.
 
 The first 256 tokens of a text determine its vector of 384 numbers. The same text always has the same vector to the last
 bit, whatever texts it is embedded with and on any number of threads, so that replayed and live data agree; another
-processor may differ in the last bits. A text without words has the vector that the model assigns to an empty text.
+processor may differ slightly. A text without words has the vector that the model assigns to an empty text.
+
+The model multiplies in floats or, faster, in 8-bit integers. Both give vectors of one space, under one model name: the
+two vectors of a text have a cosine of about 0.995.
 
 Only the published files are accepted, identified by their digests. At each load, a few sentences with known vectors are
 embedded: if ONNX Runtime, the tokenizer and this module no longer fit together, nothing is embedded.
@@ -12,6 +15,7 @@ embedded: if ONNX Runtime, the tokenizer and this module no longer fit together,
 import hashlib
 import os
 import threading
+import zlib
 from collections.abc import Callable, Iterator, Sequence
 from importlib import metadata
 from pathlib import Path
@@ -32,6 +36,7 @@ if TYPE_CHECKING:
 
 Vectors = NDArray[np.float32]
 Tokenize = Callable[[str], list[int]]
+Precision = Literal["auto", "int8", "float32"]
 
 MAX_TOKENS = 256
 """Tokens of a text that are used."""
@@ -44,6 +49,10 @@ DEFAULT_THREADS = 4
 
 TOLERANCE = 1e-4
 """A thousand times the difference between processors, and a hundredth of the effect of one wrong token."""
+QUANTIZED_TOLERANCE = 0.04
+"""Three times the effect of rounding to 8 bits. It would hide a wrong token, so the tokens are checked too."""
+FAST_INTEGER_EXTENSIONS = frozenset({"AVX2", "X86_V3", "ASIMDDP"})
+"""numpy's names of the instructions without which 8-bit products aren't faster than floats."""
 
 
 class MiniLM:
@@ -52,14 +61,18 @@ class MiniLM:
     width = minilm_onnx.WIDTH
     passage_tokens = PASSAGE_TOKENS
 
-    def __init__(self, directory: Path, threads: int = 0, published: PublishedModel = ENGLISH) -> None:
-        """`threads` is the number of threads for a batch; 0 uses the available processors, up to `DEFAULT_THREADS`."""
+    def __init__(
+        self, directory: Path, threads: int = 0, published: PublishedModel = ENGLISH, precision: Precision = "auto"
+    ) -> None:
+        """`threads` is the number of threads for a batch; 0 uses the available processors, up to `DEFAULT_THREADS`.
+        The precision `auto` is int8 if that suits the model and the processor and passes the self-test."""
         self.directory = directory
         self.published = published
         self.digest = published.files[WEIGHTS].sha256
         self.model = f"{published.name.lower()}@{self.digest[:12]}"
         self.reads_all_scripts = published.reads_all_scripts
         self._threads = threads or min(DEFAULT_THREADS, _available_processors())
+        self._precision: Precision = precision
         self._lock = threading.Lock()
         self._loaded: _LoadedModel | None = None
         self._problem: Refusal | None = None
@@ -84,6 +97,11 @@ class MiniLM:
     def problem(self) -> Refusal | None:
         """Why the model could not be loaded, or None."""
         return self._problem
+
+    @property
+    def precision(self) -> Precision | None:
+        """The precision that the model computes in, or None if it isn't loaded."""
+        return self._loaded and ("int8" if self._loaded.is_quantized else "float32")
 
     def warm(self) -> Refusal | None:
         """Load the model if it isn't loaded yet. Return why that failed, or None."""
@@ -113,7 +131,7 @@ class MiniLM:
                 return self._loaded
             # A missing model may be installed while this runs; a damaged one stays damaged until the next start.
             if not self._problem or self._problem.problems[0].code == "EMBEDDER_MISSING":
-                result = _load_model(self.directory, self._threads, self.published)
+                result = _load_model(self.directory, self._threads, self.published, self._precision)
                 self._problem = result if isinstance(result, Refusal) else None
                 self._loaded = None if isinstance(result, Refusal) else result
             return self._loaded or self._problem or _missing_refusal(self.directory, self.published)
@@ -122,22 +140,24 @@ class MiniLM:
 class _LoadedModel:
     """The model in memory. Its word embeddings are mapped from the file."""
 
-    def __init__(self, session: "InferenceSession", tokenize: Tokenize) -> None:
+    def __init__(self, session: "InferenceSession", tokenize: Tokenize, is_quantized: bool) -> None:
+        self.is_quantized = is_quantized
         self._session = session
         self._tokenize_text = tokenize
 
     def count_tokens(self, texts: Sequence[str]) -> list[int]:
-        return [len(ids) - 2 for ids in self._tokenize(texts)]
+        return [len(ids) - 2 for ids in self.tokenize(texts)]
 
-    def _tokenize(self, texts: Sequence[str]) -> list[list[int]]:
+    def tokenize(self, texts: Sequence[str]) -> list[list[int]]:
         """Return the tokens of each text, with one that marks its start and one that marks its end."""
         # One by one: the threads of the tokenizer don't help here, and don't survive a fork.
         return [self._tokenize_text(_truncate(text)) for text in texts]
 
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
-        tokens = [ids if len(ids) <= MAX_TOKENS else [*ids[: MAX_TOKENS - 1], ids[-1]] for ids in self._tokenize(texts)]
+        tokens = [ids if len(ids) <= MAX_TOKENS else [*ids[: MAX_TOKENS - 1], ids[-1]] for ids in self.tokenize(texts)]
         vectors = np.empty((len(tokens), minilm_onnx.WIDTH), np.float32)
-        for batch in _batches(tokens):
+        # In 8 bits, the texts of a batch would be rounded on a common scale.
+        for batch in _batches(tokens, 1 if self.is_quantized else MAX_BATCH_TEXTS):
             ids = np.array([tokens[index] for index in batch], np.int64)
             try:
                 (rows,) = self._session.run(None, {"ids": ids})
@@ -149,13 +169,13 @@ class _LoadedModel:
         return vectors
 
 
-def _batches(tokens: Sequence[Sequence[int]]) -> Iterator[list[int]]:
+def _batches(tokens: Sequence[Sequence[int]], max_texts: int) -> Iterator[list[int]]:
     """Iterate over batches of text indexes. The texts of a batch have equally many tokens; short texts come first."""
     by_length: dict[int, list[int]] = {}
     for index, ids in enumerate(tokens):
         by_length.setdefault(len(ids), []).append(index)
     for length, indexes in sorted(by_length.items()):
-        step = max(1, min(MAX_BATCH_TEXTS, MAX_BATCH_TOKENS // length))
+        step = max(1, min(max_texts, MAX_BATCH_TOKENS // length))
         yield from (indexes[start : start + step] for start in range(0, len(indexes), step))
 
 
@@ -164,18 +184,41 @@ def _truncate(text: str) -> str:
     return text[:MAX_CHARACTERS].encode("utf-8", "replace").decode()
 
 
-def _load_model(directory: Path, threads: int, published: PublishedModel) -> "_LoadedModel | Refusal":
+def _load_model(
+    directory: Path, threads: int, published: PublishedModel, precision: Precision
+) -> "_LoadedModel | Refusal":
     if refusal := check_installation(directory, published):
         return refusal
+    if precision == "auto" and published.keeps_recall_in_8_bits and has_fast_integer_products():
+        quantized = _open_session(directory, threads, published, is_quantized=True)
+        if not isinstance(quantized, Refusal):
+            return quantized
+    return _open_session(directory, threads, published, is_quantized=precision == "int8")
+
+
+def has_fast_integer_products() -> bool:
+    """Return whether this processor multiplies matrices of 8-bit integers faster than those of floats."""
+    extensions = np.show_config(mode="dicts").get("SIMD Extensions", {})
+    return not FAST_INTEGER_EXTENSIONS.isdisjoint([*extensions.get("baseline", ()), *extensions.get("found", ())])
+
+
+def _open_session(
+    directory: Path, threads: int, published: PublishedModel, *, is_quantized: bool
+) -> "_LoadedModel | Refusal":
+    # Otherwise ONNX Runtime stores an id of this machine, and reports its use to its makers.
+    os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
     try:
         import onnxruntime
 
         tokenize = _load_tokenizer(directory / VOCABULARY)
         # ONNX Runtime doesn't follow links out of the given folder, and model hubs store files as links.
         weights = (directory / WEIGHTS).resolve()
-        graph, options = minilm_onnx.build_graph(weights, published.layers), _options(weights.parent, threads)
-        session = onnxruntime.InferenceSession(graph, options, providers=["CPUExecutionProvider"])
-        loaded = _LoadedModel(session, tokenize)
+        graph = minilm_onnx.build_graph(weights, published.layers, is_quantized=is_quantized)
+        options = _options(weights.parent, threads)
+        if matrices := [onnxruntime.OrtValue.ortvalue_from_numpy(matrix) for matrix in graph.matrices.values()]:
+            options.add_external_initializers(list(graph.matrices), matrices)  # the session copies them
+        session = onnxruntime.InferenceSession(graph.serialized, options, providers=["CPUExecutionProvider"])
+        loaded = _LoadedModel(session, tokenize, is_quantized)
         return _self_test(loaded, published) or loaded
     except Exception as error:  # neither package has a class for what it raises
         return _unsupported_refusal(f"{type(error).__name__}: {' '.join(str(error).split())}")
@@ -207,7 +250,9 @@ def _options(folder: Path, threads: int) -> "SessionOptions":
 
 
 def _self_test(loaded: _LoadedModel, published: PublishedModel) -> Refusal | None:
-    """Return a refusal if known sentences don't get their known vectors."""
+    """Return a refusal if known sentences don't get their known tokens and vectors."""
+    if zlib.crc32(str(loaded.tokenize(TEST_SENTENCES)).encode()) != published.test_tokens_crc:
+        return _unsupported_refusal("sentences with known tokens get different ones")
     vectors = loaded.embed(TEST_SENTENCES)
     if isinstance(vectors, Refusal):
         return vectors
@@ -217,7 +262,7 @@ def _self_test(loaded: _LoadedModel, published: PublishedModel) -> Refusal | Non
         np.abs(vectors @ vectors.T - np.array(published.test_cosines)).max(),
     )
     # Written with `<=`, since the deviation may be NaN.
-    if deviation <= TOLERANCE:
+    if deviation <= (QUANTIZED_TOLERANCE if loaded.is_quantized else TOLERANCE):
         return None
     return _unsupported_refusal("sentences with known vectors get different ones")
 

@@ -36,9 +36,13 @@ class PublishedModel:
     layers: int
     reads_all_scripts: bool
     """Whether it was trained on more than Latin letters."""
+    keeps_recall_in_8_bits: bool
+    """Whether searches were measured to find as much with 8-bit products as with floats."""
     calibration: Calibration
     directory_setting: str
     install_command: str
+    test_tokens_crc: int
+    """CRC-32 of the tokens of `TEST_SENTENCES`, written as a list of lists."""
     test_vector_starts: Sequence[Sequence[float]]
     """The first numbers of the vectors of `TEST_SENTENCES`."""
     test_cosines: Sequence[Sequence[float]]
@@ -62,9 +66,11 @@ ENGLISH = PublishedModel(
     },
     layers=6,
     reads_all_scripts=False,
+    keeps_recall_in_8_bits=True,
     calibration=REFERENCE,
     directory_setting="embedding.minilm_directory",
     install_command="embedder install",
+    test_tokens_crc=0x9B023F4E,
     test_vector_starts=(
         (-0.00943, -0.09490, -0.00824, 0.04707, -0.02460, 0.02533),
         (-0.01261, -0.03232, 0.00371, 0.04676, -0.04637, 0.03435),
@@ -89,9 +95,11 @@ MULTILINGUAL = PublishedModel(
     },
     layers=12,
     reads_all_scripts=True,
+    keeps_recall_in_8_bits=False,
     calibration=Calibration(unrelated=0.0, similar=0.703, no_match=0.016, full_match=1.046),
     directory_setting="embedding.multilingual_directory",
     install_command="embedder install --set embedder=multilingual",
+    test_tokens_crc=0x077808B4,
     test_vector_starts=(
         (0.04056, -0.01670, -0.01469, 0.03467, 0.06786, 0.11689),
         (0.06489, -0.01026, -0.01107, 0.03450, 0.05425, 0.11825),

@@ -3,7 +3,7 @@
 The graph refers to each weight as a range of that file, which ONNX Runtime maps into memory. So there is no exported,
 transposed or copied version that could differ from the published one. The graph is built at each load, in a few
 milliseconds. Only eight protobuf messages of ONNX are needed: writing them takes fewer lines than the ONNX package
-takes megabytes (31).
+takes megabytes (31). The quantized graph comes with its matrices as arrays, rounded to integers at each load.
 
 Texts are token ids of equal length, since there is no attention mask and padding would count as words. The output has a
 vector for each token, not for each text: ONNX Runtime sums the tokens of a single text in another order than those of
@@ -12,19 +12,41 @@ several, so the last bits of a vector would depend on the batch of its text.
 
 import json
 import struct
+from collections.abc import Mapping
+from dataclasses import dataclass
 from pathlib import Path
+
+import numpy as np
+from numpy.typing import NDArray
 
 WIDTH = 384
 HEADS = 12
 IR_VERSION, OPERATOR_SET = 9, 20
 """Version of the ONNX file format, and of its operator set: the first one with Gelu."""
 
-FLOAT, INT64 = 1, 7
+RUNTIME_DOMAIN = "com.microsoft"
+"""Domain of the operators that ONNX Runtime adds to the standard ones."""
+
+FLOAT, INT8, INT64 = 1, 3, 7
+
+MAX_QUANTIZED_WEIGHT = 64
+"""x86 processors without VNNI add two products of an input (up to 255) and a weight in 16 bits, and saturate. With
+weights up to 64 they can't, so the integer products are exact on every processor."""
 
 
-def build_graph(weights: Path, layers: int) -> bytes:
-    """Return the model as serialized ONNX: `ids` (texts, tokens) to `tokens` (texts · tokens, WIDTH)."""
-    return _GraphBuilder(weights).serialize(layers)
+@dataclass(frozen=True, slots=True)
+class Graph:
+    """A model as serialized ONNX, and the matrices that it refers to by name. ONNX Runtime would keep a second copy of
+    them if they were serialized too."""
+
+    serialized: bytes
+    matrices: Mapping[str, NDArray[np.int8]]
+
+
+def build_graph(weights: Path, layers: int, *, is_quantized: bool) -> Graph:
+    """Return the graph from `ids` (texts, tokens) to `tokens` (texts · tokens, WIDTH). A quantized one must be given
+    one text at a time."""
+    return (_QuantizedGraphBuilder if is_quantized else _GraphBuilder)(weights).build(layers)
 
 
 class _GraphBuilder:
@@ -32,47 +54,36 @@ class _GraphBuilder:
         with weights.open("rb") as file:
             (size,) = struct.unpack("<Q", file.read(8))
             self._weight_header = json.loads(file.read(size))
-        self._location, self._data_start = weights.name, 8 + size
+        self._weights_file, self._data_start = weights, 8 + size
         self._nodes: list[bytes] = []
         self._constants: list[bytes] = []
+        self._matrices: dict[str, NDArray[np.int8]] = {}
+        self._row_shape = self._integers("row shape", -1, WIDTH)
 
-    def serialize(self, layers: int) -> bytes:
+    def build(self, layers: int) -> Graph:
         """Every operation works on rows of one token each, (texts · tokens, WIDTH), except for the attention between
         tokens."""
-        row_shape = self._integers("row shape", -1, WIDTH)
-        count = self._integers("heads", HEADS, -1)
-        head_shape = self._op("Concat", "head shape", self._op("Shape", "text shape", "ids"), count, axis=0)
-        rows = self._op("Reshape", "rows", self._embed_tokens(), row_shape)
+        rows = self._op("Reshape", "rows", self._embed_tokens(), self._row_shape)
         rows = self._normalize("embedded", rows, "embeddings.LayerNorm")
-        scale = self._constant("scale", FLOAT, (), struct.pack("<f", (WIDTH / HEADS) ** -0.5))
         for number in range(layers):
             layer = f"encoder.layer.{number}."
-            projections = {}
-            for name, order in (("query", (0, 2, 1, 3)), ("key", (0, 2, 3, 1)), ("value", (0, 2, 1, 3))):
-                linear = self._linear(rows, f"{layer}attention.self.{name}")
-                split = self._op("Reshape", f"{layer}{name} split", linear, head_shape)
-                projections[name] = self._op("Transpose", f"{layer}{name}", split, perm=order)
-            attention_scores = self._op("MatMul", f"{layer}scores", projections["query"], projections["key"])
-            attention_weights = self._op(
-                "Softmax", f"{layer}weights", self._op("Mul", f"{layer}scaled", attention_scores, scale), axis=-1
-            )
-            attended = self._op("MatMul", f"{layer}context", attention_weights, projections["value"])
-            attended = self._op("Transpose", f"{layer}joined", attended, perm=(0, 2, 1, 3))
-            attended = self._linear(
-                self._op("Reshape", f"{layer}flat", attended, row_shape), f"{layer}attention.output.dense"
-            )
+            attended = self._op("Reshape", f"{layer}flat", self._attend(rows, layer), self._row_shape)
+            attended = self._linear(attended, f"{layer}attention.output.dense")
             rows = self._add_and_normalize(f"{layer}attended", attended, rows, f"{layer}attention.output.LayerNorm")
             expanded = self._op("Gelu", f"{layer}wide", self._linear(rows, f"{layer}intermediate.dense"))
             rows = self._add_and_normalize(
-                f"{layer}out", self._linear(expanded, f"{layer}output.dense"), rows, f"{layer}output.LayerNorm"
+                f"{layer}out", self._narrow(expanded, f"{layer}output.dense"), rows, f"{layer}output.LayerNorm"
             )
         self._op("Identity", "tokens", rows)
-        graph_message = b"".join(_message(1, node) for node in self._nodes)
-        graph_message += _text(2, "minilm") + b"".join(_message(5, constant) for constant in self._constants)
-        graph_message += _message(11, _value_info("ids", INT64, "texts", "count")) + _message(
-            12, _value_info("tokens", FLOAT, "rows", WIDTH)
-        )
-        return _integer(1, IR_VERSION) + _message(7, graph_message) + _message(8, _integer(2, OPERATOR_SET))
+        fields = [
+            *(_message(1, node) for node in self._nodes),
+            _text(2, "minilm"),
+            *(_message(5, constant) for constant in self._constants),
+            _message(11, _value_info("ids", INT64, "texts", "count")),
+            _message(12, _value_info("tokens", FLOAT, "rows", WIDTH)),
+        ]
+        operator_sets = _message(8, _integer(2, OPERATOR_SET)) + _message(8, _text(1, RUNTIME_DOMAIN) + _integer(2, 1))
+        return Graph(_integer(1, IR_VERSION) + _message(7, b"".join(fields)) + operator_sets, self._matrices)
 
     # Operations
 
@@ -85,8 +96,27 @@ class _GraphBuilder:
         token_type = self._op("Slice", "type", self._weight("embeddings.token_type_embeddings.weight"), zero, one)
         return self._op("Add", "sum", words, self._op("Add", "position and type", positions, token_type))
 
+    def _attend(self, rows: str, layer: str) -> str:
+        """Return what each token takes from the tokens of its text: (texts, tokens, HEADS, WIDTH / HEADS)."""
+        text_shape, heads = self._op("Shape", f"{layer}text shape", "ids"), self._integers(f"{layer}heads", HEADS, -1)
+        head_shape = self._op("Concat", f"{layer}head shape", text_shape, heads, axis=0)
+        projections = {}
+        for name, order in (("query", (0, 2, 1, 3)), ("key", (0, 2, 3, 1)), ("value", (0, 2, 1, 3))):
+            linear = self._linear(rows, f"{layer}attention.self.{name}")
+            split = self._op("Reshape", f"{layer}{name} split", linear, head_shape)
+            projections[name] = self._op("Transpose", f"{layer}{name}", split, perm=order)
+        scores = self._op("MatMul", f"{layer}scores", projections["query"], projections["key"])
+        scale = self._constant(f"{layer}scale", FLOAT, (), struct.pack("<f", (WIDTH / HEADS) ** -0.5))
+        weights = self._op("Softmax", f"{layer}weights", self._op("Mul", f"{layer}scaled", scores, scale), axis=-1)
+        attended = self._op("MatMul", f"{layer}context", weights, projections["value"])
+        return self._op("Transpose", f"{layer}joined", attended, perm=(0, 2, 1, 3))
+
     def _linear(self, rows: str, name: str) -> str:
         return self._op("Gemm", name, rows, self._weight(f"{name}.weight"), self._weight(f"{name}.bias"), transB=1)
+
+    def _narrow(self, rows: str, name: str) -> str:
+        """Project the wide rows in the middle of a layer back to WIDTH."""
+        return self._linear(rows, name)
 
     def _add_and_normalize(self, name: str, rows: str, residual: str, norm: str) -> str:
         return self._normalize(name, self._op("Add", f"{name} sum", rows, residual), norm)
@@ -98,16 +128,28 @@ class _GraphBuilder:
     # ONNX messages. The numbers are those of the protobuf fields.
 
     def _op(self, kind: str, out: str, *inputs: str, **attributes: "int | float | tuple[int, ...]") -> str:
-        node = b"".join(_text(1, name) for name in inputs) + _text(2, out) + _text(4, kind)
-        self._nodes.append(node + b"".join(_message(5, _attribute(name, value)) for name, value in attributes.items()))
+        self._add_node(kind, (out,), *inputs, **attributes)
         return out
+
+    def _add_node(
+        self, kind: str, outputs: tuple[str, ...], *inputs: str, **attributes: "int | float | tuple[int, ...]"
+    ) -> None:
+        """`kind` is an operator, after its domain if it isn't a standard one. An empty input is one that is omitted."""
+        domain, _, operator = kind.rpartition(".")
+        node = b"".join(_text(1, name) for name in inputs) + b"".join(_text(2, name) for name in outputs)
+        node += _text(4, operator) + _text(7, domain)
+        self._nodes.append(node + b"".join(_message(5, _attribute(name, value)) for name, value in attributes.items()))
 
     def _weight(self, name: str) -> str:
         """Refer to a weight by its range in the weights file."""
         start, end = self._weight_header[name]["data_offsets"]
-        location = {"location": self._location, "offset": str(self._data_start + start), "length": str(end - start)}
+        offset = self._data_start + start
+        location = {"location": self._weights_file.name, "offset": str(offset), "length": str(end - start)}
+        return self._external(name, FLOAT, self._weight_header[name]["shape"], location)
+
+    def _external(self, name: str, kind: int, shape: "tuple[int, ...] | list[int]", location: Mapping[str, str]) -> str:
         entries = b"".join(_message(13, _text(1, key) + _text(2, value)) for key, value in location.items())
-        self._constants.append(_tensor(name, FLOAT, self._weight_header[name]["shape"]) + entries + _integer(14, 1))
+        self._constants.append(_tensor(name, kind, shape) + entries + _integer(14, 1))
         return name
 
     def _integers(self, name: str, *values: int) -> str:
@@ -116,6 +158,59 @@ class _GraphBuilder:
     def _constant(self, name: str, kind: int, shape: tuple[int, ...], raw: bytes) -> str:
         self._constants.append(_tensor(name, kind, shape) + _message(9, raw))
         return name
+
+
+class _QuantizedGraphBuilder(_GraphBuilder):
+    """The same layers, with the products by weights in 8-bit integers. Each operator scales its input by the largest
+    and smallest number in it, so the vectors of a batch would depend on each other."""
+
+    def _attend(self, rows: str, layer: str) -> str:
+        """Return (1, tokens, WIDTH), from one operator for the three projections and the attention."""
+        names = [f"{layer}attention.self.{name}" for name in ("query", "key", "value")]
+        matrix, scales = self._quantize(*names)
+        bias = self._floats(f"{layer}biases", self._read_weights([f"{name}.bias" for name in names]))
+        text = self._op("Reshape", f"{layer}text", rows, self._integers(f"{layer}text shape", 1, -1, WIDTH))
+        integers, scale, zero = f"{layer}integers", f"{layer}scale", f"{layer}zero"
+        self._add_node("DynamicQuantizeLinear", (integers, scale, zero), text)
+        inputs = (integers, matrix, bias, scale, scales, "", zero)
+        return self._op(f"{RUNTIME_DOMAIN}.QAttention", f"{layer}context", *inputs, num_heads=HEADS)
+
+    def _linear(self, rows: str, name: str) -> str:
+        inputs = (rows, *self._quantize(name), "", self._weight(f"{name}.bias"))
+        return self._op(f"{RUNTIME_DOMAIN}.DynamicQuantizeMatMul", name, *inputs)
+
+    def _narrow(self, rows: str, name: str) -> str:
+        """Scale each token by itself: a few have very large numbers here, which would leave few bits for the others."""
+        largest = self._op("ReduceMax", f"{name} largest", rows, self._integers(f"{name} axis", 1))
+        # The rows come from Gelu, which is at least -0.17, and may have no positive number.
+        scale = self._op("Max", f"{name} scale", largest, self._floats(f"{name} least", np.array([0.17], np.float32)))
+        scaled = self._op("Div", f"{name} scaled", rows, scale)
+        product = self._op(f"{RUNTIME_DOMAIN}.DynamicQuantizeMatMul", f"{name} product", scaled, *self._quantize(name))
+        return self._op("Add", name, self._op("Mul", f"{name} rescaled", product, scale), self._weight(f"{name}.bias"))
+
+    def _quantize(self, *names: str) -> tuple[str, str]:
+        """Return the matrices of these linear layers as one of integers, (inputs, outputs), and a scale for each
+        output."""
+        matrix = self._read_weights([f"{name}.weight" for name in names])
+        scales = np.maximum(matrix.max(axis=1), -matrix.min(axis=1)) / np.float32(MAX_QUANTIZED_WEIGHT)
+        matrix /= scales[:, None]
+        name = f"{names[0]} integers"
+        self._matrices[name] = np.rint(matrix, out=matrix).astype(np.int8).T.copy()
+        return self._external(name, INT8, matrix.T.shape, {"location": name}), self._floats(
+            f"{names[0]} scales", scales
+        )
+
+    def _read_weights(self, names: list[str]) -> NDArray[np.float32]:
+        """Return these weights, joined along their first axis."""
+        arrays = []
+        for name in names:
+            (start, end), shape = self._weight_header[name]["data_offsets"], self._weight_header[name]["shape"]
+            numbers = np.fromfile(self._weights_file, "<f4", (end - start) // 4, offset=self._data_start + start)
+            arrays.append(numbers.reshape(shape))
+        return np.concatenate(arrays) if len(arrays) > 1 else arrays[0]
+
+    def _floats(self, name: str, values: NDArray[np.float32]) -> str:
+        return self._constant(name, FLOAT, values.shape, values.tobytes())
 
 
 def _tensor(name: str, kind: int, shape: "tuple[int, ...] | list[int]") -> bytes:

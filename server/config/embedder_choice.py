@@ -57,8 +57,8 @@ def create_local_embedder(settings: "Settings") -> "MiniLM":
 
     config = settings.embedding
     if settings.embedder == "multilingual":
-        return MiniLM(config.multilingual_directory, config.threads, MULTILINGUAL)
-    return MiniLM(config.minilm_directory, config.threads)
+        return MiniLM(config.multilingual_directory, config.threads, MULTILINGUAL, config.precision)
+    return MiniLM(config.minilm_directory, config.threads, precision=config.precision)
 
 
 def find_key(variable: str, base_url: str, environ: Mapping[str, str]) -> str:

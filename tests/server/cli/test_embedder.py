@@ -62,6 +62,15 @@ def test_auto_chooses_minilm_if_it_is_installed() -> None:
     assert embedder_status(settings, embedder) == EmbedderStatus(embedder.model, "ready")
 
 
+@needs_model
+@pytest.mark.parametrize("precision", ["int8", "float32"])
+def test_precision_is_the_one_of_the_settings(precision: str) -> None:
+    embedder = create_embedder(make_settings(minilm_directory=MODEL, precision=precision), SystemClock())
+    assert isinstance(embedder, MiniLM)
+    assert embedder.warm() is None
+    assert embedder.precision == precision
+
+
 def test_auto_without_minilm_says_how_to_install_it(tmp_path: Path) -> None:
     """With `embedder = none` there is no problem to report."""
     settings = make_settings(minilm_directory=tmp_path)

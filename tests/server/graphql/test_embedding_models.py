@@ -36,7 +36,7 @@ KOREAN = [
 
 @cache
 def load_model(is_multilingual=False):
-    return MiniLM(MULTILINGUAL_MODEL, published=MULTILINGUAL) if is_multilingual else MiniLM(MODEL)
+    return MiniLM(MULTILINGUAL_MODEL, 1, MULTILINGUAL) if is_multilingual else MiniLM(MODEL, 1)
 
 
 async def record(caller, *texts):
@@ -53,10 +53,12 @@ async def search(caller, text):
 @pytest.mark.parametrize(
     "published", [pytest.param(ENGLISH, marks=needs_model), pytest.param(MULTILINGUAL, marks=needs_multilingual_model)]
 )
-def test_calibration_of_a_local_model_is_the_measured_one(published):
-    model = load_model(published is MULTILINGUAL)
+@pytest.mark.parametrize(("precision", "tolerance"), [("float32", 0.002), ("int8", 0.03)])
+def test_calibration_of_a_local_model_is_the_measured_one(published, precision, tolerance):
+    """It was measured in floats, and holds in 8 bits too."""
+    model = MiniLM(MULTILINGUAL_MODEL if published is MULTILINGUAL else MODEL, 1, published, precision)
     measured = measure_calibration(model.embed, model.embed_queries)
-    assert astuple(measured) == pytest.approx(astuple(model.calibrate()), abs=0.002)
+    assert astuple(measured) == pytest.approx(astuple(model.calibrate()), abs=tolerance)
 
 
 def test_model_that_ranks_answers_poorly_does_not_hide_them():

@@ -1,5 +1,6 @@
 """MiniLM: similar texts have similar vectors, a vector depends on its text alone, and damaged files are not used."""
 
+import os
 import shutil
 import subprocess
 import sys
@@ -13,7 +14,9 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
-from engine.embedding.minilm import MiniLM
+from engine.embedding import minilm, minilm_onnx
+from engine.embedding.calibration_texts import CALIBRATION_TEXTS
+from engine.embedding.minilm import MiniLM, Precision, has_fast_integer_products
 from engine.embedding.minilm_models import ENGLISH, VOCABULARY, WEIGHTS
 from memql.errors import Refusal
 from tests.harness.minilm_model import MODEL, needs_model
@@ -22,10 +25,11 @@ from tests.harness.repository import ROOT
 WORDS = "the boat that we hired leaks, so the crossing has to wait until somebody mends its old pump".split()
 
 
-@pytest.fixture(scope="module")
-def model() -> MiniLM:
-    new_model = MiniLM.open(MODEL, threads=1)
-    assert isinstance(new_model, MiniLM), new_model
+@pytest.fixture(scope="module", params=["int8", "float32"])
+def model(request: pytest.FixtureRequest) -> MiniLM:
+    new_model = MiniLM(MODEL, threads=1, precision=request.param)
+    assert new_model.warm() is None
+    assert new_model.precision == request.param
     return new_model
 
 
@@ -90,10 +94,69 @@ def test_vector_depends_on_its_text_alone(model: MiniLM) -> None:
     one_batch = embed_texts(model, *texts)
     single_texts = np.concatenate([embed_texts(model, text) for text in texts])
     two_batches = np.concatenate([embed_texts(model, *texts[:7]), embed_texts(model, *texts[7:])])
-    two_threads = embed_texts(MiniLM(MODEL, threads=2), *texts)
+    assert model.precision
+    two_threads = embed_texts(MiniLM(MODEL, threads=2, precision=model.precision), *texts)
     assert np.array_equal(one_batch, single_texts)
     assert np.array_equal(one_batch, two_batches)
     assert np.array_equal(one_batch, two_threads)
+
+
+@needs_model
+def test_both_precisions_give_vectors_of_one_space() -> None:
+    """So vectors that were stored in one precision are searched in the other, and nothing is embedded again."""
+    texts = [*(text for group in CALIBRATION_TEXTS for text in group), "", "🫖", " ".join(WORDS * 20)]
+    quantized, floats = MiniLM(MODEL, 1, precision="int8"), MiniLM(MODEL, 1, precision="float32")
+    assert (quantized.model, quantized.digest) == (floats.model, floats.digest)
+    cosines = (embed_texts(quantized, *texts) * embed_texts(floats, *texts)).sum(axis=1)
+    assert cosines.mean() > 0.99
+    assert cosines.min() > 0.97
+
+
+@needs_model
+def test_quantized_weights_cannot_saturate_16_bits() -> None:
+    """Processors without VNNI add two products of a weight and an input of up to 255 in 16 bits."""
+    matrices = minilm_onnx.build_graph(MODEL / WEIGHTS, ENGLISH.layers, is_quantized=True).matrices.values()
+    largest = max(int(np.abs(matrix.astype(np.int16)).max()) for matrix in matrices)
+    assert 0 < 2 * 255 * largest <= np.iinfo(np.int16).max
+
+
+@pytest.mark.parametrize(
+    ("extensions", "is_fast"),
+    [
+        ({"baseline": ["X86_V2"], "found": ["X86_V3"]}, True),
+        ({"baseline": ["SSE3"], "found": ["AVX", "AVX2"]}, True),
+        ({"baseline": ["ASIMD"], "found": ["ASIMDDP"]}, True),
+        ({"baseline": ["X86_V2"], "not found": ["X86_V3"]}, False),
+        ({"baseline": ["ASIMD"], "not found": ["ASIMDDP"]}, False),
+    ],
+)
+def test_processors_with_fast_integer_products_are_recognized(
+    extensions: dict[str, list[str]], is_fast: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    assert "baseline" in np.show_config(mode="dicts")["SIMD Extensions"]
+    monkeypatch.setattr(np, "show_config", lambda mode: {"SIMD Extensions": extensions})
+    assert has_fast_integer_products() is is_fast
+
+
+@needs_model
+@pytest.mark.parametrize(
+    ("extension", "keeps_recall", "tolerance", "expected"),
+    [
+        ("AVX2", True, minilm.QUANTIZED_TOLERANCE, "int8"),
+        ("SSE3", True, minilm.QUANTIZED_TOLERANCE, "float32"),
+        ("AVX2", False, minilm.QUANTIZED_TOLERANCE, "float32"),
+        ("AVX2", True, 0, "float32"),
+    ],
+)
+def test_auto_uses_8_bits_only_where_they_work(
+    extension: str, keeps_recall: bool, tolerance: float, expected: Precision, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Not on a processor that is slow at them, for a model that wasn't measured, or if they fail the self-test."""
+    monkeypatch.setattr(np, "show_config", lambda mode: {"SIMD Extensions": {"found": [extension]}})
+    monkeypatch.setattr(minilm, "QUANTIZED_TOLERANCE", tolerance)
+    model = MiniLM(MODEL, published=replace(ENGLISH, keeps_recall_in_8_bits=keeps_recall))
+    assert model.warm() is None
+    assert model.precision == expected
 
 
 @needs_model
@@ -175,16 +238,27 @@ def test_truncated_file_is_detected_when_the_model_is_opened(model_copy: Path) -
 
 @needs_model
 @pytest.mark.parametrize(
-    ("table", "deviation"),
-    [("test_vector_starts", 2e-4), ("test_cosines", 2e-4), ("test_vector_starts", float("nan"))],
+    ("precision", "table", "deviation"),
+    [
+        ("float32", "test_vector_starts", 2e-4),
+        ("float32", "test_cosines", 2e-4),
+        ("int8", "test_cosines", 0.07),
+        ("auto", "test_vector_starts", float("nan")),
+    ],
 )
-def test_runtime_with_different_results_is_detected(table: str, deviation: float) -> None:
+def test_runtime_with_different_results_is_detected(precision: Precision, table: str, deviation: float) -> None:
     """The vectors of the test sentences must be the known ones."""
     rows = [list(row) for row in getattr(ENGLISH, table)]
     rows[2][3] += deviation
-    refusal = MiniLM(MODEL, published=replace(ENGLISH, **{table: rows})).warm()
+    refusal = MiniLM(MODEL, published=replace(ENGLISH, **{table: rows}), precision=precision).warm()
     assert error_code(refusal) == "EMBEDDER_UNSUPPORTED"
     assert "sentences with known vectors" in str(refusal)
+
+
+@needs_model
+def test_tokenizer_with_different_results_is_detected() -> None:
+    refusal = MiniLM(MODEL, published=replace(ENGLISH, test_tokens_crc=0)).warm()
+    assert "sentences with known tokens" in str(refusal)
 
 
 @needs_model
@@ -201,6 +275,18 @@ def test_failure_of_a_package_is_reported_with_its_cause(monkeypatch: pytest.Mon
     assert "AttributeError: type object 'object' has no attribute 'from_str'" in message
     assert f"tokenizers {metadata.version('tokenizers')}" in message
     assert "embedder install" not in message
+
+
+@needs_model
+def test_runtime_collects_no_telemetry(tmp_path: Path) -> None:
+    """With telemetry, ONNX Runtime writes an id and a queue of events to the user's cache directory."""
+    script = "import pathlib, sys; from engine.embedding.minilm import MiniLM; "
+    script += "assert MiniLM(pathlib.Path(sys.argv[1])).warm() is None"
+    environment = {name: value for name, value in os.environ.items() if name in {"PATH", "PYTHONPYCACHEPREFIX"}}
+    subprocess.run(
+        [sys.executable, "-c", script, MODEL], cwd=ROOT, env=environment | {"HOME": str(tmp_path)}, check=True
+    )
+    assert list(tmp_path.iterdir()) == []
 
 
 def test_large_libraries_are_imported_only_when_needed() -> None:
