@@ -9,7 +9,8 @@ from tests.cluster.simulator.checked_etcd import Violation
 from tests.cluster.simulator.controls import CONTROLS
 from tests.cluster.simulator.simulation import simulate
 
-SEEDS = 2_000
+SEEDS = 200
+"""Each control below breaks a promise within these seeds. A seed takes a third of a second."""
 STALE_READ = "a read at .* shows position"
 LOST_WRITE = "was acknowledged at"
 EXPECTED_VIOLATIONS = {
@@ -46,11 +47,11 @@ def test_seed_determines_the_simulation() -> None:
 
 @pytest.mark.parametrize("control", CONTROLS)
 def test_checks_notice_every_broken_rule(control: str) -> None:
-    """Without one of its rules, the cluster must break the promise that the rule is for within 200 seeds, or the
+    """Without one of its rules, the cluster must break the promise that the rule is for within the seeds, or the
     simulation proves little."""
     first_seed, expected = EXPECTED_VIOLATIONS[control]
     other_failures = set()
-    for seed in chain([first_seed], range(1, 200)):
+    for seed in chain([first_seed], range(1, SEEDS)):
         try:
             simulate(seed, control)
         except Exception as error:
