@@ -1,10 +1,10 @@
-"""Compare MemQL with other databases that agents use as a memory: the same memories, links and questions for all.
+"""Compare MemQL with other systems that agents use as a memory: the same memories, links and questions for all.
 
-    python -m bench.peers [--size 10000] [--locomo LOCOMO_JSON] [--only NAME ...]
+    python -m bench.peers [--size 3000] [--locomo LOCOMO_JSON] [--vectors FILE] [--only NAME ...]
 
-Prints a table in Markdown. Each database runs in processes of its own, and gets the same vectors. Databases that aren't
-installed are left out; `pip install --group peers` installs them. Times are process CPU time, because wall time depends
-on what else the machine does.
+Prints the tables of COMPARISON.md in Markdown. Each database runs in processes of its own, without telemetry, and gets
+the same vectors. Databases that aren't installed are left out; `pip install --group peers` installs them. Times are
+process CPU time, because wall time depends on what else the machine does. The exit code is 1 if a measurement failed.
 
 With a file of the LoCoMo data set, it also measures how much of the evidence for a question is among the first ten
 results. The data set has the license CC BY-NC 4.0 and may only be used for measurements: provide your own copy.
@@ -16,7 +16,11 @@ import os
 import platform
 import subprocess
 import sys
-from collections.abc import Mapping
+import textwrap
+import time
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -24,50 +28,68 @@ import numpy as np
 
 from bench.harness.measure import print_line, temporary_directory
 from bench.locomo import create_embedder, read_conversations
-from bench.peers.sample_memories import LINKS_PER_MEMORY, SampleMemories
+from bench.peers.database import Vectors, format_messages
+from bench.peers.sample_memories import SampleMemories
 from bench.peers.systems import SYSTEMS
+from bench.peers.tables import TABLES, Columns
 from engine.embedding.contract import Embedder
 
-WRITE_COUNT = 500
-ROWS = {
-    "load_s": "load {size:,} memories with {links} links each (s)",
-    "write_ms": "write one more with its links (ms)",
-    "search_ms": "search for a question (ms)",
-    "links_ms": "follow two links from a memory (ms)",
-    "search_links_ms": "search, then follow two links from 50 hits (ms)",
-    "restart_s": "first answer after a restart (s)",
-    "memory_mb": "memory (MB)",
-    "disk_mb": "disk space (MB)",
-    "own_text": "memories found by their own text (%)",
-    "recall": "evidence in the first ten results, {questions:,} questions (%)",
+WRITE_COUNT = 200
+PAGE_WIDTH = 120
+ENVIRONMENT = {
+    "OPENBLAS_NUM_THREADS": "1",  # its threads wait by spinning, which would count as work
+    "ANONYMIZED_TELEMETRY": "False",  # Chroma
+    "MEM0_TELEMETRY": "False",
+    "LANGSMITH_TRACING": "false",
+    "ORT_DISABLE_TELEMETRY": "1",
+    "HF_HUB_OFFLINE": "1",
 }
-
-Columns = Mapping[str, Mapping[str, Any]]
-"""The results of each database."""
 
 
 def measure(name: str, phase: str, directory: Path, *data: str) -> dict[str, Any]:
-    """Measure a phase of a database in a new process. Return the results; none, after printing the error, if it
-    fails."""
+    """Measure a phase of a database in a new process. Return the results; if it fails, print the error and return
+    `failed`."""
     command = [sys.executable, "-m", "bench.peers.measurement", name, phase, str(directory), *data]
-    # Threads of OpenBLAS wait by spinning, which would count as work.
-    environment = os.environ | {"OPENBLAS_NUM_THREADS": "1"}
+    environment = os.environ | ENVIRONMENT | {"MEM0_DIR": str(directory / "mem0 settings")}
+    start = time.perf_counter()
     process = subprocess.run(command, check=False, capture_output=True, text=True, env=environment)
     if process.returncode:
-        print_line(f"{name}: {phase} failed\n{process.stderr}")
-        return {}
+        print(f"{name}: {phase} failed\n{process.stderr}", file=sys.stderr)
+        return {"failed": True}
     results: dict[str, Any] = json.loads(process.stdout.splitlines()[-1])
+    figures = {key: round(value, 2) for key, value in results.items() if key != "ends"}
+    print(f"{name}: {phase} took {time.perf_counter() - start:.0f} s: {figures}", file=sys.stderr)
     return results
 
 
-def embed_conversations(data: Path, directory: Path, embedder: Embedder) -> None:
-    """Compute the vectors of the LoCoMo data set once for all databases."""
+def embed_once(embedder: Embedder, file: Path, texts: Sequence[str]) -> Vectors:
+    """Return the vectors of the texts: from the file if it has them, and otherwise after adding them to it."""
+    vectors: dict[str, Vectors] = {}
+    if file.exists():
+        with np.load(file) as saved:
+            if saved["model"] == embedder.model:
+                vectors = dict(zip(saved["texts"].tolist(), saved["vectors"], strict=True))
+    if new_texts := [text for text in dict.fromkeys(texts) if text not in vectors]:
+        vectors |= zip(new_texts, embedder.embed(new_texts), strict=True)
+        with file.open("wb") as opened:
+            np.savez(opened, model=embedder.model, texts=list(vectors), vectors=list(vectors.values()))
+    return np.stack([vectors[text] for text in texts])
+
+
+def list_texts(data: Path) -> list[str]:
+    """Return the texts of the LoCoMo data set that some database embeds."""
     texts = []
     for conversation in read_conversations(data):
         texts += [message.text or "." for message in conversation.messages]
+        texts += format_messages(conversation)
         texts += [question.text for question in conversation.questions]
-    (directory / "locomo.json").write_text(json.dumps(texts))
-    np.save(directory / "locomo.npy", embedder.embed(texts))
+    return texts
+
+
+def measure_recalls(names: Sequence[str], directory: Path, data: str) -> Columns:
+    """Measure the recall of several databases at once, since it doesn't depend on time."""
+    with ThreadPoolExecutor(os.cpu_count()) as pool:
+        return dict(zip(names, pool.map(lambda name: measure(name, "recall", directory, data), names), strict=True))
 
 
 def check_ends(columns: Columns) -> None:
@@ -78,53 +100,44 @@ def check_ends(columns: Columns) -> None:
             sys.exit(f"{name} follows links to other memories than {next(iter(ends))}")
 
 
-def format_number(value: float | None) -> str:
-    if value is None:
-        return "–"
-    return f"{value:,.0f}" if value >= 100 else f"{value:.2g}" if value < 10 else f"{value:.3g}"
-
-
-def print_table(columns: Columns, size: int) -> None:
-    """Print the results in Markdown, with a column for each database, and remarks on each."""
-    questions = max(results.get("questions", 0) for results in columns.values())
-    print_line(f"| | {' | '.join(columns)} |\n|---|{'--:|' * len(columns)}")
-    for key, title in ROWS.items():
-        if any(key in results for results in columns.values()):
-            cells = " | ".join(format_number(results.get(key)) for results in columns.values())
-            print_line(f"| {title.format(size=size, links=LINKS_PER_MEMORY, questions=questions)} | {cells} |")
-    print_line("")
-    for name in columns:
-        system = SYSTEMS[name]
-        print_line(f"- **{name}** {system.version}".rstrip() + f": {system.remarks}")
-
-
-def main() -> None:
+def main() -> int:
     parser = argparse.ArgumentParser(prog="python -m bench.peers", description=__doc__.splitlines()[0])
-    parser.add_argument("--size", type=int, default=10_000, help="number of memories to load")
+    parser.add_argument("--size", type=int, default=3_000, help="number of memories to load")
     parser.add_argument("--locomo", metavar="FILE", help="a file of the LoCoMo data set")
+    parser.add_argument("--vectors", metavar="FILE", type=Path, help="keep the vectors here for the next run")
     parser.add_argument("--only", nargs="+", choices=SYSTEMS, default=list(SYSTEMS), help="the databases to measure")
     options = parser.parse_args()
     embedder = create_embedder()
     if embedder is None:
         sys.exit("no embedder is installed: run `memql embedder install`")
-    columns = {}
+    names = [name for name in options.only if SYSTEMS[name].is_installed]
+    for name in sorted({*options.only} - {*names}):
+        print(f"{name} is not installed: it needs {', '.join(SYSTEMS[name].modules)}", file=sys.stderr)
+    has_failed = False
     with temporary_directory() as directory:
-        SampleMemories.create(options.size, WRITE_COUNT, embedder).save(directory)
+        embed = partial(embed_once, embedder, options.vectors or directory / "embedded.npz")
+        SampleMemories.create(options.size, WRITE_COUNT, embed).save(directory)
+        recalls: Columns = {}
         if options.locomo:
-            embed_conversations(Path(options.locomo), directory, embedder)
-        for name in options.only:
-            if not SYSTEMS[name].is_installed:
-                print_line(f"{name} is not installed")
-                continue
-            columns[name] = measure(name, "load", directory) | measure(name, "ask", directory)
-            if options.locomo:
-                columns[name] |= measure(name, "recall", directory, options.locomo)
-            numbers = {key: format_number(value) for key, value in columns[name].items() if key in ROWS}
-            print_line(f"{name}: {numbers}")
-    check_ends(columns)
-    print_line(f"\nPython {platform.python_version()} on {platform.machine()}, CPU time\n")
-    print_table(columns, options.size)
+            texts = list_texts(Path(options.locomo))
+            (directory / "locomo.json").write_text(json.dumps(texts))
+            np.save(directory / "locomo.npy", embed(texts))
+            recalls = measure_recalls(names, directory, options.locomo)
+        for table in TABLES:
+            columns = {}
+            for name in (name for name in table.systems if name in names):
+                load, ask = (measure(name, f"{table.workload}.{step}", directory) for step in ("load", "ask"))
+                columns[name] = {**load, **ask, **recalls.get(name, {})}
+                has_failed |= "failed" in columns[name]
+            check_ends(columns)
+            if columns:
+                print_line(f"{table.format(columns, options.size)}\n")
+    for name in names:
+        remarks = f"- **{name}** {SYSTEMS[name].version}".rstrip() + f": {SYSTEMS[name].remarks}"
+        print_line(textwrap.fill(remarks, PAGE_WIDTH, subsequent_indent="  ", break_on_hyphens=False))
+    print_line(f"\nPython {platform.python_version()} on {platform.machine()} with {os.cpu_count()} processors")
+    return 1 if has_failed else 0
 
 
 if __name__ == "__main__":
-    main()
+    sys.exit(main())

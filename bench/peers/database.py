@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, TypeVar
 import numpy as np
 from numpy.typing import NDArray
 
-from bench.peers.sample_memories import Memory
+from bench.peers.sample_memories import SINGLE_USER, Memory
 from engine.embedding.contract import Embedder
 
 if TYPE_CHECKING:
@@ -61,9 +61,8 @@ class MemoryDatabase(ABC):
 
     def load_conversation(self, conversation: "Conversation") -> None:
         """Add the messages of a conversation to the empty database."""
-        texts = [f"{message.speaker}: {message.text}" for message in conversation.messages]
-        vectors = self.embedder.embed([message.text or "." for message in conversation.messages])
-        self.load([Memory(number, text) for number, text in enumerate(texts)], vectors)
+        texts = format_messages(conversation)
+        self.load([Memory(number, text) for number, text in enumerate(texts)], self.embedder.embed(texts))
 
     def find_messages(self, conversation: "Conversation", question: str) -> list[str]:
         """Return the ids of the ten messages that answer a question best."""
@@ -72,6 +71,27 @@ class MemoryDatabase(ABC):
     def embed(self, text: str) -> Vectors:
         vector: Vectors = self.embedder.embed([text])[0]
         return vector
+
+
+class UserMemoryDatabase(MemoryDatabase):
+    """A database that keeps the memories of its users apart."""
+
+    @abstractmethod
+    def search_as(self, user: str, text: str) -> list[int]:
+        """Return the numbers of the ten best memories of a user for a question, with their texts read."""
+
+    @abstractmethod
+    def erase_user(self, user: str) -> None:
+        """Delete all memories of a user, and wait until the database has done all that it does for that."""
+
+    def search(self, text: str) -> list[int]:
+        return self.search_as(SINGLE_USER, text)
+
+
+def format_messages(conversation: "Conversation") -> list[str]:
+    """Return the messages as texts for a database that has no authors. Questions name the speakers, so with the names
+    more is found, by words and by meaning."""
+    return [f"{message.speaker}: {message.text}" for message in conversation.messages]
 
 
 T = TypeVar("T", int, tuple[int, int])

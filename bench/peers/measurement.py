@@ -1,28 +1,33 @@
 """Measure one database in a process of its own, and print the results as JSON.
 
-    python -m bench.peers.measurement DATABASE load|ask|recall DIRECTORY [LOCOMO_JSON]
+    python -m bench.peers.measurement DATABASE PHASE DIRECTORY [LOCOMO_JSON]
 
-Some databases can't be loaded together, and their memory could not be told apart.
+The phases are users.load, users.ask, links.load, links.ask and recall. Some databases can't be loaded together, and
+their memory could not be told apart.
 """
 
 import gc
 import json
 import os
+import socket
 import statistics
 import sys
 import time
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
+from typing import Any
 
 import numpy as np
 
-from bench.peers.database import MemoryDatabase, cpu_seconds, resident_mb
-from bench.peers.sample_memories import PrecomputedEmbedder, SampleMemories
+from bench.peers.database import MemoryDatabase, UserMemoryDatabase, cpu_seconds, resident_mb
+from bench.peers.sample_memories import PrecomputedEmbedder, SampleMemories, name_user
 from bench.peers.systems import SYSTEMS, System
 
 START_COUNT = 100
 """Memories from which two links are followed: the last ones, since links lead to earlier memories."""
+ERASED_USER_COUNT = 3
+USER_SEARCH_COUNT = 30
 
 Results = dict[str, float | list[list[int]]]
 
@@ -87,6 +92,48 @@ def ask(system: System, path: Path, sample: SampleMemories) -> Results:
     return results
 
 
+def open_for_users(system: System, path: Path, embedder: PrecomputedEmbedder) -> UserMemoryDatabase:
+    database = system.load_adapter()(path, embedder)
+    assert isinstance(database, UserMemoryDatabase)
+    return database
+
+
+def ask_and_erase(system: System, path: Path, sample: SampleMemories) -> Results:
+    """Open the database again, ask each question as another user, and erase some users."""
+    embedder = PrecomputedEmbedder.of_sample(sample)
+    gc.collect()
+    start_mb, start = resident_mb([os.getpid()]), time.process_time()
+    database = open_for_users(system, path, embedder)
+    hits = database.search_as(name_user(0), sample.questions[0])
+    results: Results = {"restart_s": measure_cpu(database) - start}
+    assert {name_user(number) for number in hits} == {name_user(0)}, "a search must find memories of its user alone"
+    questions = enumerate(sample.questions[:USER_SEARCH_COUNT])
+    results["search_ms"] = typical_ms(
+        database, [partial(database.search_as, name_user(n), text) for n, text in questions]
+    )
+    gc.collect()
+    results["memory_mb"] = resident_mb([os.getpid(), *database.server_pids()]) - start_mb
+
+    users = [name_user(number) for number in range(ERASED_USER_COUNT)]
+    erased_texts = {memory.text for memory in sample.memories if memory.user in users}
+    erased_texts -= {memory.text for memory in sample.memories if memory.user not in users}
+    assert count_in_files(path, erased_texts) == len(erased_texts), "the search of the files must find stored texts"
+    start = measure_cpu(database)
+    for user in users:
+        database.erase_user(user)
+    results["erase_ms"] = 1e3 * (measure_cpu(database) - start) / len(users)
+    assert not any(database.search_as(user, sample.questions[0]) for user in users)
+    database.close()
+    results["erased_left"] = 100 * count_in_files(path, erased_texts) / len(erased_texts)
+    return results
+
+
+def count_in_files(directory: Path, texts: set[str]) -> int:
+    """Return how many of these texts can be read in the bytes of the files."""
+    contents = [file.read_bytes() for file in directory.rglob("*") if file.is_file()]
+    return sum(any(text.encode() in content for content in contents) for text in texts)
+
+
 def measure_recall(system: System, path: Path, data: Path) -> Results:
     """Return the share of the evidence for each question that is among the first ten results, and their number."""
     from bench.locomo import create_embedder, read_conversations
@@ -105,14 +152,27 @@ def measure_recall(system: System, path: Path, data: Path) -> Results:
     return {"recall": 100 * statistics.mean(recalls), "questions": len(recalls)}
 
 
+def refuse_network(event: str, arguments: tuple[Any, ...]) -> None:
+    """End the process if Python code is about to use the network. Libraries would catch an exception."""
+    is_sending = event in {"socket.connect", "socket.sendto"} and arguments[0].family != socket.AF_UNIX
+    if is_sending or event in {"socket.getaddrinfo", "socket.gethostbyname"}:
+        print(f"the database tried to use the network: {event} {arguments}", file=sys.stderr, flush=True)
+        os._exit(1)
+
+
 def main() -> None:
+    sys.addaudithook(refuse_network)
     name, phase, directory, *data = sys.argv[1:]
     gc.set_threshold(200_000, 50, 100)  # as in the server
-    system, path = SYSTEMS[name], Path(directory) / name
-    if phase == "recall":
-        results = measure_recall(system, path.with_suffix(".recall"), Path(data[0]))
+    workload, _, step = phase.partition(".")
+    system, path = SYSTEMS[name], Path(directory) / f"{name} {workload}"
+    if workload == "recall":
+        results = measure_recall(system, path, Path(data[0]))
+    elif workload == "users":
+        sample = SampleMemories.read(Path(directory)).divide_among_users()
+        results = (load if step == "load" else ask_and_erase)(system, path, sample)
     else:
-        results = (load if phase == "load" else ask)(system, path, SampleMemories.read(Path(directory)))
+        results = (load if step == "load" else ask)(system, path, SampleMemories.read(Path(directory)))
     print(json.dumps(results))
 
 

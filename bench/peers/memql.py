@@ -4,13 +4,13 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
-from bench.harness.measure import CLOCK, ME
-from bench.peers.database import RESULT_COUNT, START_COUNT, MemoryDatabase, Vectors
-from bench.peers.sample_memories import BATCH_SIZE, Memory
+from bench.harness.measure import CLOCK
+from bench.peers.database import RESULT_COUNT, START_COUNT, UserMemoryDatabase, Vectors
+from bench.peers.sample_memories import BATCH_SIZE, SINGLE_USER, Memory
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Embedding, EventInput, Link, RecordEvents, Remember
+from engine.model.commands import Embedding, EraseItem, EventInput, Link, Principal, RecordEvents, Remember
 from engine.model.record_format import Receipt
 from engine.query.queries import QueryResult, run
 from engine.read.read_options import ReadOptions
@@ -19,11 +19,13 @@ from engine.tenant.tenant import Tenant
 if TYPE_CHECKING:
     from bench.locomo import Conversation
 
+_ADMIN = Principal(SINGLE_USER, admin=True)
+"""Writes for all users, as the backend of an application does."""
 _SEARCH = "SEARCH m:Memory SIMILAR TO $text, MATCHES $text "
 _TWO_LINKS = "-[e:SIMILAR_TO]->(:Memory)-[f:SIMILAR_TO]->(c:Memory)"
 
 
-class MemQL(MemoryDatabase):
+class MemQL(UserMemoryDatabase):
     def __init__(self, path: Path, embedder: Embedder) -> None:
         super().__init__(path, embedder)
         # Otherwise themes would be derived during the measurement or not, depending on how long it takes.
@@ -40,16 +42,16 @@ class MemQL(MemoryDatabase):
         for start in range(0, len(memories), BATCH_SIZE):
             batch = memories[start : start + BATCH_SIZE]
             commands = [(self._create_command(memory, vectors[memory.number]), None) for memory in batch]
-            self._add_ids(self._tenant.write_batch(commands, ME))
+            self._add_ids(self._tenant.write_batch(commands, _ADMIN))
         self.finish_writes()
 
     def write(self, memory: Memory, vector: Vectors) -> None:
-        self._add_ids([self._tenant.write_sync(self._create_command(memory, vector), ME)])
+        self._add_ids([self._tenant.write_sync(self._create_command(memory, vector), _ADMIN)])
 
     def _create_command(self, memory: Memory, vector: Vectors) -> Remember:
         links = tuple(Link(kind="SIMILAR_TO", target=self._ids[n], weight=weight) for n, weight in memory.links)
         embedding = Embedding(model=self.embedder.model, vector=vector.tobytes())
-        return Remember(text=memory.text, links=links, embedding=embedding)
+        return Remember(text=memory.text, owner=memory.user, links=links, embedding=embedding)
 
     def _add_ids(self, receipts: Sequence[object]) -> None:
         for receipt in receipts:
@@ -60,14 +62,19 @@ class MemQL(MemoryDatabase):
     def finish_writes(self) -> None:
         assert self._tenant.wait_for_stores(600)
 
-    def _run(self, query: str, **params: Any) -> list[tuple[Any, ...]]:
-        result = run(self._tenant, query, params, ME)
+    def _run(self, query: str, user: str = SINGLE_USER, **params: Any) -> list[tuple[Any, ...]]:
+        result = run(self._tenant, query, params, Principal(user))
         assert isinstance(result, QueryResult), result
         return result.rows
 
-    def search(self, text: str) -> list[int]:
-        rows = self._run(f"{_SEARCH} LIMIT {RESULT_COUNT} RETURN m.id, m.text", text=text)
+    def search_as(self, user: str, text: str) -> list[int]:
+        rows = self._run(f"{_SEARCH} LIMIT {RESULT_COUNT} RETURN m.id, m.text", user, text=text)
         return [self._numbers[id_] for id_, _ in rows]
+
+    def erase_user(self, user: str) -> None:
+        receipt = self._tenant.write_sync(EraseItem(owner=user), _ADMIN)
+        assert isinstance(receipt, Receipt), receipt
+        assert self._tenant.wait_until_purged()
 
     def follow_two_links(self, number: int) -> list[int]:
         query = (
@@ -94,10 +101,10 @@ class MemQL(MemoryDatabase):
                 for message in conversation.messages
                 if message.session == session
             )  # fmt: skip
-            receipt = self._tenant.write_sync(RecordEvents(stream=f"session-{session}", events=events), ME)
+            receipt = self._tenant.write_sync(RecordEvents(stream=f"session-{session}", events=events), _ADMIN)
             assert isinstance(receipt, Receipt), receipt
         options = ReadOptions(stores=("vectors", "texts"), at_least=receipt.position, wait_for_memories=True)
-        self._tenant.read_sync(lambda _: None, ME, options)
+        self._tenant.read_sync(lambda _: None, _ADMIN, options)
 
     def find_messages(self, conversation: "Conversation", question: str) -> list[str]:
         query = f"{_SEARCH} LIMIT {RESULT_COUNT} MATCH (m)-[:DERIVED_FROM]->(e:Event) RETURN e.external_key"

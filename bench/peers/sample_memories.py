@@ -4,8 +4,8 @@ Processes that measure a database import this module, so it imports little.
 """
 
 import json
-from collections.abc import Sequence
-from dataclasses import dataclass
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +19,8 @@ LINKS_PER_MEMORY = 5
 BATCH_SIZE = 500
 """Memories link to those of earlier batches, so that a client knows their ids."""
 QUESTION_COUNT = 100
+USER_COUNT = 100
+SINGLE_USER = "usr_bench"
 _NAMES = "Ada Ben Chloe Dev Elif Femi Greta Hugo Ines Jonas Kofi Lena Mina Nils Olga Pavel Rosa Sami Tuva Yuki".split()
 _ACTIONS = (
     "bought", "repaired", "lost", "painted", "sold", "photographed", "cleaned", "borrowed", "measured", "ordered",
@@ -44,11 +46,17 @@ _REASONS = (
 
 @dataclass(frozen=True, slots=True)
 class Memory:
-    """A text with weighted links to earlier memories, by their numbers."""
+    """A user's text, with weighted links to earlier memories by their numbers."""
 
     number: int
     text: str
     links: Sequence[tuple[int, float]] = ()
+    user: str = SINGLE_USER
+
+
+def name_user(number: int) -> str:
+    """Return the user who has the memory of this number, or who asks the question."""
+    return f"usr_{number % USER_COUNT}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,7 +70,9 @@ class SampleMemories:
     vectors: NDArray[np.float32]
 
     @classmethod
-    def create(cls, load_count: int, write_count: int, embedder: Embedder) -> "SampleMemories":
+    def create(
+        cls, load_count: int, write_count: int, embed: Callable[[Sequence[str]], NDArray[np.float32]]
+    ) -> "SampleMemories":
         rng = np.random.default_rng(11)
 
         def pick(values: Sequence[str]) -> str:
@@ -77,8 +87,14 @@ class SampleMemories:
         questions = [
             f"What did {pick(_NAMES)} do with {pick(_OBJECTS)} {pick(_PLACES)}?" for _ in range(QUESTION_COUNT)
         ]
-        vectors = embedder.embed([*(memory.text for memory in memories), *questions])
+        vectors = embed([*(memory.text for memory in memories), *questions])
         return cls(memories, load_count, questions, vectors)
+
+    def divide_among_users(self) -> "SampleMemories":
+        """Return the same texts without links, as the memories of `USER_COUNT` users who write in turns."""
+        return replace(
+            self, memories=[Memory(each.number, each.text, (), name_user(each.number)) for each in self.memories]
+        )
 
     def save(self, directory: Path) -> None:
         memories = [(memory.text, memory.links) for memory in self.memories]
@@ -113,6 +129,9 @@ class PrecomputedEmbedder:
     @classmethod
     def of_sample(cls, sample: SampleMemories) -> "PrecomputedEmbedder":
         return cls([*(memory.text for memory in sample.memories), *sample.questions], sample.vectors)
+
+    def __contains__(self, text: str) -> bool:
+        return text in self._rows
 
     def count_tokens(self, texts: Sequence[str]) -> Sequence[int]:
         return self._embedder.count_tokens(texts) if self._embedder else [len(text) // 4 for text in texts]
