@@ -101,7 +101,9 @@ class MiniLM:
     @property
     def precision(self) -> Precision | None:
         """The precision that the model computes in, or None if it isn't loaded."""
-        return self._loaded and ("int8" if self._loaded.is_quantized else "float32")
+        if self._loaded is None:
+            return None
+        return "int8" if self._loaded.is_quantized else "float32"
 
     def warm(self) -> Refusal | None:
         """Load the model if it isn't loaded yet. Return why that failed, or None."""

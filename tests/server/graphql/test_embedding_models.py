@@ -90,7 +90,7 @@ def narrow_embedder():
 @needs_model
 async def test_model_with_high_cosines_links_and_finds_as_the_reference_does(open_server, narrow_embedder):
     embedder, api = narrow_embedder
-    texts = ["The ferry leaves at noon.", "Our oven is broken.", "Taxes are due in May.", "The oven doesn't work."]
+    texts = ["The ferry leaves at noon.", "Our oven is broken.", "Taxes are due in May.", "Our oven doesn't work."]
     async with open_server(embedder, consolidate=True) as caller:
         await record(caller, *texts)
         memories = (await caller.ask(LINKS))["memories"]["nodes"]
