@@ -36,7 +36,7 @@ KOREAN = [
 
 @cache
 def load_model(is_multilingual=False):
-    return MiniLM(MULTILINGUAL_MODEL, published=MULTILINGUAL) if is_multilingual else MiniLM(MODEL)
+    return MiniLM(MULTILINGUAL_MODEL, 1, MULTILINGUAL) if is_multilingual else MiniLM(MODEL, 1)
 
 
 async def record(caller, *texts):
@@ -53,10 +53,12 @@ async def search(caller, text):
 @pytest.mark.parametrize(
     "published", [pytest.param(ENGLISH, marks=needs_model), pytest.param(MULTILINGUAL, marks=needs_multilingual_model)]
 )
-def test_calibration_of_a_local_model_is_the_measured_one(published):
-    model = load_model(published is MULTILINGUAL)
+@pytest.mark.parametrize(("precision", "tolerance"), [("float32", 0.002), ("int8", 0.03)])
+def test_calibration_of_a_local_model_is_the_measured_one(published, precision, tolerance):
+    """It was measured in floats, and holds in 8 bits too."""
+    model = MiniLM(MULTILINGUAL_MODEL if published is MULTILINGUAL else MODEL, 1, published, precision)
     measured = measure_calibration(model.embed, model.embed_queries)
-    assert astuple(measured) == pytest.approx(astuple(model.calibrate()), abs=0.002)
+    assert astuple(measured) == pytest.approx(astuple(model.calibrate()), abs=tolerance)
 
 
 def test_model_that_ranks_answers_poorly_does_not_hide_them():
@@ -88,7 +90,7 @@ def narrow_embedder():
 @needs_model
 async def test_model_with_high_cosines_links_and_finds_as_the_reference_does(open_server, narrow_embedder):
     embedder, api = narrow_embedder
-    texts = ["The ferry leaves at noon.", "Our oven is broken.", "Taxes are due in May.", "The oven doesn't work."]
+    texts = ["The ferry leaves at noon.", "Our oven is broken.", "Taxes are due in May.", "Our oven doesn't work."]
     async with open_server(embedder, consolidate=True) as caller:
         await record(caller, *texts)
         memories = (await caller.ask(LINKS))["memories"]["nodes"]
