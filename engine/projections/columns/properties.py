@@ -36,6 +36,8 @@ column's texts, for a short list of strings the index of its JSON, for a datetim
 
 LABELS: Final = "labels"
 """The column with the labels of each version, if it has any. No property can have this name."""
+IDS: Final = "\0id"
+"""The column with the id of each version, by which items are sorted. It is not on disk, and no query can name it."""
 _METADATA_PREFIX = "\0metadata"
 """The start of the name of a column with one value of the metadata. No query can name such a property."""
 MAX_EXACT_INTEGER: Final = 2**53
@@ -229,17 +231,16 @@ def select_values(versions: Sequence[dict[str, Any]], name: str) -> list[Any]:
     return [to_json(find_entry(from_json(version.get("metadata")), path)) for version in versions]
 
 
+def read_ids(index: ItemIndex, first: int, count: int) -> list[str]:
+    """Return the ids of `count` versions from the dense id `first` on, after verifying the checksum of each row."""
+    return [id_ for _, _, id_, _ in _read_rows(index, first, count)]
+
+
 def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, Any]]:
     """Return the properties and `LABELS`, as JSON values, of `count` versions from the dense id `first` on, after
     verifying the checksum of each row."""
-    rows = index.db.execute(
-        "SELECT dense, crc, id, body FROM items WHERE dense >= ? AND dense < ? ORDER BY dense", (first, first + count)
-    ).fetchall()
-    if [row[0] for row in rows] != list(range(first, first + count)):
-        raise JournalError("rows of items are missing")
+    rows = _read_rows(index, first, count)
     try:
-        if any(zlib.crc32(body or b"", zlib.crc32(id_.encode())) != crc for _, crc, id_, body in rows):
-            raise ValueError
         # Parsing one array takes two thirds of the time of as many objects.
         contents = orjson.loads(b"[%b]" % b",".join([body or b"{}" for _, _, _, body in rows]))
         return [
@@ -249,3 +250,16 @@ def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, 
         ]  # fmt: skip
     except (TypeError, ValueError, AttributeError):
         raise JournalError("rows of items do not match their checksums") from None
+
+
+def _read_rows(index: ItemIndex, first: int, count: int) -> list[tuple[int, int, str, bytes | None]]:
+    """Return dense id, checksum, id and content of consecutive versions, verified."""
+    rows = index.db.execute(
+        "SELECT dense, crc, id, body FROM items WHERE dense >= ? AND dense < ? ORDER BY dense", (first, first + count)
+    ).fetchall()
+    if [row[0] for row in rows] != list(range(first, first + count)):
+        raise JournalError("rows of items are missing")
+    with suppress(TypeError, ValueError, AttributeError):
+        if all(zlib.crc32(body or b"", zlib.crc32(id_.encode())) == crc for _, crc, id_, body in rows):
+            return rows
+    raise JournalError("rows of items do not match their checksums")

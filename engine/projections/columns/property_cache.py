@@ -15,7 +15,7 @@ from cachetools import LRUCache
 from engine.journal.item_index import ItemIndex
 from engine.limits import Limits
 from engine.projections.columns.column_file import ColumnFile
-from engine.projections.columns.properties import PropertyColumn, read_properties, select_values
+from engine.projections.columns.properties import IDS, PropertyColumn, read_ids, read_properties, select_values
 from engine.projections.columns.visibility import Columns
 
 _ROWS_PER_READ = 1_000
@@ -69,8 +69,11 @@ class PropertyColumns:
             column = column or PropertyColumn(name)
             while column.next_dense < count:
                 check()
-                properties = read_properties(index, column.next_dense, min(_ROWS_PER_READ, count - column.next_dense))
-                column.append_values(select_values(properties, name))
+                first, size = column.next_dense, min(_ROWS_PER_READ, count - column.next_dense)
+                if name == IDS:
+                    column.append_values(read_ids(index, first, size))
+                else:
+                    column.append_values(select_values(read_properties(index, first, size), name))
                 if not self._store(column):
                     return None
             return column

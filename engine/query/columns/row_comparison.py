@@ -10,7 +10,7 @@ from typing import Any
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.projections.columns.properties import ABSENT, BOOLEAN, DATE, DATETIME, FLOAT, INTEGER, STRING
+from engine.projections.columns.properties import ABSENT, BOOLEAN, DATE, DATETIME, FLOAT, IDS, INTEGER, STRING
 from engine.projections.columns.visibility import Numbers
 from engine.query.batch import Column, Floats, Ids, Indexes, Nodes, PropertyValues, Relations, Values
 from engine.query.lazy_values import LazyGraph
@@ -19,6 +19,8 @@ from memql.types.comparison import sort_key
 from memql.types.values import instant
 
 _MAX_COMBINED_KEY = 2**62
+MIN_SORTED_IDS = 64
+"""Fewer ids are read from their items, instead of keeping those of all versions in memory."""
 _SAMPLE_VALUES = {
     ABSENT: None, FLOAT: 0.5, INTEGER: 0, STRING: "", BOOLEAN: False, DATETIME: instant(0), DATE: instant(0).date(),
 }  # fmt: skip
@@ -122,6 +124,10 @@ def _candidate_rows(
 
 def _sort_numbers(column: Column, graph: LazyGraph) -> tuple[NDArray[np.float64], NDArray[np.float64]]:
     """Return two numbers per row by which values sort: the class of the value, and its rank within the class."""
+    if isinstance(column, Ids | Nodes) and len(column) >= MIN_SORTED_IDS:
+        view = graph.view
+        if (ids := view.properties.get_column(IDS, view.scope.count, len(column), view.index, graph.check)) is not None:
+            column = PropertyValues(ids, column.numbers)  # Nodes sort by their ids.
     match column:
         case Floats(numbers=numbers, absent=absent):
             nan = np.isnan(numbers)

@@ -390,3 +390,24 @@ def test_streams_events_and_goals_are_items(harness: TenantHarness) -> None:
     query = "MATCH (x) RETURN x.kind AS kind, x.owner AS owner, x.domain AS domain, x.version AS version ORDER BY kind"
     assert [row[0] for row in harness.rows(query)] == ["Event", "Goal", "Stream"]
     assert {row[1:] for row in harness.rows(query)} == {("usr_me", "user", 1)}
+
+
+def test_many_items_are_sorted_by_id_without_reading_them(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Also revised items, those that were added since the last sort, and null."""
+    harness = TenantHarness(tmp_path / "t")
+    try:
+        ids = [harness.write((Remember(text="tea"), AddTask(title="tea"))[n % 2]) for n in range(80)]
+        assert harness.rows("MATCH (n) RETURN n.id ORDER BY n.id") == [(id_,) for id_ in sorted(ids)]
+        harness.write(ReviseItem(id=ids[1], set={"priority": 2}))
+        ids.append(harness.write(Remember(text="coffee")))
+        read_counts: list[int] = []
+        read_items = ReadView.items
+        monkeypatch.setattr(ReadView, "items", lambda view, ids: read_counts.append(len(ids)) or read_items(view, ids))
+        for key in ("n.id", "n"):
+            rows = harness.rows(f"MATCH (n) RETURN n.id ORDER BY {key} DESC LIMIT 3")
+            assert rows == [(id_,) for id_ in sorted(ids, reverse=True)[:3]]
+        rows = harness.rows("MATCH (n) OPTIONAL MATCH (t:Task) WHERE t = n RETURN t.id ORDER BY t.id SKIP 39 LIMIT 2")
+        assert rows == [(max(ids),), (None,)]
+        assert read_counts[:2] == [3, 3]
+    finally:
+        harness.tenant.close()
