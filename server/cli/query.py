@@ -31,7 +31,7 @@ _OUTCOME_FIELDS = """
                 columns { name type } rows position notices plan
                 planNodes {
                     parent role operator detail engine filtering searchVariables time visibility estimatedRows reason
-                    storeQuery rows ms totalMs
+                    storeQuery storeCalls { store reason query } rows ms totalMs
                 }
                 receipt { position recordedAt repeated ids }
                 changes { action kind id summary }

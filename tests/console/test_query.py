@@ -31,6 +31,17 @@ def test_beginner_runs_an_example_and_sees_where_its_time_went(page: Page) -> No
     expect(page.get_by_role("tab", name="Plan")).to_have_attribute("aria-selected", "true")
 
 
+def test_plan_names_the_store_of_a_pattern_and_why(page: Page) -> None:
+    open_query(page, "EXPLAIN MATCH (t:Task)-[:PART_OF]->(g:Goal {status: 'active'}) RETURN t.title")
+    page.get_by_role("textbox", name="Query in MemQL").press("Control+Enter")
+    page.get_by_role("tab", name="Plan").click()
+    page.get_by_role("button", name="Match a pattern").click()
+    details = page.get_by_role("complementary", name="Details of the step")
+    expect(details).to_contain_text("the graph store: a pattern without a bound start")
+    expect(details).to_contain_text("[r0:`PART_OF`]")
+    assert find_violations(page) == []
+
+
 def test_query_is_written_mended_and_run_by_keyboard_alone(page: Page) -> None:
     """The place of the mistake counts an emoji as one character, and the editor as two."""
     page.goto("/query?tenant=demo")

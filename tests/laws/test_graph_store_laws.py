@@ -40,7 +40,8 @@ from tests.harness.store_calls import graph_statements, with_limits
 from tests.harness.worlds.commands import ADMIN, PEOPLE
 from tests.harness.worlds.tenants import ENGINE, VALUES
 
-SEEDS = range(int(os.environ.get("MEMQL_EXAMPLES", "2")))
+SEEDS = range(3, 3 + int(os.environ.get("MEMQL_EXAMPLES", "1")))
+"""The first has a retired item with a lasting relation to itself."""
 TEXTS = (*VALUES["string"], "tea for two", "green tea and a long text", "a\0b", "[1]", '{"a": 1}', "a\\n", " ")
 RELATION_KINDS = ("SIMILAR_TO", "ABOUT", "DERIVED_FROM", "SUPPORTS", "EXTENDS")
 """With a table of their own and in the shared one; one of them is lasting."""
@@ -80,9 +81,7 @@ class RandomTenant:
         memory = Remember(
             text=choose(TEXTS), category=choose((None, *TEXTS)), importance=choose((0, 0.25, 1)), **common
         )
-        task = AddTask(
-            title=choose(TEXTS), priority=choose((0, 1, 2)), due_at=choose((None, *TIMES)), **common
-        )
+        task = AddTask(title=choose(TEXTS), priority=choose((0, 1, 2)), due_at=choose((None, *TIMES)), **common)
         self.items += self._write(choose((memory, memory, task)), choose((*PEOPLE[:2], ADMIN)))
 
     def add_relation(self) -> None:

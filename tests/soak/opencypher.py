@@ -1,6 +1,6 @@
 """Run openCypher's conformance suite (TCK), and print how many scenarios pass, fail and are skipped, by reason.
 
-    python -m tests.soak.opencypher PATH [--verbose]
+    python -m tests.soak.opencypher PATH [--verbose] [--pattern-store graph]
 
 PATH is the folder `tck/features` of the repository opencypher/openCypher, or a folder or file in it. Each example of an
 outline counts as a scenario. The exit status is 1 if one fails.
@@ -24,6 +24,7 @@ from memql.errors import Refusal
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 from memql.syntax.printer import print_tree
+from tests.harness.store_calls import graph_statements
 from tests.soak import tck_values
 from tests.soak.tck_adapter import MemQL, RefusedQueryError
 from tests.soak.tck_values import comparison_key, parse_value
@@ -210,12 +211,15 @@ def main(arguments: list[str] | None = None) -> int:
     parser = argparse.ArgumentParser(description="Run openCypher's conformance suite.")
     parser.add_argument("path", type=Path, help="the folder tck/features of the suite, or a folder or file in it")
     parser.add_argument("--verbose", action="store_true", help="also list the skipped scenarios")
+    parser.add_argument(
+        "--pattern-store", choices=("auto", "graph", "cache"), default="auto", help="what matches patterns"
+    )
     options = parser.parse_args(arguments)
     files = [options.path] if options.path.is_file() else sorted(options.path.rglob("*.feature"))
     if not files:
         parser.error(f"{options.path} has no .feature files; give the folder tck/features of the suite")
     counts = {outcome: Counter() for outcome in ("passed", "failed", "skipped")}
-    with MemQL(tck_values) as memql:
+    with MemQL(tck_values, options.pattern_store) as memql, graph_statements() as statements:
         for scenario in (each for file in files for each in read_scenarios(file)):
             outcome, reason, detail = run_scenario(scenario, memql)
             counts[outcome][reason] += 1
@@ -225,6 +229,8 @@ def main(arguments: list[str] | None = None) -> int:
         print(f"{reasons.total():,} {outcome}")
         for reason, count in reasons.most_common():
             print(f"{count:8,}  {reason}")
+    if options.pattern_store == "graph":
+        print(f"{len(statements):,} statements went to the graph store")
     return 1 if counts["failed"] else 0
 
 

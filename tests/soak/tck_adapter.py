@@ -34,6 +34,7 @@ from memql.errors import Problem, Refusal
 from memql.syntax.lexer import tokenize_leniently
 from memql.types.graph_values import RELATION_PROPERTIES
 from memql.types.temporal import TEMPORAL_TYPES, from_python
+from tests.harness.worlds.tenants import ENGINE
 
 ADMIN = Principal("usr_root", admin=True)
 KIND = "Scratch"
@@ -75,7 +76,8 @@ class MemQL:
     strict_errors = True
     strict_columns = True
 
-    def __init__(self, value_types: ModuleType | None = None) -> None:
+    def __init__(self, value_types: ModuleType | None = None, pattern_store: str = "auto") -> None:
+        self._limits = Limits(text_commit_ms=60_000, pattern_store=pattern_store)
         self._tenant: Tenant | None = None
         self._scenarios = 0
         self._principal = ADMIN
@@ -98,8 +100,7 @@ class MemQL:
     def tenant(self) -> Tenant:
         if self._tenant is None:
             folder = self._resources.enter_context(tempfile.TemporaryDirectory())
-            limits = Limits(text_commit_ms=60_000, graph_gather_ms=60_000)
-            tenant = Tenant.open("tck", Path(folder) / "tck", Environment(SystemClock(), limits))
+            tenant = Tenant.open("tck", Path(folder) / "tck", Environment(SystemClock(), self._limits, engine=ENGINE))
             assert isinstance(tenant, Tenant), tenant
             self._tenant = tenant
             self._resources.callback(tenant.close)
@@ -173,6 +174,8 @@ class MemQL:
 
     def run_query(self, query: str, params: Mapping[str, Any]) -> QueryResult | Refusal:
         """Run a query in which the reserved names have been replaced."""
+        if self._limits.pattern_store == "graph":
+            assert self.tenant._workers["graph"].wait(self.tenant.position, 60)  # Otherwise the cache would answer.
         return run(self.tenant, query, params, self._principal)
 
     def _to_runner_value(self, value: Any) -> Any:

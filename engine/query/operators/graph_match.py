@@ -113,8 +113,8 @@ def _follow_step(execution: QueryExecution, expand: Expand, matches: _Matches) -
     for rows in matches.relations[step.variable]:
         is_outgoing = adjacency.column("source")[rows] == roots
         ends = np.where(is_outgoing, adjacency.column("target")[rows], adjacency.column("source")[rows])
-        # A relation from a node to itself is visible or not whichever way it is followed.
-        reaches_retired = is_outgoing | expand.passes_retired | expand.end_is_bound
+        # A relation from a node to itself is outgoing, unless the step follows it backwards.
+        reaches_retired = (is_outgoing & (expand.direction != "in")) | expand.passes_retired | expand.end_is_bound
         is_allowed = adjacency.is_current(scope, rows) & adjacency.has_visible_ends(
             scope, rows, roots, ends, reaches_retired, step.kinds
         )

@@ -8,9 +8,8 @@ const MISJUDGED = 20;
 
 /** Everything that is known about a step, in sentences. */
 export function StepDetails({ step }: { step: PlanStepFragment }) {
-  const { operator, detail, engine, role, time, visibility, reason, storeQuery } = step;
+  const { operator, detail, engine, role, time, visibility, reason, storeCalls } = step;
   const { title, description } = operators[operator] ?? { title: operator, description: "" };
-  const readers = engine.split(", ").map((name) => engines[name] ?? name);
   return (
     <aside className={styles.details} aria-label={text.details}>
       <h3>
@@ -26,15 +25,16 @@ export function StepDetails({ step }: { step: PlanStepFragment }) {
           </Detail>
         )}
         {role && <Detail title={text.role}>{text.roles[role] ?? role}</Detail>}
-        {engine && <Detail title={text.reads}>{readers.join(", ")}</Detail>}
+        {storeCalls.map(({ store, reason, query }) => (
+          <Detail key={`${store} ${reason} ${query}`} title={text.reads}>
+            {engines[store] ?? store}
+            {reason && `: ${reason}`}
+            {query && <code className={styles.storeQuery}>{query}</code>}
+          </Detail>
+        ))}
         {engine && visibility && <Detail title={text.visibility}>{visibility}</Detail>}
         {engine && time && <Detail title={text.at}>{time}</Detail>}
         {reason && <Detail title={text.why}>{reason}</Detail>}
-        {storeQuery && (
-          <Detail title={text.storeQuery}>
-            <code>{storeQuery}</code>
-          </Detail>
-        )}
       </dl>
     </aside>
   );

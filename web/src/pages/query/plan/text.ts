@@ -6,7 +6,10 @@ export const operators: Readonly<Record<string, { title: string; description: st
     title: "Follow relations",
     description: "Goes from each item along its relations to others. It returns a row for each relation.",
   },
-  GraphMatch: { title: "Match a pattern", description: "Lets the graph store find a whole pattern at once." },
+  GraphMatch: {
+    title: "Match a pattern",
+    description: "Lets the graph store find a whole pattern, or leaves it to the steps before, which use its cache.",
+  },
   Repeat: { title: "Repeat a pattern", description: "Follows a part of the pattern several times in a row." },
   PathSelection: {
     title: "Choose paths",
@@ -43,7 +46,7 @@ export const operators: Readonly<Record<string, { title: string; description: st
 export const engines: Readonly<Record<string, string>> = {
   index: "the index of IDs",
   columns: "columns in memory",
-  adjacency: "lists of relations in memory",
+  adjacency: "the graph store's cache in memory",
   graph: "the graph store",
   vectors: "the vector index, by meaning",
   texts: "the full-text index, by words",
@@ -65,7 +68,6 @@ export const text = {
   at: "Data of",
   visibility: "Returns",
   why: "Why this way",
-  storeQuery: "Query to the store",
   role: "Runs",
   roles: {
     "each row": "once for each row of the step that it leads to",
@@ -73,7 +75,7 @@ export const text = {
     "pre-filter of each row": "before the search, for each row",
     "each repetition": "once for each repetition",
     "all matches": "for all matches",
-    otherwise: "if there are no rows",
+    once: "once for all rows",
   } as Readonly<Record<string, string>>,
   postFilter: "It filters the hits of a search, so there may be fewer than the search's LIMIT.",
   misjudged: "There were many more or fewer rows than expected, so another plan might be faster.",
