@@ -7,15 +7,17 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import pytest
 
 from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.commands import Command, EraseItem, Link, Principal, Relate, Remember, ReviseItem
+from engine.model.commands import Command, Embedding, EraseItem, Link, Principal, Relate, Remember, ReviseItem
 from engine.model.record_format import Receipt
 from engine.projections.columns.adjacency import Adjacency
-from engine.projections.texts.projection import TextIndex
+from engine.projections.texts.word_query import WordQuery
+from engine.projections.vectors.table import Table
 from engine.query.operators import scan
 from engine.query.queries import QueryPlan, QueryResult, compile_cached, execute, plan_query, run
 from engine.refusals import unwrap
@@ -94,7 +96,7 @@ def counted_calls(monkeypatch: pytest.MonkeyPatch) -> Counter[str]:
         return counted
 
     for store, owner, name in (
-        ("adjacency", Adjacency, "expand"), ("adjacency", Adjacency, "current_rows"), ("texts", TextIndex, "search"),
+        ("adjacency", Adjacency, "expand"), ("adjacency", Adjacency, "current_rows"), ("texts", WordQuery, "search"),
         ("columns", scan, "_cross_join"), ("index", scan, "_scan_by_id"),
     ):  # fmt: skip
         monkeypatch.setattr(owner, name, count(store, getattr(owner, name)))
@@ -128,6 +130,33 @@ def test_plans_name_the_stores_that_are_called(
     assert [call.query for call in calls if call.store == "graph"] == statements
     assert {call.store for call in calls} == {*counted_calls, *(["graph"] if statements else [])} == stores
     assert {call.store for call in calls if call.reason} == stores - {"columns", "index"}
+
+
+@pytest.mark.parametrize(
+    ("limits", "methods"),
+    [({}, []), ({"vector_index_rows": 300}, ["search"]), ({"vector_memory": 0}, ["take_offsets"])],
+)
+def test_plans_name_lance_only_if_it_is_called(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, limits: dict[str, int], methods: list[str]
+) -> None:
+    """Vectors in memory are compared there, unless many qualify."""
+    vectors = np.random.default_rng(1).normal(size=(700, 8)).astype(np.float32)
+    with closing(open_tenant(tmp_path, **limits)) as tenant:
+        memories = [Remember(text="tea", embedding=Embedding(model="m", vector=row.tobytes())) for row in vectors]
+        tenant.write_batch([(memory, None) for memory in memories], ANN)
+        assert tenant.wait_for_stores(60)
+    called: set[str] = set()
+    for name, method in (("search", "search"), ("read_rows", "take_offsets")):
+        function = getattr(Table, name)
+        monkeypatch.setattr(Table, name, lambda *values, f=function, m=method: called.add(m) or f(*values))
+    text = f"SEARCH m:Memory SIMILAR TO {vectors[0].tolist()}, MATCHES 'Teas and cups' RETURN m.id"
+    with closing(Tenant.open("t", tmp_path, Environment(SystemClock(), tenant.limits))) as tenant:
+        assert tenant.wait_for_stores(60)
+        planned_calls = list_calls(run_query(tenant, f"EXPLAIN {text}"))
+        assert called == set()
+        assert list_calls(run_query(tenant, f"PROFILE {text}")) == planned_calls
+    assert [call.query.partition("(")[0] for call in planned_calls if call.store == "vectors"] == methods == [*called]
+    assert [call.query for call in planned_calls if call.store == "texts"] == ["words:tea^0.00"]
 
 
 def test_scan_by_value_names_the_graph_store_only_if_it_calls_it(
@@ -245,6 +274,6 @@ def test_erasure_purges_the_file_without_a_rebuild(tenant: Tenant, monkeypatch: 
     clears: list[bool] = []
     monkeypatch.setattr(tenant.stores.graph, "clear", lambda: clears.append(True))
     write(tenant, EraseItem(id=id_))
-    assert tenant.wait_for_stores(60)
+    assert tenant.wait_until_purged()
     assert not any(b"safe is 7Q4X" in path.read_bytes() for path in tenant.directory.glob("graph.*"))
     assert (clears, first_call(tenant).store) == ([], "graph")
