@@ -52,7 +52,7 @@ def _are_equal(new: Vector, old: Vector | None) -> bool:
     if old is None or (new.model, len(new.data)) != (old.model, len(old.data)):
         return False
     first, second = (np.frombuffer(vector.data, "<f4").astype(np.float64) for vector in (new, old))
-    min_cosine = _SAME_8_BIT_COSINE if new.model == ENGLISH.name else _SAME_VECTOR_COSINE
+    min_cosine = _SAME_8_BIT_COSINE if new.model.startswith(f"{ENGLISH.name.lower()}@") else _SAME_VECTOR_COSINE
     return bool(first @ second >= min_cosine * np.linalg.norm(first) * np.linalg.norm(second))
 
 
