@@ -32,10 +32,8 @@ collapse: of 79 requested partitions, 4 were created."""
 _MAX_FRAGMENTS = 100
 """Fragments from which a table is compacted: each makes loading and scanning slower."""
 _MAX_UNINDEXED_ROWS = 10_000
-_MAX_UNINDEXED_SHARE = 0.02
+_MAX_UNINDEXED_SHARE = 0.05
 """Rows that are missing in the index are compared in memory, until they exceed this number and this share."""
-_RETRAINING_GROWTH = 4
-"""The index is retrained when the table has grown by this factor since the last training."""
 ROWS_PER_BATCH = 8_192
 
 Rows: TypeAlias = tuple[DenseIds, DenseIds, Passages, UnitVectors]
@@ -97,7 +95,6 @@ class Table:
     def _read_index_state(self) -> None:
         names = [index.name for index in self._lance.list_indices()]
         self.indexed_count: int = sum(self._lance.index_stats(name).num_indexed_rows for name in names)
-        self._trained_count = max((int(name.rsplit("_", 1)[1]) for name in names), default=0)
 
     @classmethod
     def create(cls, folder: Path, model: str, width: int, rows: Iterable[Rows], generation: int) -> "Table":
@@ -150,14 +147,16 @@ class Table:
         return count - self.indexed_count > max(_MAX_UNINDEXED_ROWS, _MAX_UNINDEXED_SHARE * count)
 
     def optimize(self, *, needs_index: bool) -> None:
-        """Compact the table, build or update its index, and at last delete the files of all earlier versions."""
-        if needs_index and (rows := self.count()) >= _RETRAINING_GROWTH * self._trained_count:
+        """Compact the table, build its index anew, and at last delete the files of all earlier versions. Lance can
+        extend an index, but it then splits partitions, which takes longer and lowers the recall."""
+        for old in self._lance.list_indices():
+            self._lance.drop_index(old.name)
+        if needs_index:
             lancedb, _ = import_libraries()
-            for old in self._lance.list_indices():
-                self._lance.drop_index(old.name)
+            self._lance.optimize()  # Compacting afterwards would rewrite the index.
             # 79 partitions for 100,000 rows and 250 for a million: good values by measurement.
-            config = lancedb.index.IvfSq(distance_type=_METRIC, num_partitions=max(int(rows**0.5 / 4), 1))
-            self._lance.create_index("vector", config=config, name=f"trained_on_{rows}")
+            config = lancedb.index.IvfSq(distance_type=_METRIC, num_partitions=max(int(self.count() ** 0.5 / 4), 1))
+            self._lance.create_index("vector", config=config)
         self._lance.optimize(cleanup_older_than=timedelta(milliseconds=1), delete_unverified=True)
         self._read_index_state()
 
