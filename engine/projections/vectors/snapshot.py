@@ -32,8 +32,9 @@ from engine.projections.vectors.table import ROWS_PER_BATCH, Table
 
 MAX_FETCHED_ROWS = 2_000
 """Up to this many qualifying rows are read from disk and scored, at 10 µs each; for more, the index is searched."""
-INITIAL_PROBES = 20
-"""Partitions of the index that a search reads first."""
+INITIAL_PROBES = 28
+"""Partitions of the index that a search reads first: a quarter of those of all vectors that fit in memory. Of real
+embeddings, a fifth finds 96 % of the nearest, and a third 99 %."""
 OVERSAMPLING = 1.5
 """The ranking of the index is approximate, so it is queried for this many times the requested rows."""
 
