@@ -165,14 +165,13 @@ def create_search_parts(
     tenant: Tenant, embedder: Embedder | None, vectors: NDArray[np.float32], db: sqlite3.Connection
 ) -> dict[str, Callable[[str], object]]:
     """Return the parts of a search as functions, each in its simplest form."""
-    searcher = tenant.stores.texts._searcher
+    searcher = tenant.stores.texts._snapshot.searcher
     query_vector = vectors[0]
 
     def embed_question(question_text: str) -> object:
         return embedder.embed([question_text]) if embedder else None
 
     def search_texts(question_text: str) -> object:
-        assert searcher
         terms = (Query.term_query(SCHEMA, "words", word, "freq") for word in tokenize_query(question_text))
         query = Query.boolean_query([(Occur.Should, term) for term in terms])
         hits = searcher.search(query, 200, count=False).hits

@@ -137,7 +137,7 @@ BULK_LOADS = {"SQLite": load_sqlite, "Kùzu": load_kuzu, "Tantivy": load_tantivy
 
 
 def benchmark_vector_search() -> None:
-    """Compare exact search with numpy, then measure filtered searches with the vectors in memory and on disk."""
+    """Compare search with numpy, then measure filtered searches with the vectors in memory and on disk."""
     for count in (10_000, 100_000):
         rng = np.random.default_rng(5)
         centres = rng.normal(size=(500, 384))
@@ -150,10 +150,13 @@ def benchmark_vector_search() -> None:
         baseline_ms = statistics.median(median_cpu_ms(partial(find_nearest, rows, None, query), 3) for query in queries)
         for budget, name in ((1 << 30, "in memory"), (0, "on disk")):
             print_line(f"vectors: {count:,} of 384 dimensions in 500 clusters, {name}")
+            limits = Limits(vector_memory=budget)
             with temporary_directory() as path:
-                store = VectorIndex(path, tenant="bench", limits=Limits(vector_memory=budget))
+                store = VectorIndex(path, tenant="bench", limits=limits)
                 store.apply(list(create_records(rows)))
-                store.seal()
+                store.close()  # waits for the index
+                store = VectorIndex(path, tenant="bench", limits=limits)
+                store.load()
                 for share, mask in masks.items():
                     measure_search(store, queries, mask, share, expected[share], baseline_ms if budget else None)
                 store.close()
@@ -190,4 +193,4 @@ def measure_search(
     status = "ok" if recall >= 0.95 else "UNDER"
     print_line(f"  {share:6.1%} pass: {cost_ms:8.3f} ms, recall at 50 {recall:.3f} (at least 0.95) {status}")
     if share == 1 and baseline_ms is not None:
-        report_ratio("all pass, exact", cost_ms, baseline_ms, 1.3, "ms")
+        report_ratio("all pass", cost_ms, baseline_ms, 1.3, "ms")

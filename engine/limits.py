@@ -89,7 +89,7 @@ class Limits(BaseModel):
     seal_records: int = Field(20_000, ge=1)
     """Records after which a store is sealed again: after a crash, at most these are applied again."""
     vector_memory: int = Field(268_435_456, ge=0)
-    """Bytes of vectors that a tenant keeps in memory for exact search. Beyond this, an index on disk is used."""
+    """Bytes of vectors that a tenant keeps in memory. Beyond this, searches read them from disk."""
     vector_index_rows: int = Field(50_000, ge=1)
     """Vectors that a search may return from which it uses LanceDB's index although they are in memory: it is then
     faster than comparing all of them, and finds 97 % of the nearest."""
