@@ -71,7 +71,6 @@ class ProjectionWorker(Worker):
         self._requested_position = 0
         self._is_gathering = False
         self._must_rebuild = False
-        self._is_loaded = False
         self._purge_delay = self._min_purge_delay = limits.purge_delay_ms / 1000
         self._purge_at: float | None = None
         """When the next purge is due, if the store has stale bytes."""
@@ -158,7 +157,7 @@ class ProjectionWorker(Worker):
             # A store that must be rebuilt may have erased content.
             if self._must_rebuild or (not self.projection.has_files and self._is_small()):
                 self.projection.clear()
-            while self._is_loaded and self.projection.has_stale_bytes:
+            while self._phase is WorkerPhase.FOLLOWING and self.projection.has_stale_bytes:
                 self.projection.purge()
             self.projection.close()
         except (ProjectionError, OSError) as error:
@@ -177,7 +176,6 @@ class ProjectionWorker(Worker):
     def _load(self) -> None:
         try:
             self.projection.load()
-            self._is_loaded = True
             self._plan_purge()
         except Exception as error:
             self._handle_error(error)
