@@ -288,7 +288,7 @@ def test_cycle_query_uses_the_graph_engine_only_with_its_data(tenant_with_cycles
         assert not statements
         for options in (ReadOptions(), ReadOptions(as_of=tenant.position - 1)):
             assert tenant.read_sync(lambda view: run_query(view, TRIANGLE, OPTIMIZER_RULES), ADMIN, options) == expected
-            assert len(statements) == 1
+            assert len(statements) == (1 if tenant.stores.graph.joins_relations else 0)
 
 
 @given(st.text(min_size=1, max_size=20))

@@ -87,6 +87,8 @@ class GraphStore:
         self.unread_delay_ms = 0 if self._is_needed else limits.graph_gather_ms
         self.flush_delay_ms = min(limits.graph_delay_ms, self.unread_delay_ms // 2)
         self.idle_delay_ms: int | None = limits.graph_idle_ms
+        self.joins_relations = engine == "kuzu"
+        """Whether patterns of several relations may be sent. Ladybug (0.22) loses matches of some, without an error."""
         format_version = f"{engine} {installed_version(engine)}, schema {cypher.SCHEMA}"
         self._seal = StoreSeal(
             directory / "graph.seal", tenant=tenant, file_format=format_version, base=directory, pattern="graph.kuzu*"

@@ -124,9 +124,9 @@ class _Variant:
             self._paths[-1] += path
         else:
             self._paths.append(f"({origin}){path}")
-        if shared_kinds := set(kinds) - cypher.DEDICATED_TABLES:
-            test = self._writer.kind_test(name, shared_kinds)
-            self._tests.append(test if shared_kinds == set(kinds) else f"({name}.kind IS NULL OR {test})")
+        # Only the shared table has the column. Among other tables, Ladybug doesn't read it as null (0.22).
+        if kinds and cypher.DEDICATED_TABLES.isdisjoint(kinds):
+            self._tests.append(self._writer.kind_test(name, set(kinds)))
         self._columns.append(f"{name}.row")
         self._relation_count += 1
         return Element(name, False), end

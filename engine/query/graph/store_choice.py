@@ -9,6 +9,7 @@ from engine.query.graph.costs import estimate_cache_ms, estimate_graph_ms
 from engine.query.graph.statements import Statement, pattern_statement
 from memql import ir
 from memql.explain.store_calls import StoreCall
+from memql.optimizer.graph_engine import step_lengths
 from memql.planner.operators import GraphMatch
 
 MIN_SAVED_SHARE, MIN_SAVED_MS = 0.5, 5.0
@@ -49,6 +50,9 @@ def choose_store(execution: QueryExecution, operator: GraphMatch) -> StoreChoice
         return StoreChoice("`limits.pattern_store` is `cache`")
     if execution.graph.is_past(0) or view.scope.history:
         return StoreChoice("the query reads the past, and the graph store has only the newest versions")
+    max_relations = sum(step_lengths(expand.step).stop - 1 for expand in operator.expands)
+    if max_relations > 1 and not view.stores.graph.joins_relations:
+        return StoreChoice("Ladybug gets only patterns of one relation")
     statement = write_statement(execution, operator)
     # The other half is left for the cache.
     reason, deadline_ms = "`limits.pattern_store` is `graph`", max(1, limits.read_ms // 2)

@@ -19,8 +19,10 @@ import asyncio
 import json
 import re
 import shutil
+import subprocess
+import sys
 from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, closing
 from dataclasses import dataclass
 from itertools import chain
 from pathlib import Path
@@ -33,6 +35,7 @@ from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
 from engine.tenant.registry import TenantRegistry
+from engine.tenant.tenant import Tenant
 from memql.error_codes import CODES
 from memql.errors import Refusal
 from memql.functions import Aggregate, Function, aggregates, graphs, lists, numbers, texts, times
@@ -123,6 +126,11 @@ def demonstration(tmp_path_factory: pytest.TempPathFactory) -> Path:
             assert await wait_for_memories(client, count.position) is None
 
     asyncio.run(record())
+    # Plans name the graph store only if it has caught up, as it has soon after a server's first pattern.
+    tenant = Tenant.open(TENANT, data / "tenants" / TENANT, Environment(SystemClock(), Limits()))
+    assert isinstance(tenant, Tenant)
+    with closing(tenant):
+        assert tenant.wait_for_stores(60)
     return data
 
 
@@ -184,6 +192,23 @@ def _truncate(output: str, expected: str) -> str:
     if not lines or lines[-1] != "…":
         return output
     return "\n".join([*output.splitlines()[: max(len(lines) - 1, 4)], "…"]) + "\n"
+
+
+@needs_parser
+def test_kuzu_shows_the_memories_of_the_demo(demonstration: Path) -> None:
+    """The manual's program runs in a process of its own, and prints the texts that MemQL returns."""
+    (program,) = re.findall(r"^```python\n(import kuzu\n.*?)^```", MANUAL.read_text("utf-8"), re.MULTILINE | re.DOTALL)
+    output = subprocess.check_output([sys.executable, "-c", program], cwd=demonstration.parent, text=True, timeout=60)
+
+    async def read_texts() -> list[str]:
+        async with serve_in_process(demonstration) as client:
+            response = await run_statement(client, "MATCH (m:Memory) RETURN m.text", {})
+            assert not isinstance(response, Refusal), response
+            return [text for (text,) in response["rows"]]
+
+    texts = asyncio.run(read_texts())
+    assert len(texts) > 100
+    assert all(f"{text}\n" in output for text in texts)
 
 
 # Generated tables
