@@ -21,6 +21,8 @@ from memql.types.graph_values import Datum, Node, Relation
 Indexes: TypeAlias = NDArray[np.int64]
 
 
+FIRST_BATCH_ROWS, MAX_BATCH_ROWS = 512, 16_384
+"""Rows of the first batch, and the maximum of later ones: a LIMIT is met early, and a long scan takes few steps."""
 OUTER_ROW_BASE = -(2**31) + 1
 """Variables numbered below this hold, within a subplan, the outer row that each row belongs to."""
 

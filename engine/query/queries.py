@@ -16,11 +16,10 @@ from engine.clock import Clock
 from engine.model.commands import Principal
 from engine.model.record_format import Receipt, create_receipt
 from engine.projections.columns.visibility import Mask, Numbers
-from engine.query.batch import Batch, Nodes, dense_ids_of
+from engine.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Nodes, dense_ids_of
 from engine.query.columns.column_filters import COLUMN_PROPERTIES
 from engine.query.execution import QueryExecution
 from engine.query.lazy_values import LazyGraph
-from engine.query.operators.scan import FIRST_BATCH_ROWS, MAX_BATCH_ROWS
 from engine.query.parameters import bind_parameters
 from engine.query.plan_cache import PlanCache
 from engine.query.plan_runner import run_operator

@@ -8,6 +8,7 @@ from playwright.sync_api import Page, expect
 from tests.console.api import execute
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
+from tests.harness.waiting import wait_until
 
 SLOW_QUERIES = "{ operations { slowQueries { text rows } } }"
 
@@ -32,7 +33,11 @@ def test_beginner_runs_an_example_and_sees_where_its_time_went(page: Page) -> No
 
 
 def test_plan_names_the_store_of_a_pattern_and_why(page: Page) -> None:
-    open_query(page, "EXPLAIN MATCH (t:Task)-[:PART_OF]->(g:Goal {status: 'active'}) RETURN t.title")
+    query = "MATCH (t:Task)-[:PART_OF]->(g:Goal {status: 'active'}) RETURN t.title"
+    operation = f'{{ memql(query: "PROFILE {query}") {{ ... on MemqlResult {{ plan }} }} }}'
+    request = {"data": {"query": operation}, "headers": {"x-memql-tenant": "demo"}}
+    wait_until(lambda: "[graph]" in page.request.post("/graphql", **request).text())  # The first one starts the store.
+    open_query(page, f"EXPLAIN {query}")
     page.get_by_role("textbox", name="Query in MemQL").press("Control+Enter")
     page.get_by_role("tab", name="Plan").click()
     page.get_by_role("button", name="Match a pattern").click()

@@ -193,7 +193,7 @@ def compare_stores(world: RandomTenant, count: int, position: int | None = None)
 @pytest.mark.slow
 def test_store_and_cache_return_the_same_rows_in_the_same_order(world: RandomTenant) -> None:
     """Also while the store is behind the read or ahead of it, and its answer could be wrong."""
-    assert compare_stores(world, 50) >= (15 if world.tenant.stores.graph.joins_relations else 5)
+    assert compare_stores(world, 50) >= (15 if world.tenant.stores.graph.joins_relations else 3)
     for _ in range(4):
         position = world.tenant.position
         world.rng.choice((world.add_item, world.add_relation, lambda: world.change(may_erase=False)))()

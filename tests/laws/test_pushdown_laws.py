@@ -281,7 +281,8 @@ FIRST_RELATION = "MATCH ()-[r:SIMILAR_TO]->() RETURN r.id LIMIT 1"
 def test_cycle_query_uses_the_graph_engine_only_with_its_data(tenant_with_cycles: Tenant) -> None:
     """Before a relation was revised, expansion returns the rows."""
     with closing(tenant_with_cycles) as tenant, graph_statements() as statements:
-        ((relation,),) = tenant.read_sync(lambda view: run_query(view, FIRST_RELATION, ()), ADMIN)
+        with tenant.read_view(ADMIN) as view:
+            ((relation,),) = execute(view, compile_valid_query(view, FIRST_RELATION, ()), {}).rows
         assert isinstance(tenant.write_sync(ReviseRelation(id=relation, weight=0.5), ADMIN), Receipt)
         assert tenant.wait_for_stores(60)
         expected = tenant.read_sync(lambda view: run_query(view, TRIANGLE, ()), ADMIN)

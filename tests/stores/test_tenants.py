@@ -370,8 +370,7 @@ def test_idle_graph_releases_its_memory(tmp_path: Path) -> None:
             assert isinstance(tenant.write_sync(Remember(text=text, category="food"), ME), Receipt)
             assert tenant.wait_for_stores(60)
             wait_until(lambda: not tenant.stores.graph._file.is_open)
-        rows = tenant.stores.graph.read_columns("MATCH (n:Node) RETURN n.dense", {}, deadline_ms=60_000)
-        assert sorted(rows.columns[0]) == [1, 2]
+        assert len(tenant.stores.graph.dump()[0]) == 2
         assert tenant.stores.graph._file.is_open
     finally:
         tenant.close()

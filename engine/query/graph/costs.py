@@ -8,7 +8,7 @@ import itertools
 from collections.abc import Collection, Sequence
 
 from engine.projections.graph import cypher
-from engine.query.operators.scan import FIRST_BATCH_ROWS
+from engine.query.batch import FIRST_BATCH_ROWS
 from memql.catalog.statistics import Statistics
 from memql.ir import Expression
 from memql.optimizer.cardinality import growth, selectivity

@@ -11,11 +11,10 @@ import numpy as np
 
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.projections.graph.database import GraphError
-from engine.query.batch import Batch, Column, Nodes, Relations
+from engine.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Column, Nodes, Relations
 from engine.query.execution import PreparedExpression, QueryExecution, kind_mask
 from engine.query.graph.availability import has_pattern_data
 from engine.query.graph.store_choice import BEHIND, StoreChoice, choose_store, max_graph_rows
-from engine.query.operators.scan import FIRST_BATCH_ROWS, MAX_BATCH_ROWS
 from memql.explain.store_calls import StoreCall
 from memql.ir import Expression, Variable, visitor
 from memql.optimizer.graph_engine import step_lengths

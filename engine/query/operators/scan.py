@@ -12,7 +12,7 @@ import numpy as np
 
 from engine.projections.columns.visibility import Numbers
 from engine.projections.graph.database import GraphError
-from engine.query.batch import Batch
+from engine.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
 from engine.query.execution import QueryExecution, kind_mask
 from engine.query.graph.availability import may_test_values
 from engine.query.graph.statements import Statement, scan_statement
@@ -20,8 +20,6 @@ from memql.explain.store_calls import StoreCall
 from memql.planner.operators import Scan
 from memql.types.graph_values import NODE_PROPERTIES, Datum
 
-FIRST_BATCH_ROWS, MAX_BATCH_ROWS = 512, 16_384
-"""Rows of the first batch, and the maximum of later ones: a LIMIT is met early, and a long scan takes few steps."""
 FULL_BATCH_ROWS = 65_536
 """Rows of each batch if all rows are needed."""
 MIN_GRAPH_SCAN_ITEMS = 400

@@ -8,7 +8,8 @@ export const operators: Readonly<Record<string, { title: string; description: st
   },
   GraphMatch: {
     title: "Match a pattern",
-    description: "Lets the graph store find a whole pattern, or leaves it to the steps before, which use its cache.",
+    description:
+      "Lets the graph store find a whole pattern, or leaves it to the steps before, which use its cache.",
   },
   Repeat: { title: "Repeat a pattern", description: "Follows a part of the pattern several times in a row." },
   PathSelection: {
