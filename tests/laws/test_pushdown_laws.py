@@ -281,14 +281,15 @@ FIRST_RELATION = "MATCH ()-[r:SIMILAR_TO]->() RETURN r.id LIMIT 1"
 def test_cycle_query_uses_the_graph_engine_only_with_its_data(tenant_with_cycles: Tenant) -> None:
     """Before a relation was revised, expansion returns the rows."""
     with closing(tenant_with_cycles) as tenant, graph_statements() as statements:
-        ((relation,),) = tenant.read_sync(lambda view: run_query(view, FIRST_RELATION, ()), ADMIN)
+        with tenant.read_view(ADMIN) as view:
+            ((relation,),) = execute(view, compile_valid_query(view, FIRST_RELATION, ()), {}).rows
         assert isinstance(tenant.write_sync(ReviseRelation(id=relation, weight=0.5), ADMIN), Receipt)
         assert tenant.wait_for_stores(60)
         expected = tenant.read_sync(lambda view: run_query(view, TRIANGLE, ()), ADMIN)
         assert not statements
         for options in (ReadOptions(), ReadOptions(as_of=tenant.position - 1)):
             assert tenant.read_sync(lambda view: run_query(view, TRIANGLE, OPTIMIZER_RULES), ADMIN, options) == expected
-            assert len(statements) == 1
+            assert len(statements) == (1 if tenant.stores.graph.joins_relations else 0)
 
 
 @given(st.text(min_size=1, max_size=20))
