@@ -387,9 +387,10 @@ class Tenant:
         self._workers[store].request_flush()
 
     def wait_for_stores(self, seconds: float) -> bool:
-        """Wait, up to `seconds` for each store, until all records written so far are shown. Return whether they are."""
-        position = self.journal.position
-        return all(worker.wait(position, seconds) for worker in self._workers.values())
+        """Wait, up to `seconds` for each store, until all records written so far are shown, and what they erased is
+        purged. Return whether that is so."""
+        position, workers = self.journal.position, self._workers.values()
+        return all(worker.wait(position, seconds) and worker.wait_until_purged(position, seconds) for worker in workers)
 
     def end_subscriptions(self) -> None:
         """End all feeds and live queries, before the tenant is closed or deleted."""

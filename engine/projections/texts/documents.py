@@ -14,6 +14,7 @@ import numpy as np
 from numpy.typing import NDArray
 from tantivy import DocAddress, Document, FieldType, Query, SchemaBuilder, Searcher, TextAnalyzerBuilder, Tokenizer
 
+from engine.projections.texts.bm25 import COUNTED_OCCURRENCES
 from engine.projections.texts.terms import tokenize
 from engine.text.names import count_names
 from engine.text.questions import question_share
@@ -28,8 +29,6 @@ Hits: TypeAlias = tuple[DenseIds, Scores]
 
 SHARED = 0
 """The audience of the organization's items."""
-COUNTED_OCCURRENCES = (1, 2, 3, 5)
-"""The occurrences of a word in a document that raise its score. In BM25, all further ones add less than the second."""
 _FILLER = "×"
 """The term for other occurrences: they count toward the length. No word contains this character."""
 PAGE_SIZE = 20_000

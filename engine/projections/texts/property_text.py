@@ -2,7 +2,8 @@
 
 The text index covers the text property of each kind, which most searches use. For other properties, the words and their
 frequencies are kept in memory: they are read from the index of the journal when a property is first searched, and
-extended as versions are added. Scores are BM25 over the versions that the principal sees.
+extended as versions are added. Scores are those of the text index, over the versions that the principal
+sees.
 """
 
 import threading
@@ -19,8 +20,9 @@ from cachetools import LRUCache
 from engine.journal.item_index import ItemIndex
 from engine.limits import Limits
 from engine.projections.columns.visibility import Mask, Scope
+from engine.projections.texts.bm25 import COUNTED_OCCURRENCES, divide_weights, inverse_frequency, length_factors
 from engine.projections.texts.documents import DenseIds, Scores
-from engine.projections.texts.terms import K1, B, inverse_frequency, tokenize, tokenize_query
+from engine.projections.texts.terms import tokenize, tokenize_query
 from memql.errors import Problem, Reason, Refusal
 
 VERSIONS_PER_READ = 2_000
@@ -155,7 +157,7 @@ def _bm25_scores(
         length += int(lengths[is_visible].sum())
     if not count:
         return word_scores, full_score
-    mean = length / count
+    weights, matches_by_word = {}, {}
     for word, occurrences in tokenize_query(text).items():
         matches = []
         for postings, dense_ids, lengths, is_visible in parts:
@@ -167,7 +169,12 @@ def _bm25_scores(
         document_frequency = sum(len(dense_ids) for dense_ids, _, _ in matches)
         weight = occurrences * inverse_frequency(document_frequency, count)
         full_score += weight
+        if document_frequency:
+            weights[word], matches_by_word[word] = weight, matches
+    unit, units_by_word = divide_weights(weights)
+    for word, matches in matches_by_word.items():
         for dense_ids, counts, lengths in matches:
-            scores = weight * (K1 + 1) * counts / (counts + K1 * (1 - B + B * lengths / mean))
+            units = (counts[:, None] >= np.array(COUNTED_OCCURRENCES)) @ np.array(units_by_word[word])
+            scores = units * unit * length_factors(lengths, length / count)
             word_scores += zip(dense_ids.tolist(), scores.tolist(), strict=True)
     return word_scores, full_score

@@ -4,7 +4,6 @@ English endings are removed from every word in Latin letters, because a short qu
 Cyrillic, Greek and Arabic letters, those of the largest language are: Russian, Greek and Arabic.
 """
 
-import math
 import re
 from collections import Counter
 
@@ -13,8 +12,6 @@ from tantivy import Filter, TextAnalyzer, TextAnalyzerBuilder, Tokenizer
 from engine.text.analyzer import STOP_WORDS, separate_words
 
 _STOP_WORDS = frozenset(STOP_WORDS)
-K1, B = 1.2, 0.75
-"""The parameters of BM25, as in Tantivy."""
 MAX_WORD_BYTES = 64
 """Longer words are not indexed: they are encoded data, not language."""
 
@@ -55,8 +52,3 @@ def tokenize_query(text: str) -> Counter[str]:
     words = normalize_words(text).split()
     content_words = [word for word in words if word not in _STOP_WORDS]
     return Counter(ANALYZER.analyze(" ".join(content_words or words)))
-
-
-def inverse_frequency(document_frequency: int, document_count: int) -> float:
-    """Return the weight of a term in BM25: the fewer documents have it, the more it says."""
-    return math.log1p((document_count - document_frequency + 0.5) / (document_frequency + 0.5))

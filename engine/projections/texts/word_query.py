@@ -1,19 +1,14 @@
 """Search the text index for the words of a text, with the word statistics of what the caller may see.
 
-A score is BM25, with the saturation of repeated words and the length of the document as separate factors:
-
-    score = length_factor(length / mean length) · Σ weight of each term that the document has
-
-Tantivy computes this with the statistics of the whole index, which would tell one user which words others have used.
-So each term is boosted to the weight that it has among the caller's documents, and Tantivy's length factor is divided
-out of each hit. The weights are whole multiples of a unit, so that rounding restores their sum exactly: no bit of a
-score depends on invisible or erased documents, or on how the index is divided into segments.
+Tantivy scores with the statistics of the whole index, which would tell one user which words others have used. So each
+term is boosted to the weight that it has among the caller's documents, and Tantivy's length factor is divided out of
+each hit. Rounding then restores the exact sum of the units (`bm25`): no bit of a score depends on invisible or erased
+documents, or on how the index is divided into segments.
 """
 
 import math
-from collections.abc import Set
+from collections.abc import Mapping, Sequence, Set
 from functools import cached_property
-from itertools import pairwise
 from typing import Literal, NamedTuple
 
 import numpy as np
@@ -21,8 +16,8 @@ import orjson
 from numpy.typing import NDArray
 from tantivy import DocAddress, Occur, Query
 
+from engine.projections.texts.bm25 import COUNTED_OCCURRENCES, UNITS, divide_weights, inverse_frequency, length_factors
 from engine.projections.texts.documents import (
-    COUNTED_OCCURRENCES,
     SCHEMA,
     SHARED,
     DenseIds,
@@ -37,7 +32,7 @@ from engine.projections.texts.documents import (
     select_values,
 )
 from engine.projections.texts.snapshot import CorpusSize, TextSnapshot, add_sizes
-from engine.projections.texts.terms import K1, B, inverse_frequency, tokenize_query
+from engine.projections.texts.terms import tokenize_query
 
 MAX_QUERY_WORDS = 64
 """Words of a query that are used, the rarest first: enough to find documents similar to a pasted page, at a limited
@@ -46,10 +41,6 @@ MAX_LISTED_DOCUMENTS = 1_000
 """Up to this many qualifying documents are all scored; for more, the best documents are filtered."""
 RARE_WORD = 5
 """Number of documents with a word up to which it is rare; among few documents, a quarter of all."""
-_UNITS = 1 << 16
-"""Units in the sum of all weights of a query. The rounding errors of Tantivy's 24 bits stay far below half a unit."""
-_SATURATION = [(K1 + 1) * count / (count + K1) for count in (0, *COUNTED_OCCURRENCES)]
-_OCCURRENCE_WEIGHTS = [more - fewer for fewer, more in pairwise(_SATURATION)]
 _EXACT_LENGTHS = 24
 """Tantivy stores a length as this plus the four highest bits of the rest."""
 _NO_HITS: Hits = np.empty(0, np.int64), np.empty(0, np.float32)
@@ -82,8 +73,8 @@ class WordQuery:
         """Each word after the number of the caller's documents that have it."""
         matching_words = [pair for pair in self._words if pair[0]][:MAX_QUERY_WORDS]
         self._weights = {word: self._weigh_word(word, frequency) for frequency, word in matching_words}
-        self._unit = sum(self._weights.values()) * _SATURATION[-1] / _UNITS
-        self._terms = self._weigh_terms()
+        self._unit, units = divide_weights(self._weights)
+        self._terms = self._find_terms(units)
 
     # Statistics
 
@@ -100,15 +91,15 @@ class WordQuery:
         count: int = self._searcher.search(query, 1, count=True).count  # type: ignore[attr-defined]
         return count
 
-    def _weigh_terms(self) -> list[_Term]:
+    def _find_terms(self, units_by_word: Mapping[str, Sequence[int]]) -> list[_Term]:
         """Return the terms that the index has for the words."""
         terms = []
-        for word, weight in self._weights.items():
-            for occurrence, share in zip(COUNTED_OCCURRENCES, _OCCURRENCE_WEIGHTS, strict=True):
+        for word, word_units in units_by_word.items():
+            for occurrence, units in zip(COUNTED_OCCURRENCES, word_units, strict=True):
                 term = occurrence_term(word, occurrence)
                 if not (index_frequency := self._searcher.doc_freq("words", term)):
                     break
-                terms.append(_Term(term, max(round(weight * share / self._unit), 1), index_frequency))
+                terms.append(_Term(term, units, index_frequency))
         return terms
 
     def _weigh_word(self, word: str, frequency: int) -> float:
@@ -148,8 +139,8 @@ class WordQuery:
         """Return the caller's scores of these documents."""
         lengths = read_field(self._searcher, "length", addresses)
         index_scores = np.array([score for score, _ in hits])
-        units = np.rint(index_scores / _length_factors(_stored_lengths(lengths), self._index_statistics[1]))
-        scores: Scores = (units * self._unit * _length_factors(lengths, self._mean_length)).astype(np.float32)
+        units = np.rint(index_scores / length_factors(_stored_lengths(lengths), self._index_statistics[1]))
+        scores: Scores = (units * self._unit * length_factors(lengths, self._mean_length)).astype(np.float32)
         return scores
 
     @property
@@ -173,7 +164,7 @@ class WordQuery:
         qualifying_count = self._size.documents if mask is None else int(np.count_nonzero(mask))
         # A little more than their share: repeating the search costs more than reading some documents in vain.
         fetch_limit = limit * searched_count * 5 // (4 * qualifying_count) + 16
-        max_ratio = max(1.0, self._mean_length / self._index_statistics[1]) * (1 + 1 / _UNITS)
+        max_ratio = max(1.0, self._mean_length / self._index_statistics[1]) * (1 + 1 / UNITS)
         while True:
             hits = self._searcher.search(query, fetch_limit, count=False).hits
             dense, scores = _select_best(self._read_hits(hits), mask, limit)
@@ -267,10 +258,6 @@ def _select_best(hits: Hits, mask: Mask | None, limit: int) -> Hits:
 
 def _intersect(selection: Query | None, query: Query) -> Query:
     return query if selection is None else Query.boolean_query([(Occur.Must, selection), (Occur.Must, query)])
-
-
-def _length_factors(lengths: NDArray[np.int64], mean_length: float) -> NDArray[np.float64]:
-    return (K1 + 1) / (1 + K1 * (1 - B + B * lengths / mean_length))
 
 
 def _stored_lengths(lengths: NDArray[np.int64]) -> NDArray[np.int64]:
