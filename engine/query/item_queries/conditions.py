@@ -12,12 +12,11 @@ import numpy as np
 
 from engine.projections.columns.properties import MAX_EXACT_INTEGER
 from engine.projections.columns.visibility import Columns, Mask, Numbers
-from engine.query.batch import Batch, Floats, Nodes, Relations
+from engine.query.batch import MAX_BATCH_ROWS, Batch, Floats, Nodes, Relations
 from engine.query.columns.column_filters import COMPARISONS
 from engine.query.columns.row_comparison import sort_rows
 from engine.query.execution import QueryExecution
 from engine.query.lazy_values import LazyGraph
-from engine.query.operators.scan import MAX_BATCH_ROWS
 from engine.query.parameters import bind_parameters
 from engine.query.plan_runner import run_operator
 from engine.query.run_result import run_or_refuse
