@@ -12,6 +12,7 @@ document, and any of the words may match.
 """
 
 import shutil
+import threading
 from collections.abc import Iterator, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
@@ -55,8 +56,11 @@ WRITER_HEAP_BYTES = 15_000_000
 """Memory budget of a writer; Tantivy accepts no less."""
 MAX_PENDING_CHARACTERS = 16_000_000
 """Characters committed at once: a thousand documents of maximum length would be six times as much."""
-PURGE_STEP_DOCUMENTS = 4_000
+PURGE_STEP_DOCUMENTS = 2_000
 """Documents that a purge moves in one commit. New texts wait for it, about a tenth of a second."""
+_MERGE_POLL_SECONDS = 0.02
+_MAX_MERGE_POLLS = 3_000
+"""How often a purge looks whether a merge has ended, before it blocks until then."""
 
 
 def searchable_text(catalog: Catalog, item: ItemRecorded) -> str:
@@ -135,6 +139,7 @@ class TextIndex:
         """The segments of the snapshot in their order, as Tantivy lists them."""
         self._purged_segments: dict[str, int] = {}
         """The segments of the running purge, each with the number of its documents that are moved."""
+        self._merge_polls = 0
         self._writer: IndexWriter | None = None
         """The writer of the last commit, until the index is sealed."""
         self._traits = TextTraits()
@@ -165,10 +170,14 @@ class TextIndex:
         index.config_reader("manual")
         return index
 
+    def _read_segments(self) -> list[dict[str, Any]]:
+        segments: list[dict[str, Any]] = orjson.loads((self._folder / "meta.json").read_bytes())["segments"]
+        return segments
+
     def _publish(self, index: Index, sizes: AudienceSizes) -> None:
         """Let reads use the last commit."""
         # Before the reload: a merge that ends in between can only remove deleted documents.
-        self._segments = orjson.loads((self._folder / "meta.json").read_bytes())["segments"]
+        self._segments = self._read_segments()
         index.reload()
         self._index, self._snapshot = index, TextSnapshot(index.searcher(), sizes, self.has_stale_bytes)
 
@@ -178,11 +187,12 @@ class TextIndex:
 
     @property
     def needs_seal(self) -> bool:
-        return self._writer is not None
+        """Not during a purge, which seals whenever that needs no wait for a merge."""
+        return self._writer is not None and not self._purged_segments
 
     @property
     def has_stale_bytes(self) -> bool:
-        return any(segment["deletes"] for segment in self._segments)
+        return bool(self._purged_segments) or any(segment["deletes"] for segment in self._segments)
 
     def load(self) -> None:
         """Read the traits of all texts, and count those of each audience: 0.3 s for 200,000."""
@@ -249,7 +259,7 @@ class TextIndex:
         self._pending_documents, self._pending_characters = [], 0
         self._erased_roots, self._erased_versions = set(), set()
         self._position = self._applied_position
-        if has_erased:
+        if has_erased and self.needs_seal:
             self.seal()  # A segment that has lost all documents is no longer listed, but its files may be left.
 
     @contextmanager
@@ -259,8 +269,9 @@ class TextIndex:
         self._is_consistent = False
         with _translate_errors("written"):
             index = self._index or self._open_index()
-            self._close_writer()
-            writer, sizes = index.writer(WRITER_HEAP_BYTES, 1), dict(self._snapshot.sizes)
+            if self.needs_seal:
+                self._close_writer()
+            writer, sizes = self._writer or index.writer(WRITER_HEAP_BYTES, 1), dict(self._snapshot.sizes)
             yield writer, sizes
             writer.commit()
             self._publish(index, sizes)
@@ -290,19 +301,32 @@ class TextIndex:
 
     def purge(self) -> bool:
         """Move some documents out of the segments that have deleted ones. Tantivy removes a segment without any."""
+        if self._purged_segments and self._is_merging():
+            return False
         self.seal()
-        if not self._purged_segments:
-            self._purged_segments = {segment["segment_id"]: 0 for segment in self._segments if segment["deletes"]}
+        stale_ids = [segment["segment_id"] for segment in self._segments if segment["deletes"]]
+        progress = self._purged_segments or dict.fromkeys(stale_ids, 0)
+        self._purged_segments = {id_: progress[id_] for id_ in stale_ids if id_ in progress}
         if dense_ids := self._take_purged_versions():
             searcher, versions = self._snapshot.searcher, select_values("dense", dense_ids)
             with self._write() as (writer, _):
                 writer.delete_documents_by_query(versions)
                 for _, address in find_documents(searcher, versions, len(dense_ids)):
                     writer.add_document(searcher.doc(address))
-            self.seal()
-        remaining = {segment["segment_id"] for segment in self._segments}
-        self._purged_segments = {id_: count for id_, count in self._purged_segments.items() if id_ in remaining}
         return not self._purged_segments
+
+    def _is_merging(self) -> bool:
+        """Wait a moment, and return whether Tantivy is writing a merged segment. The moved documents cause merges that
+        take seconds, for which new texts must not wait."""
+        if self._writer is None:
+            return False
+        threading.Event().wait(_MERGE_POLL_SECONDS)
+        with _translate_errors("written"):
+            self._writer.garbage_collect_files()
+            listed_ids = {segment["segment_id"].replace("-", "") for segment in self._read_segments()}
+            has_unlisted = any(path.stem not in listed_ids for path in self._folder.glob("*.idx"))
+        self._merge_polls = self._merge_polls + 1 if has_unlisted else 0
+        return 0 < self._merge_polls < _MAX_MERGE_POLLS
 
     def _take_purged_versions(self) -> list[int]:
         """Return the versions for the next step of the running purge."""
