@@ -92,7 +92,7 @@ class Limits(BaseModel):
     """Bytes of vectors that a tenant keeps in memory. Beyond this, searches read them from disk."""
     vector_index_rows: int = Field(50_000, ge=1)
     """Vectors that a search may return from which it uses LanceDB's index although they are in memory: it is then
-    faster than comparing all of them, and finds 97 % of the nearest."""
+    faster than comparing all of them, and misses few of the nearest."""
     purge_delay_ms: int = Field(1_000, ge=0)
     """Shortest time from an erasure until the stores remove its content from their files, unless somebody waits for
     that: erasures that follow are purged with it. After a slow purge the next one waits longer, up to a minute."""
