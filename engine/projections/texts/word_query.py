@@ -60,6 +60,7 @@ class WordQuery:
 
     def __init__(self, snapshot: TextSnapshot, text: str, owners: Set[str] | None) -> None:
         self._snapshot, self._searcher = snapshot, snapshot.searcher
+        self._sees_all = owners is None
         self._audiences: list[int] | None = None
         """The audiences that the caller belongs to, unless these have all documents."""
         if owners is not None:
@@ -184,10 +185,13 @@ class WordQuery:
         return None if self._audiences is None else "audience"
 
     def describe(self, mask: Mask | None) -> str:
-        """Return the query of `search` in Tantivy's syntax; empty if it needs none. It shows no hidden word:
-        each word stands for its terms, and has its weight before Tantivy's own is divided out."""
+        """Return the query of `search` in Tantivy's syntax; empty if it needs none.
+
+        It tells nothing about hidden documents: each word stands for its terms, and has its weight before Tantivy's own
+        is divided out. The filter for the audience is shown also where few hidden documents make it unnecessary.
+        """
         words = " ".join(f"words:{word}^{weight:.2f}" for word, weight in self._weights.items())
-        restriction = self._choose_restriction(mask)
+        restriction = self._choose_restriction(mask) or (None if self._sees_all else "audience")
         return f"+{restriction}:IN ${restriction}_ids +({words})" if words and restriction else words
 
     def scores(self, dense_ids: DenseIds) -> Scores:
