@@ -544,6 +544,8 @@ SCOPES = {**REQUIRED_SCOPES, "Mutation": {entry.name: entry.scope for entry in r
 """The scope that each root field requires."""
 
 
+CACHE_ONLY = {"pattern_store": "cache"}
+"""Plans say whether the graph store is ready, and two tenants write theirs at different moments."""
 REQUEST_LIMITS = RequestLimits(cost=10_000_000, cost_per_minute=0, compiled=4_000, kept_characters=20_000_000)
 """Some of the queries cost more than the default limit allows. All of them run several times, so they stay compiled."""
 
@@ -584,7 +586,9 @@ def _is_forbidden(response: Mapping[str, Any]) -> bool:
 @pytest.mark.slow
 async def test_responses_hide_private_items(open_server: Callable[..., Any], role: str) -> None:
     """Results, counts, ranks, plans and errors equal those of a tenant that never had the private items."""
-    async with open_server(model=HashEmbedder(), requests=REQUEST_LIMITS, schema=shared_schema()) as server:
+    async with open_server(
+        model=HashEmbedder(), requests=REQUEST_LIMITS, schema=shared_schema(), limits=CACHE_ONLY
+    ) as server:
         clients = await create_tenant_pair(server)
         differences: list[str] = []
         for field, documents in QUERIES.items():
