@@ -62,6 +62,8 @@ ADDED = "\0added"
 MAX_UNSTORED_ROWS = 50_000
 """New rows of a space that wait in memory during maintenance. Further records wait until it is complete."""
 _PURGE_STEP_SECONDS = 0.02
+_BACKLOG_VECTORS = 250
+"""New vectors in one step from which more are probably waiting."""
 
 
 class VectorIndex:
@@ -90,6 +92,7 @@ class VectorIndex:
         self._position = 0
         self._is_consistent = True
         self._is_loaded = False
+        self._has_backlog = False
         self._maintenance: Future[None] | None = None
         """The last maintenance, until its outcome was seen. No file is written by others while it runs."""
         self._is_purging = False
@@ -166,7 +169,7 @@ class VectorIndex:
                     space.extend(_select_ascending(remaining_events, space.last_dense))
             for space in self._spaces.values() if erased_roots or erased_versions else ():
                 space.erase(np.array(sorted(erased_roots), np.int64), np.array(sorted(erased_versions), np.int64))
-        self._position = position
+        self._position, self._has_backlog = position, sum(map(len, new_events.values())) >= _BACKLOG_VECTORS
         with translate_errors("written"):
             self._store_batches()
         self._is_consistent = True
@@ -181,8 +184,11 @@ class VectorIndex:
         for space in full_spaces:
             space.store()
         self._limit_memory()
-        if any(space.needs_optimization for space in full_spaces):
+        if any(self._needs_optimization(space) for space in full_spaces):
             self._start_maintenance()
+
+    def _needs_optimization(self, space: Space) -> bool:
+        return space.needs_optimization(has_backlog=self._has_backlog)
 
     def _limit_memory(self) -> None:
         """Unload the largest spaces to disk until the others fit in memory."""
@@ -193,7 +199,10 @@ class VectorIndex:
             max(resident, key=lambda space: space.size).unload()
 
     def settle(self) -> None:
-        """Do nothing: a row is visible as soon as it is applied."""
+        """Begin maintenance that a backlog has delayed. Rows are visible as soon as they are applied."""
+        had_backlog, self._has_backlog = self._has_backlog, False
+        if had_backlog and any(map(self._needs_optimization, self._spaces.values())):
+            self.seal()
 
     def seal(self) -> None:
         """Seal the store, unless maintenance or a purge is due, which ends with a seal. Until then the last one holds:
@@ -230,7 +239,7 @@ class VectorIndex:
         for space in self._spaces.values():
             if not space.has_erased_rows:
                 space.store()
-        spaces = [space for space in self._spaces.values() if space.has_erased_rows or space.needs_optimization]
+        spaces = [space for space in self._spaces.values() if space.has_erased_rows or self._needs_optimization(space)]
         if not spaces:
             self._seal.write(self._position)
             return

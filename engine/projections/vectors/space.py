@@ -217,10 +217,10 @@ class Space:
 
     # Maintenance
 
-    @property
-    def needs_optimization(self) -> bool:
-        count = self._stored_count
-        return bool(self._table and self._table.needs_optimization(count, needs_index=self._needs_index(count)))
+    def needs_optimization(self, *, has_backlog: bool) -> bool:
+        table, count = self._table, self._stored_count
+        needs_index = self._needs_index(count)
+        return bool(table and table.needs_optimization(count, needs_index=needs_index, has_backlog=has_backlog))
 
     def _needs_index(self, count: int) -> bool:
         return count >= max(self._min_indexed_rows if self.is_resident else MIN_INDEXED_DISK_ROWS, 1)
@@ -233,8 +233,6 @@ class Space:
         assert old_table
 
         def create_table() -> Table:
-            if not len(snapshot.erased):
-                return Table(self._folder, old_table.path.stem)
             rows = (
                 (snapshot.dense_ids[offsets], roots[offsets], snapshot.passages[offsets], vectors)
                 for offsets, vectors in remaining_rows(snapshot)
@@ -245,16 +243,15 @@ class Space:
             with self._files_lock:
                 table = create_table()
                 count = table.count()
-                if self._needs_index(count) or table.path == old_table.path:
-                    table.optimize(needs_index=self._needs_index(count))
+                if self._needs_index(count):
+                    table.create_index()
                 with write_lock:
                     if len(snapshot.erased):
                         self._remove_rows(snapshot.erased)
                     self._table, self._stored_count = table, count
                     self._release_vectors()
                     self._publish()
-            if table.path != old_table.path:
-                old_table.remove()
+            old_table.remove()
 
         return maintain
 

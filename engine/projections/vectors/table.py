@@ -1,8 +1,9 @@
 """One Lance table: the stored vectors of one model and width. The only module that uses LanceDB and Arrow for vectors.
 
 Rows are stored in the order of their dense ids and passages, so that a row is found by its offset, and Lance's query
-language (its `where` takes SQL text) is never used. Rows are only appended. To remove some, the table is rewritten
-under another name: rows that Lance deletes stay in its files, and in the bytes of its index.
+language (its `where` takes SQL text) is never used. Rows are only appended. To remove some, to compact the table or
+to index it, it is rewritten under another name. Rows that Lance deletes stay in its files and in the bytes of its
+index, and its `optimize` promises no order of rows and splits the partitions of an index.
 """
 
 import hashlib
@@ -11,7 +12,6 @@ import shutil
 import sys
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
-from datetime import timedelta
 from pathlib import Path
 from types import ModuleType
 from typing import Any, TypeAlias
@@ -34,6 +34,8 @@ _MAX_FRAGMENTS = 100
 _MAX_UNINDEXED_ROWS = 10_000
 _MAX_UNINDEXED_SHARE = 0.05
 """Rows that are missing in the index are compared in memory, until they exceed this number and this share."""
+_BACKLOG_FACTOR = 8
+"""How much later a table is rewritten while many records wait, as in a rebuild: it would be outdated again at once."""
 ROWS_PER_BATCH = 8_192
 
 Rows: TypeAlias = tuple[DenseIds, DenseIds, Passages, UnitVectors]
@@ -138,26 +140,20 @@ class Table:
         rows = search.select(["dense", "passage", "_distance"]).limit(limit).to_arrow().combine_chunks()
         return self._column(rows, "dense"), self._column(rows, "passage")
 
-    def needs_optimization(self, count: int, *, needs_index: bool) -> bool:
+    def needs_optimization(self, count: int, *, needs_index: bool, has_backlog: bool) -> bool:
         """Return whether the table of `count` rows has fragments to compact, or an index to build or to extend."""
-        if len(list((self.path / "data").iterdir())) >= _MAX_FRAGMENTS:
+        factor = _BACKLOG_FACTOR if has_backlog else 1
+        if len(list((self.path / "data").iterdir())) >= factor * _MAX_FRAGMENTS:
             return True
         if not self.indexed_count:
             return needs_index
-        return count - self.indexed_count > max(_MAX_UNINDEXED_ROWS, _MAX_UNINDEXED_SHARE * count)
+        return count - self.indexed_count > factor * max(_MAX_UNINDEXED_ROWS, _MAX_UNINDEXED_SHARE * count)
 
-    def optimize(self, *, needs_index: bool) -> None:
-        """Compact the table, build its index anew, and at last delete the files of all earlier versions. Lance can
-        extend an index, but it then splits partitions, which takes longer and lowers the recall."""
-        for old in self._lance.list_indices():
-            self._lance.drop_index(old.name)
-        if needs_index:
-            lancedb, _ = import_libraries()
-            self._lance.optimize()  # Compacting afterwards would rewrite the index.
-            # 79 partitions for 100,000 rows and 250 for a million: good values by measurement.
-            config = lancedb.index.IvfSq(distance_type=_METRIC, num_partitions=max(int(self.count() ** 0.5 / 4), 1))
-            self._lance.create_index("vector", config=config)
-        self._lance.optimize(cleanup_older_than=timedelta(milliseconds=1), delete_unverified=True)
+    def create_index(self) -> None:
+        lancedb, _ = import_libraries()
+        # 79 partitions for 100,000 rows and 250 for a million: good values by measurement.
+        config = lancedb.index.IvfSq(distance_type=_METRIC, num_partitions=max(int(self.count() ** 0.5 / 4), 1))
+        self._lance.create_index("vector", config=config)
         self._read_index_state()
 
     def remove(self) -> None:
