@@ -160,8 +160,12 @@ class Limits(BaseModel):
 
     # Forgetting
     usage_gather_ms: int = Field(60_000, ge=0)
-    """Time between two records of how often searches found each item: a record for each search would cost more than the
-    search."""
+    """Time between two records of how often searches found each item and answers cited it: a record for each search
+    would cost more than the search."""
+    activation_half_life_days: int = Field(30, ge=1)
+    """Time in which the activation of an item that isn't used falls to half."""
+    recency_half_life_days: int = Field(30, ge=1)
+    """Age at which an item gets half of a search's weight for recency."""
     retention_interval_ms: int = Field(3_600_000, ge=1_000)
     """Time between two runs of the retention rules: each runs a query over all items."""
     retention_items: int = Field(1_000, ge=1)

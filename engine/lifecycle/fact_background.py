@@ -10,7 +10,6 @@ from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
 from engine.read.read_view import ReadView
 from engine.text.fact_conversion import read_content
-from memql.catalog.catalog import KINDS
 
 INSTRUCTIONS = GroupKey(CONSOLIDATION_ID, "agent")
 """The owner and domain of the memories that are a tenant's instructions. Only administrators write for this owner."""
@@ -26,8 +25,7 @@ _STATES = ("attribute", "preference", "relationship", "plan")
 
 def read_background(view: ReadView, events: Sequence[ItemState]) -> Background:
     """Return the background of new events that have one owner and domain."""
-    built_in = {kind.name for kind in KINDS}
-    kinds = {name: kind.description for name, kind in view.catalog.kinds.items() if name not in built_in}
+    kinds = {name: kind.description for name, kind in view.catalog.kinds.items() if kind.is_declared}
     memories = view.items(group_versions(view, INSTRUCTIONS, "Memory").tolist())
     text = "\n".join(str(memory.properties["text"]) for memory in memories if memory.valid_to == NEVER)
     return Background([text[:MAX_INSTRUCTION_CHARACTERS]] if text else (), kinds, _find_known_facts(view, events))

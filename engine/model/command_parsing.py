@@ -25,6 +25,8 @@ from engine.model.commands import (
     NameEntity,
     OpenStream,
     Propose,
+    RateAnswer,
+    RecordAnswer,
     RecordEvents,
     RejectProposal,
     Relate,
@@ -48,7 +50,7 @@ COMMANDS: Mapping[str, type[Command]] = {
         OpenStream, RecordEvents, Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity, Propose, AddItem,
         ReviseItem, SupersedeItem, RetireItem, AcceptProposal, RejectProposal, EraseItem, Relate, ReviseRelation,
         RetireRelation, DeclareKind, DeclareRelationKind, DeclareProperty, DeclareLabel, DeclarePredicate, SetCatalog,
-        FoldState, Undo,
+        FoldState, Undo, RecordAnswer, RateAnswer,
     )
 }  # fmt: skip
 

@@ -364,6 +364,47 @@ class RetireRelation(Command):
     reason: str | None = None
 
 
+# Answers
+
+
+class GivenItem(FrozenModel):
+    """An item in the context of an answer. `label` is how the answer cites it: `2` for `[2]`."""
+
+    id: str
+    version: int | None = None
+    label: str | None = None
+    cited: bool | None = None
+
+
+class RecordAnswer(Command):
+    """Record what an agent has answered, and which versions of items it was given."""
+
+    content: str
+    question: str | None = None
+    given_items: tuple[GivenItem, ...] = ()
+    stream: Reference | None = Field(None, strict=False)
+    author: str | None = None
+    model: str | None = None
+    input_tokens: int | None = None
+    output_tokens: int | None = None
+    answered_at: Time | None = None
+    metadata: Values | None = None
+    owner: str | None = None
+    domain: Domain = "user"
+
+
+class RateAnswer(Command):
+    """Set the feedback on an answer; None withdraws it."""
+
+    id: str
+    feedback: Literal["helpful", "wrong"] | None = None
+    reason: str | None = None
+
+    @property
+    def reference(self) -> ItemReference:
+        return ItemReference(id=self.id)
+
+
 # Statements
 
 
@@ -434,6 +475,12 @@ class FoldState(Command):
     """Set or add to derived state values of many items at once. State values are not versioned."""
 
     items: tuple[StateInput, ...]
+
+
+class RecordUse(FoldState):
+    """Record what was learned from answers. Relations whose items have ended meanwhile are left out."""
+
+    relations: tuple[Relate | ReviseRelation, ...] = ()
 
 
 assert all(PROPERTY_NAME.match(name) for name in STATE)

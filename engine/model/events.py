@@ -279,10 +279,10 @@ def apply_declaration(catalog: Catalog, event: Event) -> Catalog:
     match event:
         case KindDeclared(name, prefix, text, properties, description):
             all_properties = {**COMMON_PROPERTIES, **_properties_by_name(properties)}
-            return catalog.with_kind(Kind(name, prefix, None, text, all_properties, description))
+            return catalog.with_kind(Kind(name, prefix, None, text, all_properties, description, is_declared=True))
         case RelationKindDeclared(name, acyclic, properties, description):
             return catalog.with_relation(
-                RelationKind(name, description, acyclic, False, _properties_by_name(properties))
+                RelationKind(name, description, acyclic, False, _properties_by_name(properties), is_declared=True)
             )
         case PropertyDeclared(kind, name, type_name, description):
             return catalog.with_property(kind, Property(name, type_name, description))

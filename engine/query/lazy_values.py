@@ -13,6 +13,7 @@ import numpy as np
 from engine.journal import provenance
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.visibility import Numbers
+from engine.read.activation import read_activation
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 from memql.catalog.catalog import COUNTERS, STATE
@@ -151,6 +152,8 @@ class LazyGraph:
         if self._is_past[node.time]:
             hint = "it is derived from the present state and not versioned: remove AS OF, or this property"
             raise UndefinedResultError("Q307", f"`{name}` is not available AS OF an earlier time", hint)
+        if name == "activation":
+            return read_activation(self.view, node.state.root)
         return convert_state(name, self.view.state_values(node.state.root).get(name))
 
     def is_past(self, time: int) -> bool:

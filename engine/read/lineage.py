@@ -60,14 +60,14 @@ def find_source_spans(view: ReadView, relations: Sequence[RelationState]) -> lis
     items = {item.root: item for item in view.last_known_items(sorted(ends))}
     spans: list[tuple[str, int, int] | None] = []
     for relation in relations:
-        source, derived_item = _version_read(view, items[relation.target], relation), items[relation.source]
+        source, derived_item = find_version_read(view, items[relation.target], relation), items[relation.source]
         text = view.catalog.text_of(source.kind, source.properties)
         derived_text = view.catalog.text_of(derived_item.kind, derived_item.properties)
         spans.append((text, *_find_span(text, derived_text, relation)) if text else None)
     return spans
 
 
-def _version_read(view: ReadView, item: ItemState, relation: RelationState) -> ItemState:
+def find_version_read(view: ReadView, item: ItemState, relation: RelationState) -> ItemState:
     """Return the version of a source that was read; the last one if none is recorded."""
     if not 0 < relation.read_version < item.version:
         return item

@@ -61,6 +61,8 @@ class ReadView:
     relation_cache: VersionCache[RelationState]
     embedder: Embedder | None = None
     missing_vector_count: int = 0
+    now: int = 0
+    """When the read began, in microseconds, whatever times it asks for."""
 
     @property
     def position(self) -> int:

@@ -37,11 +37,16 @@ ScaledScores: TypeAlias = NDArray[np.float64]
 @dataclass(frozen=True, slots=True)
 class Fusion:
     """How the scores of a signal are brought to a common scale. `zsum`: as z-scores. `rrf`: by rank alone, as 1 / (k +
-    rank), and 0 for no match. `linear`: between the minimum and the maximum, as z-scores, or unchanged."""
+    rank), and 0 for no match. `linear`: between the minimum and the maximum, as z-scores, or unchanged.
+
+    `importance`, `recency` and `use` are the weights of the boosts that don't depend on the query."""
 
     method: Literal["zsum", "rrf", "linear"] = "zsum"
     k: float = 60.0
     normalize: Literal["minmax", "zscore", "none"] = "minmax"
+    importance: float = 0.0
+    recency: float = 0.0
+    use: float = 0.0
 
     def scale(self, raw: Scores) -> ScaledScores:
         match self.method, self.normalize:

@@ -16,6 +16,7 @@ from engine.search.context_cosines import NEIGHBOUR_WEIGHT, CosineSignals
 from engine.search.duplicates import Hits, find_duplicates, search_distinct
 from engine.search.fillers import find_fillers, find_stock_replies
 from engine.search.graph_proximity import graph_proximity
+from engine.search.item_boosts import create_item_boosts
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.search.query_vectors import QueryVectors
 from engine.search.question_parser import Question
@@ -318,6 +319,7 @@ class SearchScorer:
             shares = np.maximum(self._find_question_shares(candidates, question), is_stock)
             boosts = QuestionBoosts(self._view, question, self._passage_query).boosts(candidates, shares)
             replies = self._find_replies(candidates, shares)
+        boosts += create_item_boosts(self._view, fusion)
         # The signals refer to this object. If it still referred to them, the masks of the view would stay in memory
         # after the search, until the next search for reference cycles.
         signals, self._signals = self._signals, []

@@ -329,7 +329,7 @@ class Tenant:
             self.catalog, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self.embedder,
-            self.missing_vector_count,
+            self.missing_vector_count, self.clock.now(),
         )  # fmt: skip
 
     async def read(

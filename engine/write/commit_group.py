@@ -28,7 +28,7 @@ from engine.write.link_targets import read_link_targets
 from engine.write.recorded_vectors import RecordedVectors
 from engine.write.relation_changes import RelationChanges
 from engine.write.request_digest import digest_request
-from memql.catalog.catalog import Catalog
+from memql.catalog.catalog import STREAM_KINDS, Catalog
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 
 MAX_KEY_CHARACTERS = 200
@@ -125,17 +125,17 @@ class CommitGroup:
     def recorded_versions(self, root: int) -> list[ItemState]:
         return [state for _, state in sorted(self.index.items(self.index.versions(root)).items())]
 
-    def stream_events(self, stream: int) -> list[int]:
+    def stream_items(self, stream: int) -> list[int]:
         columns = self.columns
         versions = np.flatnonzero(columns.column("stream") == stream)
-        is_event = isin_codes(columns.column("kind")[versions], [columns.codes.get("Event", -1)])
+        is_part = isin_codes(columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in STREAM_KINDS])
         uncommitted = (
             event.root
             for record in self.records
             for event in record.events
-            if isinstance(event, ItemRecorded) and event.kind == "Event" and event.stream == stream
+            if isinstance(event, ItemRecorded) and event.kind in STREAM_KINDS and event.stream == stream
         )
-        return sorted({*columns.column("root")[versions[is_event]].tolist(), *uncommitted})
+        return sorted({*columns.column("root")[versions[is_part]].tolist(), *uncommitted})
 
     def current_neighbours(
         self, kind: str, root: int, direction: Literal["out", "in"] = "out"

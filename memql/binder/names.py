@@ -4,7 +4,7 @@ from collections.abc import Collection, Iterable, Mapping
 
 from memql.binder.scope import BindingContext
 from memql.binder.type_checker import describe_type
-from memql.catalog.catalog import STATE, Catalog, Property
+from memql.catalog.catalog import ADDED_STATE, ANSWER_KIND, STATE, Catalog, Property
 from memql.errors import Span, suggest_name
 from memql.syntax import ast
 from memql.types.expression_types import ANY, DATETIME, FLOAT, INTEGER, STRING, Type, list_of, parse_type
@@ -130,8 +130,9 @@ def property_type(context: BindingContext, value_type: Type, name: str, span: Sp
             if name in NODE_PROPERTIES:
                 return _RESERVED_TYPES[name]
             declarations = _declarations(context, value_type, name)
-            if not declarations and name in STATE:
-                _check_not_past(context, value_type, name, span)
+            is_own_property = context.catalog.open and name in ADDED_STATE and _reads_past(context, value_type)
+            if not declarations and name in STATE and not is_own_property:
+                check_not_past(context, value_type, name, span)
                 return None
             return _declared_type(context, value_type, name, span, declarations)
         case "relation":
@@ -158,13 +159,19 @@ def property_type(context: BindingContext, value_type: Type, name: str, span: Sp
 
 
 def can_have_stream(context: BindingContext, value_type: Type) -> bool:
-    """Return whether `x.stream` is the stream of an event or a memory, and not a property that a kind declares."""
-    is_in_stream = value_type.name == "node" and (value_type.kinds is None or {"Event", "Memory"} & value_type.kinds)
+    """Return whether `x.stream` is the stream of an event, a memory or an answer, and no declared property."""
+    is_in_stream = value_type.name == "node" and (
+        value_type.kinds is None or {"Event", "Memory", ANSWER_KIND} & value_type.kinds
+    )
     return bool(is_in_stream) and not _declarations(context, value_type, "stream")
 
 
-def _check_not_past(context: BindingContext, value_type: Type, name: str, span: Span) -> None:
-    if value_type.is_historical or (context.query_time is not None and context.query_time.as_of is not None):
+def _reads_past(context: BindingContext, value_type: Type) -> bool:
+    return value_type.is_historical or (context.query_time is not None and context.query_time.as_of is not None)
+
+
+def check_not_past(context: BindingContext, value_type: Type, name: str, span: Span) -> None:
+    if _reads_past(context, value_type):
         hint = "state values are not versioned: leave out AS OF, or this property"
         context.add_problem("Q307", f"`{name}` cannot be read AS OF an earlier time", span, hint)
 

@@ -5,7 +5,7 @@ import math
 from memql import ir
 from memql.binder.constants import bind_constant
 from memql.binder.expressions import bind_condition, bind_expression
-from memql.binder.names import check_labels, describe_kinds, matching_kinds
+from memql.binder.names import check_labels, check_not_past, describe_kinds, matching_kinds
 from memql.binder.read_times import bind_times, clause_time
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import check_operand, describe_type
@@ -21,6 +21,9 @@ _QUERY_TYPES = {"meaning": "string|list|node", "words": "string", "graph": "node
 """The types that each signal accepts as its query."""
 _FUSION_OPTIONS = {"zsum": "", "rrf": "k", "linear": "normalize"}
 """The fusion methods, and the option of each."""
+_BOOSTS = ("importance", "recency", "use")
+"""Options of every method: the weights of boosts that don't depend on the query."""
+ZERO_WEIGHT_HINT = "a signal of weight 0 only reports its scores and finds no items; use WHERE to exclude items"
 NORMALIZATIONS = ("minmax", "zscore", "none")
 """The values of `normalize`: how FUSE linear brings scores to one scale."""
 
@@ -63,7 +66,7 @@ def _bind_search(context: BindingContext, scope: VariableScope, clause: ast.Sear
     )
     new_scope = inner_scope.with_score(variable, score)
     new_scope = new_scope.with_variables(total) if total else new_scope
-    fusion = _bind_fusion(context, clause.fusion) if clause.fusion is not None else ir.Fusion()
+    fusion = _bind_fusion(context, clause.fusion, variable) if clause.fusion is not None else ir.Fusion()
     search = ir.Search(
         variable, existing is not None, signals, fusion, tuple(conditions), limit, score, total, clause_time(context)
     )
@@ -90,7 +93,7 @@ def _bind_signal(
         )
     weight = bind_constant(context, "WEIGHT", signal.weight) if signal.weight is not None else None
     if weight is not None:
-        _check_weight(context, weight)
+        _check_weight(context, weight, "WEIGHT", ZERO_WEIGHT_HINT)
     max_distance = bind_constant(context, "WITHIN", signal.max_distance) if signal.max_distance is not None else None
     if max_distance is not None:
         check_operand(context, "WITHIN", max_distance, "integer")
@@ -99,14 +102,13 @@ def _bind_signal(
     return ir.SearchSignal(signal.method, query, weight, _bind_properties(context, signal, variable), max_distance)
 
 
-def _check_weight(context: BindingContext, weight: Expression) -> None:
-    check_operand(context, "WEIGHT", weight, "number")
+def _check_weight(context: BindingContext, weight: Expression, name: str, hint: str) -> None:
+    check_operand(context, name, weight, "number")
     value = weight.value if isinstance(weight, ir.Constant) else None
     negative = isinstance(weight, ir.Call) and weight.function == "negative"
     finite = not isinstance(value, float) or math.isfinite(value)
     if negative or not finite or (isinstance(value, int | float) and value < 0):
-        hint = "a signal of weight 0 only reports its scores and finds no items; use WHERE to exclude items"
-        context.add_problem("Q201", "WEIGHT takes a finite number that is not negative", weight.span, hint)
+        context.add_problem("Q201", f"{name} takes a finite number that is not negative", weight.span, hint)
 
 
 def _check_vector(context: BindingContext, query: Expression) -> None:
@@ -165,27 +167,30 @@ def _word_properties(kind: Kind) -> list[str]:
 # Fusion
 
 
-def _bind_fusion(context: BindingContext, fuse: ast.Fusion) -> ir.Fusion:
+def _bind_fusion(context: BindingContext, fuse: ast.Fusion, variable: Variable) -> ir.Fusion:
     method = fuse.method.name.lower()
     if method not in _FUSION_OPTIONS:
         hint = suggest_name(fuse.method.name, _FUSION_OPTIONS) or f"one of {', '.join(_FUSION_OPTIONS)}"
         context.add_problem("Q109", f"unknown fusion method `{fuse.method.name}`", fuse.method.span, hint)
         return ir.Fusion()
     option: Expression | None = None
+    boosts: dict[str, Expression] = {}
     for name, syntax in fuse.options.entries if fuse.options else ():
         value = bind_constant(context, f"the option `{name}`", syntax)
+        if name in _BOOSTS:
+            _check_weight(context, value, f"`{name}`", "0 turns it off")
+            if name == "use":
+                check_not_past(context, variable.type, name, syntax.span)
+            boosts[name] = value
+            continue
         if name != _FUSION_OPTIONS[method]:
-            known_option = _FUSION_OPTIONS[method]
-            hint = (
-                (suggest_name(name, [known_option]) or f"its option is `{known_option}`")
-                if known_option
-                else "it has no options"
-            )
+            names = [*filter(None, [_FUSION_OPTIONS[method]]), *_BOOSTS]
+            hint = suggest_name(name, names) or f"its options are {', '.join(f'`{each}`' for each in names)}"
             context.add_problem("Q109", f"FUSE {method} has no option `{name}`", syntax.span, hint)
             continue
         option = value
         (_check_k if name == "k" else _check_normalize)(context, value)
-    return ir.Fusion(method, option)  # type: ignore[arg-type]
+    return ir.Fusion(method, option, tuple(boosts.items()))  # type: ignore[arg-type]
 
 
 def _check_k(context: BindingContext, k: Expression) -> None:

@@ -38,6 +38,16 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
 another type, as it could then."""
 
+ANSWER_KIND = "AgentAnswer"
+ANSWERED_FROM, CITED_WITH = "ANSWERED_FROM", "CITED_WITH"
+
+ADDED_KINDS = frozenset({ANSWER_KIND, ANSWERED_FROM, CITED_WITH})
+"""The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
+it could then, and does without the built-in ones."""
+
+STREAM_KINDS = ("Event", ANSWER_KIND)
+"""The kinds whose items are forgotten and erased with their stream."""
+
 PAYLOAD_KINDS = ("Event", "Memory")
 """The kinds with a `payload`: a text of the application, which is stored and returned, and used for nothing else."""
 
@@ -65,6 +75,7 @@ class Kind:
     text: str
     properties: Mapping[str, Property]
     description: str = ""
+    is_declared: bool = False
 
     @property
     def text_property(self) -> str:
@@ -73,7 +84,9 @@ class Kind:
 
     def graph_properties(self) -> list[Property]:
         """Return the declared scalar properties that the graph store holds. It has no contents of events: their
-        memories quote them."""
+        memories quote them. Nor has it the properties of `ADDED_KINDS`, whose items only refer to knowledge."""
+        if self.name in ADDED_KINDS and not self.is_declared:
+            return []
         omitted = (*_NO_GRAPH_COLUMNS, self.text if self.name == "Event" else "")
         return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
@@ -91,6 +104,7 @@ class RelationKind:
     acyclic: bool = False
     lasting: bool = False
     properties: Mapping[str, Property] = field(default_factory=dict)
+    is_declared: bool = False
 
 
 def _create_properties(**types: str) -> Mapping[str, Property]:
@@ -267,6 +281,25 @@ KINDS = (
         "a MemQL query whose results are forgotten, as soon as there are any",
     ),
     Kind(
+        ANSWER_KIND,
+        "ans",
+        None,
+        "",
+        _create_properties(
+            content="string",
+            question="string",
+            author="string",
+            recipient="string",
+            model="string",
+            input_tokens="integer",
+            output_tokens="integer",
+            feedback="string",
+            unknown_citations="string[]",
+            **_SOURCE_PROPERTIES,
+        ),
+        "what an agent has answered, with relations to the items that it was given",
+    ),
+    Kind(
         RUN_KIND,
         "run",
         None,
@@ -297,6 +330,15 @@ RELATIONS = (
     RelationKind("DEPENDS_ON", "depends on", acyclic=True),
     RelationKind("USES", "used for its result"),
     RelationKind("SAME_AS", "is the same thing in another domain"),
+    RelationKind(
+        ANSWERED_FROM,
+        "was given this item; the weight is 1 if the answer relied on it, else 0",
+        lasting=True,
+        properties=_create_properties(
+            label="string", cited="boolean", given_version="integer", implied="boolean", read_only="boolean"
+        ),
+    ),
+    RelationKind(CITED_WITH, "was cited by the same answers as", properties=_create_properties(count="integer")),
 )
 LASTING = frozenset(relation.name for relation in RELATIONS if relation.lasting)
 """Relation kinds whose other end stays visible after it was retired or became invalid."""
@@ -312,6 +354,7 @@ USUAL_ENDS: Mapping[str, tuple[tuple[Set[str], Set[str]], ...]] = {
     ),
     **dict.fromkeys(("SUPPORTS", "CONTRADICTS"), ((_EVIDENCE, _STATEMENTS), ({"Insight"}, {"Insight"}))),
     "PART_OF": (({"Goal", "Task"}, {"Goal"}), ({"Task"}, {"Task"})),
+    ANSWERED_FROM: (({ANSWER_KIND}, _STATEMENTS | {"Event", "Entity"}),),
 }
 """Between which built-in kinds these relations usually lead: sets of sources, each with its targets. Others can be
 linked too."""
@@ -322,6 +365,9 @@ FINISHED_STATUSES = ("done", "abandoned")
 """The statuses of goals and tasks that no longer block others."""
 WORK_KINDS = ("Goal", "Task")
 """The kinds with a status. A goal that is PART_OF another one is a milestone of it."""
+
+FEEDBACK = ("helpful", "wrong")
+"""Values of the property `feedback` of answers."""
 
 REJECTION_REASONS: Mapping[str, str] = {
     "quotation": "its quotation is in none of the events",
@@ -336,8 +382,21 @@ REJECTION_REASONS: Mapping[str, str] = {
 }
 """Why consolidation leaves out a fact. A run counts each reason in the state value `run_rejected_<reason>`."""
 
+ADDED_STATE = MappingProxyType(
+    {
+        "cite_count": "integer",
+        "helpful_count": "integer",
+        "wrong_count": "integer",
+        "activation": "float",
+        "activated_at": "datetime",
+        "learned_version": "integer",
+    }
+)
+"""State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""
+
 STATE = MappingProxyType(
     {
+        **ADDED_STATE,
         "access_count": "integer",
         "accessed_at": "datetime",
         "rank": "float",
@@ -364,8 +423,16 @@ consolidation.
 """
 
 
-COUNTERS = frozenset({"access_count", *(name for name in STATE if name.startswith("run_"))})
+COUNTERS = frozenset(name for name in STATE if name.startswith("run_") or name.endswith("_count"))
 """State values that are 0 before something was counted."""
+
+
+_ADDED_PREFIXES = {kind.name: f"{kind.prefix}_" for kind in KINDS if kind.name in ADDED_KINDS}
+
+
+def is_lookalike(kind: str, id_: str) -> bool:
+    """Return whether an item is of a tenant's own kind that has the name of one of `ADDED_KINDS`."""
+    return kind in _ADDED_PREFIXES and not id_.startswith(_ADDED_PREFIXES[kind])
 
 
 @dataclass(frozen=True, slots=True)
@@ -393,6 +460,10 @@ class Catalog:
         if built_in_type is None:
             return False
         return (self.kinds.get(owner) or self.relations[owner]).properties[name].type != built_in_type
+
+    def is_declared(self, name: str) -> bool:
+        """Return whether the tenant has declared the kind or relation kind with that name."""
+        return any(name in kinds and kinds[name].is_declared for kinds in (self.kinds, self.relations))
 
     def with_kind(self, kind: Kind) -> "Catalog":
         kinds = MappingProxyType({**self.kinds, kind.name: kind})

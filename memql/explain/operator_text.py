@@ -178,6 +178,7 @@ def _search(search: operators.Search) -> str:
     fusion = search.fusion
     fused = f" fuse {fusion.method}" if fusion != ir.Fusion() else ""
     fused += f" {as_text(fusion.option)}" if fusion.option is not None else ""
+    fused += "".join(f" {name} {as_text(weight)}" for name, weight in fusion.boosts)
     return f"{verb} {name_of(search.variable)} {', '.join(map(_signal_text, search.signals))}{fused} limit {limit}"
 
 

@@ -244,6 +244,9 @@ def _visit_uses(node: Any, add_use: Callable[[Expression | None, Type], None]) -
             add_use(to, parse_type("string"))
             add_use(weight, parse_type("float"))
             add_use(max_distance, parse_type("integer"))
+        case ir.Fusion(boosts=boosts):
+            for _, weight in boosts:
+                add_use(weight, parse_type("float"))
         case ir.Index(operand=of, index=at):
             add_use(at, parse_type("integer" if of.type.name == "list" else "any"))
         case ir.ReadTime(as_of=as_of, valid_at=valid_at):

@@ -15,6 +15,7 @@ _IDENTITY_FUNCTIONS = frozenset({"id", "elementid", "kind", "type", "is null", "
 """Functions of a node, a relation or a path that read none of its properties."""
 _NODE_FUNCTIONS = frozenset({"stream", "startNode", "endNode"})
 """Functions that return another node than their argument."""
+_BOOST_PROPERTIES = {"importance": "importance", "recency": "valid_from"}
 _IMMUTABLE = frozenset({"id", "kind", "owner", "domain"})
 """Properties that are the same in every version."""
 _EXACT_TYPES = frozenset({"string", "boolean", "integer", "node", "relation", "null"})
@@ -102,6 +103,11 @@ class _FootprintBuilder:
                 self.add_pattern(pattern)
             case ir.Search():
                 self.signals |= {signal.method for signal in clause.signals}
+                boosts = dict(clause.fusion.boosts)
+                if "use" in boosts:
+                    self.state_values.add("activation")
+                for name in (name for boost, name in _BOOST_PROPERTIES.items() if boost in boosts):
+                    self.add_read(clause.variable.type, name)
                 if not clause.is_bound:
                     self._read_by_variable[clause.variable] = _item_read(
                         clause.variable, clause.conditions, matches_isolated=True

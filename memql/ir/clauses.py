@@ -127,10 +127,12 @@ class SearchSignal:
 
 @dataclass(frozen=True, slots=True)
 class Fusion:
-    """How the scores of several signals become one. `option` is `k` of `rrf` and `normalize` of `linear`."""
+    """How the scores of several signals become one. `option` is `k` of `rrf` and `normalize` of `linear`. `boosts`
+    has the weights of importance, recency and use, by name."""
 
     method: Literal["zsum", "rrf", "linear"] = "zsum"
     option: Expression | None = None
+    boosts: tuple[tuple[str, Expression], ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

@@ -30,6 +30,12 @@ RESERVED_DOCS = {
 STATE_DOCS = {
     "access_count": "how often a search has found it",
     "accessed_at": "when a search last found it; null if none has",
+    "cite_count": "how many answers have cited it",
+    "helpful_count": "how many of these were rated helpful",
+    "wrong_count": "how many of these were rated wrong",
+    "activation": "how much it is used: this grows with each use, and decays by a half-life",
+    "activated_at": "when a use last changed its activation; null if none has",
+    "learned_version": "the version of an answer up to which its citations and feedback are counted",
     "rank": "how central it is among all related items",
     "community": "the number of the group of related items that it belongs to",
     "noise": "why an event makes no memory; 0 if it makes one",

@@ -77,7 +77,7 @@ def _expressions_in(value: Any) -> Iterator[Expression]:
     elif isinstance(value, ir.SearchSignal):
         yield from (item for item in (value.query, value.weight, value.max_distance) if item is not None)
     elif isinstance(value, ir.Fusion):
-        yield from _expressions_in(value.option)
+        yield from _expressions_in((value.option, value.boosts))
     elif isinstance(value, ReadTime):
         yield from (item for item in (value.as_of, value.valid_at, value.during, value.until) if item is not None)
     elif isinstance(value, WriteStep):

@@ -1,20 +1,23 @@
-"""Count how often searches return each item, and when they last did.
+"""Record the use of items: how often searches return them, and what answers and feedback say about them.
 
-The counts are kept in memory and recorded now and then, since a record for each search would cost more than the search.
-After a crash, the last ones are missing.
+The counts of searches are kept in memory and recorded now and then, since a record for each search would cost more than
+the search. After a crash, the last ones are missing. Answers are in the journal, so none of them is missed.
 """
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
+from itertools import islice
 
 import structlog
 
 from engine.lifecycle.batch import WORKER
-from engine.model.commands import FoldState, StateInput
+from engine.lifecycle.retention.learning import find_unlearned_answers, plan_learning, plan_search_counts
+from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.refusals import RefusedError, unwrap
 from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
+from memql.catalog.catalog import ANSWER_KIND
 
 log = structlog.get_logger(__name__)
 
@@ -28,12 +31,28 @@ class UsageWorker(Worker):
         self._gather_seconds = tenant.limits.usage_gather_ms / 1000
         self._counts: Counter[str] = Counter()
         self._last_used_at = 0
+        self._has_answers = False
+        """Whether there may be answers or feedback to learn from."""
 
     def notify(self, records: Sequence[Record]) -> None:
-        """Do nothing: only reads use items."""
+        if any(isinstance(event, ItemRecorded) and event.kind == ANSWER_KIND for r in records for event in r.events):
+            self._note_answers()
 
     def wake(self) -> None:
-        """Do nothing: the thread starts with the first use."""
+        """Start if answers were left when the tenant was closed, or if that can't be read now."""
+        try:
+            with self._tenant.read_view(WORKER) as view:
+                is_needed = bool(find_unlearned_answers(view))
+        except RefusedError:
+            is_needed = True
+        if is_needed:
+            self._note_answers()
+
+    def _note_answers(self) -> None:
+        with self._condition:
+            if not self._has_answers:
+                self._has_answers = True
+                super().wake()
 
     def add(self, ids: Iterable[str]) -> None:
         """Count one more use of these items, now. A mapping says how often each was used."""
@@ -55,26 +74,33 @@ class UsageWorker(Worker):
         is_closing = False
         while not is_closing:
             with self._condition:
-                self._condition.wait_for(lambda: self._is_closing or self._counts)
+                self._condition.wait_for(lambda: self._is_closing or self._counts or self._has_answers)
                 self._condition.wait_for(self._is_due, self._gather_seconds)
                 is_closing, used_at = self._is_closing, self._last_used_at
-                counts = self.take_counts()
+                counts, has_answers, self._has_answers = self.take_counts(), self._has_answers, False
             try:
-                if counts:
-                    self._record(counts, used_at)
-            except RefusedError as error:  # Counts are not worth a retry.
+                self._record_searches(counts, used_at)
+                if has_answers:
+                    self._learn_from_answers()
+            except RefusedError as error:  # Counts are not worth a retry, and the next answer leads to one.
                 log.warning("usage not recorded", problem=str(error), items=len(counts))
 
     def _is_due(self) -> bool:
         return self._is_closing or len(self._counts) >= self._tenant.limits.state_per_command
 
-    def _record(self, counts: Mapping[str, int], used_at: int) -> None:
+    def _record_searches(self, counts: Mapping[str, int], used_at: int) -> None:
+        remaining = iter(counts.items())
+        while part := dict(islice(remaining, self._tenant.limits.state_per_command)):
+            with self._tenant.read_view(WORKER) as view:
+                command = plan_search_counts(view, part, used_at)
+            if command:
+                unwrap(self._tenant.write_sync(command, WORKER))
+
+    def _learn_from_answers(self) -> None:
         with self._tenant.read_view(WORKER) as view:
-            existing = [id_ for id_ in counts if (item := view.index.item(id_)) and not item.erased]
-        max_items = self._tenant.limits.state_per_command
-        for start in range(0, len(existing), max_items):
-            items = (
-                StateInput(id=id_, add={"access_count": counts[id_]}, set={"accessed_at": used_at})
-                for id_ in existing[start : start + max_items]
-            )
-            unwrap(self._tenant.write_sync(FoldState(items=tuple(items)), WORKER))
+            answers = find_unlearned_answers(view)
+        while answers and not self._is_closing:
+            with self._tenant.read_view(WORKER) as view:
+                command, count = plan_learning(view, answers)
+            unwrap(self._tenant.write_sync(command, WORKER))
+            del answers[:count]

@@ -49,7 +49,7 @@ from engine.projections.texts.snapshot import AudienceSizes, CorpusSize, TextSna
 from engine.projections.texts.text_traits import TextTraits
 from engine.projections.texts.word_query import WordQuery
 from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_passages
-from memql.catalog.catalog import KINDS, Catalog, Kind
+from memql.catalog.catalog import Catalog, Kind
 
 FORMAT = "tantivy 0.27, 9"
 WRITER_HEAP_BYTES = 15_000_000
@@ -157,7 +157,7 @@ class TextIndex:
         defines which property is its text."""
         if self._kinds_path.exists():
             for name, text in orjson.loads(self._kinds_path.read_bytes()).items():
-                self._catalog = self._catalog.with_kind(Kind(name, "", None, text, {}))
+                self._catalog = self._catalog.with_kind(Kind(name, "", None, text, {}, is_declared=True))
         if (self._folder / "meta.json").exists():
             self._publish(self._open_index(), {})
 
@@ -351,8 +351,7 @@ class TextIndex:
         self._write_seal()
 
     def _write_seal(self) -> None:
-        built_in = {kind.name for kind in KINDS}
-        kinds = {kind.name: kind.text for kind in self._catalog.kinds.values() if kind.name not in built_in}
+        kinds = {kind.name: kind.text for kind in self._catalog.kinds.values() if kind.is_declared}
         with _translate_errors("sealed"):
             if kinds:
                 self._folder.mkdir(parents=True, exist_ok=True)

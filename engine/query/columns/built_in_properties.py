@@ -18,6 +18,7 @@ from engine.projections.columns.properties import (
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.batch import Column, Floats, Ids, Nodes, PropertyValues, Relations, Values
 from engine.query.lazy_values import LazyGraph, convert_state
+from engine.read.activation import read_activation
 from memql.types.values import FOREVER
 
 _MIN_ARRAY_VALUES = 32
@@ -58,6 +59,8 @@ def read_state(graph: LazyGraph, nodes: Nodes, name: str) -> Column | None:
         return None
     columns = graph.view.scope.columns
     numbers_by_root, roots = columns.state.get(name, {}), columns.column("root")[nodes.numbers].tolist()
+    if name == "activation":
+        return Floats(np.array([read_activation(graph.view, root) for root in roots], np.float64), nodes.numbers == 0)
     indexes: dict[float | None, int] = {}
     rows = np.array([indexes.setdefault(numbers_by_root.get(root), len(indexes)) for root in roots], np.int64)
     column = PropertyColumn.from_values([None, *(convert_state(name, number) for number in indexes)])

@@ -2,6 +2,8 @@
 
 import math
 from collections.abc import Sequence
+from dataclasses import replace
+from typing import Any
 
 import numpy as np
 
@@ -14,7 +16,7 @@ from engine.search.ranking import Fusion
 from engine.search.search import SearchSession, SearchSignal
 from engine.search.signals import Vector
 from memql import ir
-from memql.binder.searches import NORMALIZATIONS
+from memql.binder.searches import NORMALIZATIONS, ZERO_WEIGHT_HINT
 from memql.errors import Problem, Reason, Refusal
 from memql.functions.function import describe_value
 from memql.ir import Expression, visitor
@@ -28,7 +30,7 @@ class SignalOperands:
         self._execution = execution
         self._searches = searches
         self._signals = signals
-        self._weights = [_weight(execution, signal.weight) for signal in signals]
+        self._weights = [_weight(execution, signal.weight, "WEIGHT", ZERO_WEIGHT_HINT) for signal in signals]
         self._max_hops = [_max_hops(execution, signal.max_distance) for signal in signals]
         self._constant_signals: dict[int, SearchSignal] = {
             index: self._make_signal(index, execution.constant(signal.query))
@@ -103,7 +105,14 @@ def _roots(expression: Expression, value: Datum) -> Numbers | None:
 
 
 def resolve_fusion(execution: QueryExecution, fusion: ir.Fusion) -> Fusion:
-    """Return the fusion method of the SEARCH with its option validated."""
+    """Return the fusion method of the SEARCH with its options validated."""
+    weights: dict[str, Any] = {
+        name: _weight(execution, weight, f"`{name}`", "0 turns it off") for name, weight in fusion.boosts
+    }
+    return replace(_resolve_method(execution, fusion), **weights)
+
+
+def _resolve_method(execution: QueryExecution, fusion: ir.Fusion) -> Fusion:
     if fusion.option is None:
         return Fusion(fusion.method)
     value = execution.constant(fusion.option)
@@ -120,14 +129,13 @@ def resolve_fusion(execution: QueryExecution, fusion: ir.Fusion) -> Fusion:
     return Fusion(fusion.method, k=float(value))
 
 
-def _weight(execution: QueryExecution, expression: Expression | None) -> float:
+def _weight(execution: QueryExecution, expression: Expression | None, name: str, hint: str) -> float:
     if expression is None:
         return 1.0
     value = execution.constant(expression)
     if not _is_number(value) or not 0 <= value < math.inf:
-        hint = "a signal of weight 0 only reports its scores and finds no items; use WHERE to exclude items"
         raise _invalid_operand(
-            expression, f"WEIGHT takes a finite number that is not negative, not {describe_value(value)}", hint
+            expression, f"{name} takes a finite number that is not negative, not {describe_value(value)}", hint
         )
     return float(value)
 

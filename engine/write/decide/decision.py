@@ -54,8 +54,8 @@ class DecisionView(Protocol):
 
     def record(self, position: int) -> Record: ...
 
-    def stream_events(self, stream: int) -> list[int]:
-        """Return the roots of the events of the stream with that root, also of retired ones."""
+    def stream_items(self, stream: int) -> list[int]:
+        """Return the roots of the events and answers of the stream with that root, also of retired ones."""
         ...
 
     def current_neighbours(

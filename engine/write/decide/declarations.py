@@ -27,7 +27,9 @@ from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.validation import Validator
 from memql.catalog.catalog import (
+    ADDED_KINDS,
     ADDED_PROPERTIES,
+    ADDED_STATE,
     COMMON_PROPERTIES,
     KIND_NAME,
     PREFIX,
@@ -52,7 +54,7 @@ def declare_kind(view: DecisionView, command: DeclareKind) -> Decision:
             "BAD_NAME", "a kind's name is a capital letter, then letters or digits", "name", "such as `Paper`"
         )
     prefix = command.prefix or "".join(filter(str.isalpha, command.name.lower()))[:12]
-    used_prefixes = _RESERVED_PREFIXES | {kind.prefix for kind in view.catalog.kinds.values()}
+    used_prefixes = _RESERVED_PREFIXES | {kind.prefix for kind in view.catalog.kinds.values() if _is_taken(kind)}
     if not PREFIX.match(prefix) or not prefix.isascii():
         validator.add_problem(
             "BAD_NAME", "a prefix is 2 to 12 lower-case letters", "prefix", "ids begin with it: `paper_…`"
@@ -73,7 +75,7 @@ def declare_kind(view: DecisionView, command: DeclareKind) -> Decision:
         )
     validator.check_limit("kinds", len(view.catalog.kinds) + 1, "name")
     validator.raise_problems()
-    if command.name in view.catalog.kinds:
+    if _is_taken(view.catalog.kinds.get(command.name)):
         raise RefusedError(
             conflict("KIND_EXISTS", f"the kind `{command.name}` exists already", "name", "add properties to it")
         )
@@ -90,12 +92,24 @@ def declare_relation_kind(view: DecisionView, command: DeclareRelationKind) -> D
     _check_properties(validator, command.properties)
     validator.check_limit("kinds", len(view.catalog.relations) + 1, "name")
     validator.raise_problems()
-    if command.name in view.catalog.relations:
+    if _is_taken(view.catalog.relations.get(command.name)):
         raise RefusedError(
             conflict("KIND_EXISTS", f"the relation kind `{command.name}` exists already", "name", "use it")
         )
     properties = tuple((entry.name, entry.type, entry.description) for entry in command.properties)
     return Decision((RelationKindDeclared(command.name, command.acyclic, properties, command.description),))
+
+
+def _is_taken(kind: Kind | RelationKind | None) -> bool:
+    """Return whether there is a kind whose name and prefix no declaration may use."""
+    return kind is not None and (kind.is_declared or kind.name not in ADDED_KINDS)
+
+
+def check_built_in(view: DecisionView, *names: str) -> None:
+    """Refuse a command that needs these of `ADDED_KINDS`, if the tenant has declared its own under one of the names."""
+    for name in filter(view.catalog.is_declared, names):
+        message = f"this tenant has declared a `{name}` of its own, in place of the built-in one"
+        raise RefusedError(conflict("KIND_REDECLARED", message, "", "use a tenant without that declaration"))
 
 
 def _check_properties(validator: Validator, properties: Sequence[PropertyInput], place: str = "properties") -> None:
@@ -113,7 +127,7 @@ def _check_property(validator: Validator, name: str, type_name: str, description
         validator.add_problem(
             "BAD_NAME", "a property's name is letters, digits and _", f"{place}name", "such as `due_at`"
         )
-    elif name in RESERVED or name in STATE:
+    elif name in RESERVED or (name in STATE and name not in ADDED_STATE):
         validator.add_problem(
             "RESERVED_NAME", f"every item has `{name}` already", f"{place}name", "choose another name"
         )

@@ -1,8 +1,8 @@
 """Let what was derived from a forgotten or corrected item alone follow it, in the same record.
 
-An item depends on the targets of its DERIVED_FROM relations, and an event on its stream. It is forgotten when none of
-its sources supports it any more. Facts are derived from events, which can't be corrected; the memory that quotes an
-event stands for it, so they also follow that memory, sentence by sentence.
+An item depends on the targets of its DERIVED_FROM relations, and an event or an answer on its stream. It is forgotten
+when none of its sources supports it any more. Facts are derived from events, which can't be corrected; the memory that
+quotes an event stands for it, so they also follow that memory, sentence by sentence.
 
 Entities stay: the name of a forgotten entity is never recognized again.
 """
@@ -148,7 +148,7 @@ class _Cascade:
 
     def _end_facts(self, memory: ItemState, successor_text: str) -> None:
         """End the facts that only a memory tells when its validity ends, unless its successor tells them too."""
-        event = _find_quoted_event(self.after, memory)
+        event = find_quoted_event(self.after, memory)
         for fact in self._read_derived(event) if event else ():
             relations = self._read_source_relations(fact)
             if fact.kind != "Fact" or len(relations) > 1 or (fact.valid_to <= memory.valid_to and not memory.retired):
@@ -167,12 +167,12 @@ class _Cascade:
     def _find_dependents(self, source: ItemState) -> Iterator[ItemState]:
         """Yield the items that lose their last support with a forgotten or corrected one."""
         if source.kind == "Stream" and source.retired:
-            yield from filter(self._may_follow, map(self.after.item_by_root, self.after.stream_events(source.root)))
+            yield from filter(self._may_follow, map(self.after.item_by_root, self.after.stream_items(source.root)))
         for item in self._read_derived(source):
             # Whoever mends the wording of a memory doesn't expect a task to disappear.
             if (source.retired or item.kind not in WORK_KINDS) and not self._is_supported(item, source):
                 yield item
-        if (event := _find_quoted_event(self.after, source)) and not event.retired:
+        if (event := find_quoted_event(self.after, source)) and not event.retired:
             for item in self._read_derived(event):
                 if _is_extracted(item) and not self._is_supported(item, event):
                     yield item
@@ -249,7 +249,7 @@ def _find_memory(view: DecisionView, event: ItemState) -> ItemState | None:
     return view.item_by_root(root) if root else None
 
 
-def _find_quoted_event(view: DecisionView, memory: ItemState) -> ItemState | None:
+def find_quoted_event(view: DecisionView, memory: ItemState) -> ItemState | None:
     """Return the event that a memory of consolidation quotes: its id is the memory's external key."""
     key = memory.properties.get("external_key")
     event = view.item(key) if memory.kind == "Memory" and isinstance(key, str) else None

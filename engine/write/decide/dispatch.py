@@ -1,6 +1,7 @@
 """Decide what a command does: return the events to record, or a refusal. All functions are pure; the `DecisionView`
 passed to them is their only access to the tenant's data. They raise `RefusedError`; `decide` returns its refusal."""
 
+from contextlib import suppress
 from dataclasses import replace
 
 from engine.model.catalog_commands import (
@@ -22,7 +23,10 @@ from engine.model.commands import (
     OpenStream,
     Principal,
     Propose,
+    RateAnswer,
+    RecordAnswer,
     RecordEvents,
+    RecordUse,
     RejectProposal,
     Relate,
     RememberFact,
@@ -35,6 +39,7 @@ from engine.model.commands import (
 from engine.model.record_format import SkippedEvent
 from engine.refusals import RefusedError
 from engine.write.decide import (
+    answers,
     declarations,
     dependents,
     entity_merge,
@@ -49,6 +54,7 @@ from engine.write.decide import (
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.external_keys import check_restored_keys
 from engine.write.decide.own_items import check_own_items
+from engine.write.decide.staged_view import StagedView
 from memql.errors import Refusal
 
 
@@ -73,6 +79,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
             changes = dependents.follow_sources(view, decision.events, sources, principal)
             decision = replace(decision, events=(*decision.events, *changes))
         check_restored_keys(view, decision.events, "valid_to")
+        answers.complete_answers(view, decision.events, principal)
     except RefusedError as error:
         return error.refusal
     if refusal := check_own_items(view, decision.events, principal):
@@ -139,6 +146,24 @@ def _decide_command(
             return declarations.declare_predicate(view, command)
         case SetCatalog():
             return declarations.set_catalog(view, command)
+        case RecordAnswer():
+            return answers.record_answer(view, command, principal)
+        case RateAnswer():
+            return answers.rate_answer(view, command, principal)
+        case RecordUse():
+            return _record_use(view, command, principal)
         case FoldState():
             return declarations.fold_state(view, command, principal)
     raise AssertionError(f"{type(command).__name__} has no decision")
+
+
+def _record_use(view: DecisionView, command: RecordUse, principal: Principal) -> Decision:
+    staged_view = StagedView(view)
+    staged_view.add_events(declarations.fold_state(view, command, principal).events)
+    for change in command.relations:
+        with suppress(RefusedError):  # An end of it was forgotten or erased since it was cited.
+            if isinstance(change, Relate):
+                staged_view.add_events(relations.create_relation(staged_view, change, principal).events)
+            else:
+                staged_view.add_events(relations.revise_relation(staged_view, change, principal).events)
+    return Decision(tuple(staged_view.events))

@@ -16,8 +16,8 @@ from engine.write.decide.staged_view import StagedView
 from memql.errors import over_limit
 from memql.types.values import FOREVER, instant
 
-_OWN_RELATIONS = frozenset({"DERIVED_FROM", "SUPERSEDES"})
-"""Relations that say where an entity comes from. They stay with it."""
+_OWN_RELATIONS = frozenset({"DERIVED_FROM", "SUPERSEDES", "ANSWERED_FROM"})
+"""Relations that say where an entity comes from, and which answers were given it. They stay with it."""
 _FACT_FIELDS = frozenset(
     {"predicate", "object", "qualifier", "negated", "confidence", "happened_from", "happened_to", "metadata"}
 )

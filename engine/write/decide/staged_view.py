@@ -11,6 +11,7 @@ from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState, RelationState, create_item_state
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.relation_changes import RelationChanges
+from memql.catalog.catalog import STREAM_KINDS
 
 _UNCOMMITTED = 0
 """Position of versions that a step created or ended: any value except `NEVER`."""
@@ -122,9 +123,9 @@ class StagedView:
     def record(self, position: int) -> Record:
         return self._view.record(position)
 
-    def stream_events(self, stream: int) -> list[int]:
-        staged = (root for root, item in self._items.items() if item.kind == "Event" and item.stream == stream)
-        return sorted({*self._view.stream_events(stream), *staged})
+    def stream_items(self, stream: int) -> list[int]:
+        staged = (root for root, item in self._items.items() if item.kind in STREAM_KINDS and item.stream == stream)
+        return sorted({*self._view.stream_items(stream), *staged})
 
     def current_neighbours(
         self, kind: str, root: int, direction: Literal["out", "in"] = "out"

@@ -9,6 +9,7 @@ from engine.model.inherited_metadata import inherit_metadata
 from engine.model.key_scopes import event_scope
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
+from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, find_owner
@@ -48,7 +49,7 @@ def _create_stream(
 
 
 @dataclass(slots=True)
-class _TargetStream:
+class TargetStream:
     """The stream that events are appended to. `creation` is the event that creates it, if it does not exist yet."""
 
     root: int
@@ -66,7 +67,7 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
     if not command.events:
         raise RefusedError(invalid("EMPTY", "there are no events here", "events", "send at least one"))
     validator.check_limit("events_per_command", len(command.events), "events")
-    target = _find_stream(view, command, principal, validator)
+    target = find_stream(view, command.stream, command.domain, principal, validator)
     refusals = {-1: refusal} if (refusal := validator.refusal()) else {}
     batch = _EventBatch(view, target, principal, [target.creation] if target.creation else [])
     for index, entry in enumerate(command.events):
@@ -99,7 +100,7 @@ class _EventBatch:
     """The events of one command that are appended to a stream. `new_events` may begin with the stream's creation."""
 
     view: DecisionView
-    target: _TargetStream
+    target: TargetStream
     principal: Principal
     new_events: list[ItemRecorded]
     ids: list[str] = field(default_factory=list)
@@ -162,10 +163,10 @@ class _EventBatch:
         return self.view.item_by_root(root) if root else None
 
 
-def _find_stream(
-    view: DecisionView, command: RecordEvents, principal: Principal, validator: Validator
-) -> _TargetStream:
-    reference = command.stream
+def find_stream(
+    view: DecisionView, reference: ItemReference, default_domain: str, principal: Principal, validator: Validator
+) -> TargetStream:
+    """Return the stream to record into. A key that names none creates it."""
     stream = resolve_reference(view, reference, principal, ReferenceContext("stream", ("Stream",)))
     if stream and reference.key is not None and (stream.retired or stream.valid_to <= view.recorded_at):
         stream = None  # Its key is free for a new stream.
@@ -173,14 +174,14 @@ def _find_stream(
         if stream.retired:
             raise RefusedError(conflict("RETIRED", "this stream was retired", "stream", "record into another one"))
         metadata = inherit_metadata(stream.properties.get("metadata"), view.limits.inherited_metadata_bytes)
-        return _TargetStream(stream.root, stream.owner, stream.domain, None, metadata)
+        return TargetStream(stream.root, stream.owner, stream.domain, None, metadata)
     if reference.key is None:
         raise RefusedError(not_found("stream", reference.text, "stream"))
     validator.check_key(reference.key, "stream.key")
-    owner, domain = find_owner(reference.owner, principal, "stream.owner"), reference.domain or command.domain
+    owner, domain = find_owner(reference.owner, principal, "stream.owner"), reference.domain or default_domain
     properties = {"external_key": reference.key, "name": reference.key[: view.limits.name_characters]}
     creation = _create_stream(view, owner, domain, properties, "stream", principal)
-    return _TargetStream(creation.root, owner, domain, creation)
+    return TargetStream(creation.root, owner, domain, creation)
 
 
 def _check_event(view: DecisionView, validator: Validator, entry: EventInput) -> dict[str, Value]:

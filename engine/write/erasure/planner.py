@@ -2,7 +2,8 @@
 
 An item is derived from the targets of its DERIVED_FROM relations. It is erased once all of them are. Entities follow
 the texts that name them (`entity_content`), and what one statement wrote follows the items for which it was written
-(`origins`). All items are considered, whoever sees them. What the principal may not erase stays, and the plan says so.
+(`origins`). An answer may quote any item that it was given, so it is erased with each of them, whoever owns it. All
+items are considered, whoever sees them. Anything else that the principal may not erase stays, and the plan says so.
 """
 
 from collections.abc import Iterator, Set
@@ -19,6 +20,7 @@ from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.text.gazetteer import external_key, is_extracted
 from engine.write.decide.dependents import QUOTING_METHODS
+from engine.write.erasure.answers import find_quoting_answers
 from engine.write.erasure.entity_content import QUOTING_PROPERTIES, reduce_entity
 from engine.write.erasure.origins import find_origins
 from engine.write.erasure.plan import ErasedItem, ErasurePlan, ReducedEntity, RetainedItem, RetentionCause
@@ -84,12 +86,14 @@ class _Planner:
         """Erase what was derived from these erased items alone, and then from that, until there is no more."""
         while len(roots):
             self._find_entities(roots)
-            roots = np.concatenate([self._erase_dependents(roots), self._erase_proposals(roots)])
+            roots = np.concatenate(
+                [self._erase_dependents(roots), self._erase_proposals(roots), self._erase_answers(roots)]
+            )
             if len(roots):
                 self._remaining_names.forget_authors()
                 self._reduced.clear()  # A text that names an entity may be among these items.
             else:
-                roots = self._erase_unnamed_entities()
+                roots = np.concatenate([self._erase_unnamed_entities(), self._erase_answers(roots)])
 
     # Items with sources
 
@@ -124,6 +128,14 @@ class _Planner:
             else:
                 self._retained[root] = "not_permitted", origins[root]
         return np.array(erased_roots, np.int64)
+
+    def _erase_answers(self, roots: Numbers) -> Numbers:
+        """Erase the answers that may repeat these items, or what entities have lost so far. Return them."""
+        origins = find_quoting_answers(self._data, roots, filter(None, self._reduced.values()))
+        answers = remaining_roots(np.array(list(origins), np.int64), self._is_erased)
+        for root, item in self._data.items(answers).items():
+            self._erase(ErasedItem(item, "derived", origins[root]))
+        return answers
 
     def _quotes_erased_item(self, item: ItemState) -> bool:
         """Return whether an item that was derived from an erased one repeats its words: it is a theme, which quotes all

@@ -11,7 +11,7 @@ from memql.binder.expressions import bind_expression
 from memql.binder.names import list_properties
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import check_operand, check_time, describe_type
-from memql.catalog.catalog import RESERVED, STATE
+from memql.catalog.catalog import ADDED_STATE, RESERVED, STATE
 from memql.errors import Span
 from memql.ir import Constant, Expression, Local, Parameter, Variable, visitor
 from memql.ir.write_steps import ALL_PROPERTIES, WriteStep
@@ -123,7 +123,7 @@ def check_property(
         context.add_problem("Q313", f"`{name}` cannot be set", key, hint)
     elif name in property_types:
         return check_value_type(context, value, property_types[name], f"`{name}`")
-    elif name in STATE:
+    elif name in STATE and not (context.catalog.open and name in ADDED_STATE):
         context.add_problem("Q313", f"`{name}` cannot be set", key, "it is a state value, which MemQL derives")
     else:
         hint = list_properties(property_types)

@@ -54,7 +54,7 @@ def test_relation_kinds_are_offered_where_the_grammar_expects_one() -> None:
     assert {"DERIVED_FROM", "CITES"} <= completions.keys()
     assert "Memory" not in completions
     assert completions["CITES"].description == "names as a source"
-    assert completion_texts("MATCH (m)<-[r:CIT¦]-(n)") == ["CITES"]
+    assert completion_texts("MATCH (m)<-[r:CIT¦]-(n)") == ["CITED_WITH", "CITES"]
     assert completion_texts("MATCH (m)-[r]->(n) WHERE r:CIT¦") == ["CITES"]
 
 

@@ -1,0 +1,141 @@
+"""Learn from use: turn the hits of searches, and new answers and feedback, into state values and relations.
+
+The state value `learned_version` of an answer is written with what was learned from it, so each citation and each
+feedback counts once, also after a crash.
+"""
+
+from collections import Counter, defaultdict
+from collections.abc import Iterator, Mapping
+from itertools import combinations
+
+import numpy as np
+
+from engine.model.commands import FoldState, RecordUse, Relate, ReviseRelation, StateInput
+from engine.model.state import ItemState
+from engine.read import activation
+from engine.read.answers import read_sources
+from engine.read.read_view import ReadView
+from engine.refusals import unwrap
+from memql.catalog.catalog import ANSWER_KIND, CITED_WITH
+
+_MAX_PAIRED_ITEMS = 8
+"""An answer that cites more is a list, which says little about any two of its items."""
+_FEEDBACK_GAINS = {"helpful": activation.HELPFUL, "wrong": activation.WRONG}
+
+
+def plan_search_counts(view: ReadView, counts: Mapping[str, int], used_at: int) -> FoldState | None:
+    """Return the command that records how often searches have returned these items; None if all are gone."""
+    items = tuple(
+        StateInput(
+            id=id_,
+            add={"access_count": count},
+            set={"accessed_at": used_at, **_activate(view, item.root, count * activation.FOUND)},
+        )
+        for id_, count in counts.items()
+        if (item := view.index.item(id_)) and not item.erased
+    )
+    return FoldState(items=items) if items else None
+
+
+def _activate(view: ReadView, root: int, gain: float) -> Mapping[str, float]:
+    return {"activation": max(0.0, activation.read_activation(view, root) + gain), "activated_at": view.now}
+
+
+def find_unlearned_answers(view: ReadView) -> list[int]:
+    """Return the dense ids of the answers that are new, or have new feedback."""
+    scope = view.scope
+    if ANSWER_KIND not in scope.columns.codes or view.catalog.is_declared(ANSWER_KIND):
+        return []
+    answers = np.flatnonzero(scope.visible_of_kinds(ANSWER_KIND))
+    learned = scope.columns.state.get("learned_version", {})
+    roots, versions = (scope.columns.column(name)[answers].tolist() for name in ("root", "version"))
+    return [
+        dense
+        for dense, root, version in zip(answers.tolist(), roots, versions, strict=True)
+        if learned.get(root, 0) < version
+    ]
+
+
+def plan_learning(view: ReadView, answers: list[int]) -> tuple[RecordUse, int]:
+    """Return the command that learns from as many of these answers as fit into a record, and their number."""
+    batch = _Batch(view)
+    for dense in answers:
+        batch.add_answer(view.items([dense])[0])
+        if batch.is_full:
+            break
+    return batch.create_command(), len(batch.answers)
+
+
+class _Batch:
+    """What some answers add to their items, by root."""
+
+    def __init__(self, view: ReadView) -> None:
+        self._view = view
+        self.answers: list[ItemState] = []
+        self._items: dict[int, ItemState] = {}
+        self._counts: defaultdict[int, Counter[str]] = defaultdict(Counter)
+        self._gains: defaultdict[int, float] = defaultdict(float)
+        self._pairs: Counter[tuple[int, int]] = Counter()
+
+    @property
+    def is_full(self) -> bool:
+        """Whether the next answer might exceed a limit of the record."""
+        limits = self._view.limits
+        size = len(self.answers) + len(self._items) + len(self._pairs)
+        return size + limits.relations_per_command >= limits.state_per_command
+
+    def add_answer(self, answer: ItemState) -> None:
+        view = self._view
+        learned_version = int(view.state_values(answer.root).get("learned_version", 0))
+        cited = {
+            source.current.root: source.current
+            for source in read_sources(view, [answer.root])[answer.root]
+            if _is_counted(source.relation.properties) and not source.current.erased
+        }
+        self.answers.append(answer)
+        self._items |= cited
+        old_feedback = (
+            view.history(answer.id)[learned_version - 1].properties.get("feedback") if learned_version else ""
+        )
+        for root in cited:
+            if not learned_version:
+                self._add(root, "cite_count", 1, activation.CITED)
+            for feedback, sign in ((old_feedback, -1), (answer.properties.get("feedback"), 1)):
+                if isinstance(feedback, str) and feedback in _FEEDBACK_GAINS:
+                    self._add(root, f"{feedback}_count", sign, _FEEDBACK_GAINS[feedback])
+        if not learned_version and len(cited) <= _MAX_PAIRED_ITEMS and not view.catalog.is_declared(CITED_WITH):
+            self._pairs.update(combinations(sorted(cited), 2))
+
+    def _add(self, root: int, counter: str, count: int, gain: float) -> None:
+        self._counts[root][counter] += count
+        self._gains[root] += count * gain
+
+    def create_command(self) -> RecordUse:
+        items = (
+            StateInput(id=self._items[root].id, add=dict(counts), set=_activate(self._view, root, self._gains[root]))
+            for root, counts in self._counts.items()
+        )
+        progress = (StateInput(id=answer.id, set={"learned_version": answer.version}) for answer in self.answers)
+        return RecordUse(items=(*items, *progress), relations=tuple(self._strengthen_relations()))
+
+    def _strengthen_relations(self) -> Iterator[Relate | ReviseRelation]:
+        """Yield a change for each pair. Its weight approaches 1: a half after one answer, two thirds after two."""
+        steps = unwrap(self._view.expand(sorted({source for source, _ in self._pairs}), "out", [CITED_WITH]))
+        rows = dict(
+            zip(zip(steps.origins.tolist(), steps.ends.tolist(), strict=True), steps.rows.tolist(), strict=True)
+        )
+        for (source, target), added_count in self._pairs.items():
+            old = self._view.relations([rows[source, target]])[0] if (source, target) in rows else None
+            old_count = old.properties.get("count") if old else 0
+            count = added_count + (max(0, old_count) if isinstance(old_count, int) else 0)
+            weight, properties = count / (count + 1), {"count": count}
+            if old:
+                yield ReviseRelation(id=old.id, weight=weight, set=properties)
+            else:
+                ends = self._items[source].id, self._items[target].id
+                yield Relate(source=ends[0], kind=CITED_WITH, target=ends[1], weight=weight, properties=properties)
+
+
+def _is_counted(properties: Mapping[str, object]) -> bool:
+    """Return whether the answer has cited the item itself, and whoever recorded it could change the item."""
+    return bool(properties.get("cited")) and not properties.get("implied") and not properties.get("read_only")
