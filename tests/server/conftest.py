@@ -12,6 +12,7 @@ import os
 import socket
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import AsyncExitStack, asynccontextmanager
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -31,6 +32,7 @@ from engine.environment import Environment
 from engine.model.commands import Principal
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant_source import LocalTenants
+from engine.text.fact_extractor import FactExtractor
 from server.auth.api_keys import KeyStore
 from server.auth.identity import AuthenticationFunction, Identity, Scope
 from server.config.request_limits import RequestLimits
@@ -193,6 +195,7 @@ async def run_server(
     consolidate: bool = False,
     clock: Clock | None = None,
     schema: Schema | None = None,
+    extractor: FactExtractor | None = None,
     **settings: Any,
 ) -> AsyncIterator[Caller]:
     """Run a server on a data directory with these settings, and yield a client of it. Servers with the same `schema`
@@ -200,6 +203,7 @@ async def run_server(
     server_clock = clock or SystemClock()
     server_settings = Settings(data=data, **{"console": None, "processes": PROCESSES, **settings})
     environment = Environment(server_clock, server_settings.limits, embedder=model, consolidate=consolidate)
+    environment = replace(environment, extractor=extractor or environment.extractor)
     if server_settings.processes > 1:
         async with (
             run_process_pair(server_settings, environment) as pair,

@@ -11,11 +11,12 @@ from engine.journal import provenance
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import isin_codes
+from engine.read.activation import read_activation
 from engine.read.lookup import find_items
 from engine.read.restatements import find_restatements
 from engine.read.work_progress import compute_progress
 from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
-from server.graphql.connections import related
+from server.graphql.connections import answers, related
 from server.graphql.connections.lineage import load_lineage
 from server.graphql.connections.profiles import load_profiles
 from server.graphql.connections.related import NO_STEPS
@@ -124,6 +125,8 @@ def _usage(builder: ResponseBuilder, parents: Sequence[ItemState], field: Reques
         return Usage(
             search_count=int(values.get("access_count", 0)),
             last_found_at=None if accessed_at is None else Timestamp(int(accessed_at)),
+            **{name: int(values.get(name, 0)) for name in ("cite_count", "helpful_count", "wrong_count")},
+            activation=read_activation(builder.view, state.root),
         )
 
     return read
@@ -190,6 +193,7 @@ def _progress(builder: ResponseBuilder, parents: Sequence[ItemState], field: Req
 
 
 FIELD_LOADERS: Mapping[str, FieldLoader] = {
+    "answers": answers.load_answers,
     "blockedBy": related.blocked_by,
     "context": related.stream_context,
     "contradictedBy": related.related_items("CONTRADICTS", "in"),
@@ -199,6 +203,7 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "eventCount": _stream_activity,
     "facts": related.incoming_page("SUBJECT", "Fact"),
     "firstEventAt": _stream_activity,
+    "givenItems": answers.load_given_items,
     "goal": related.related_item("PART_OF", "Goal"),
     "history": _history,
     "lastEventAt": _stream_activity,
@@ -206,6 +211,7 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "mentions": related.incoming_page("MENTIONS"),
     "milestones": related.related_items("PART_OF", "in", "Goal"),
     "objectEntity": related.fact_entity("OBJECT"),
+    "outdated": answers.load_outdated,
     "produced": related.related_items("DERIVED_FROM", "in"),
     "profile": load_profiles,
     "progress": _progress,

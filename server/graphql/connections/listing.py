@@ -33,7 +33,8 @@ _LIFECYCLE_MASKS: Mapping[Lifecycle, Callable[[Scope], Mask]] = {
 
 @dataclass(frozen=True, slots=True)
 class Listing:
-    """A request for a page of items. Without `kinds` it covers all kinds, without `lifecycle` the current items."""
+    """A request for a page of items. Without `kinds` it covers all kinds, without `lifecycle` the current items.
+    `roots` restrict it to these identities."""
 
     kinds: Sequence[str]
     where: ItemFilter | None
@@ -41,6 +42,7 @@ class Listing:
     paging: Paging
     fields: Sequence[RequestedField]
     lifecycle: Sequence[Lifecycle] = ()
+    roots: Numbers | None = None
 
     def page(self, builder: ResponseBuilder, stream: int = 0) -> Connection[Any]:
         """Return the page. `stream` restricts it to the events of one stream, given by its root."""
@@ -64,6 +66,8 @@ class Listing:
         """Return the items that the filter is applied to."""
         masks: list[Mask] = [_LIFECYCLE_MASKS[stage](scope) for stage in self.lifecycle or (Lifecycle.CURRENT,)]
         mask = np.logical_or.reduce(masks)
+        if (roots := self.roots) is not None:
+            mask = scope.select(mask, lambda rows: np.isin(scope.columns.column("root")[rows], roots))
         return scope.of_kinds(mask, *self.kinds) if self.kinds else mask
 
     def _match_between_cursors(self, builder: ResponseBuilder, candidates: Mask) -> Mask:

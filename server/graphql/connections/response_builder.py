@@ -23,7 +23,7 @@ from server.graphql.connections.filter_compiler import check_names
 from server.graphql.connections.pages import PageRows, Paging
 from server.graphql.execution.selection import Path, RequestedField, nested_fields
 from server.graphql.types.connection import Connection, Edge
-from server.graphql.types.items import ITEMS, CustomItem
+from server.graphql.types.items import find_item_type
 from server.graphql.types.mutations import public_command_name
 from server.graphql.types.nodes import Change, Item, Node, Relation
 from server.graphql.types.scalars import Position, Timestamp
@@ -71,7 +71,7 @@ class ResponseBuilder:
         """Return the objects of these versions, in their order, with the requested fields."""
         loaded_by_item: list[dict[Path, Any]] = [{} for _ in states]
         items = [
-            ITEMS.get(state.kind, CustomItem)(state=state, loaded_fields=loaded_fields)
+            find_item_type(state)(state=state, loaded_fields=loaded_fields)
             for state, loaded_fields in zip(states, loaded_by_item, strict=True)
         ]
         self._consume_rows(len(states))

@@ -21,7 +21,7 @@ from server.graphql.execution.selection import RequestedField, nested_fields, re
 from server.graphql.mutations.field import create_mutation
 from server.graphql.types.command_inputs import input_type_for, to_plain_data
 from server.graphql.types.fields import field
-from server.graphql.types.items import ITEMS, CustomItem
+from server.graphql.types.items import find_item_type
 from server.graphql.types.mutations import (
     MUTATIONS,
     MutationEntry,
@@ -105,7 +105,7 @@ async def _read_written(
         return [] if get_origin(payload_field.type) is list else None
     fields = nested_fields(selections, payload_field.name)
     if not fields and (states := receipt.written_items()):
-        items = [ITEMS.get(state.kind, CustomItem)(state=state, loaded_fields={}) for state in states]
+        items = [find_item_type(state)(state=state, loaded_fields={}) for state in states]
         return items if get_origin(payload_field.type) is list else items[0]
     return await info.context.read(
         partial(_load_written, type_=payload_field.type, receipt=receipt, fields=fields),

@@ -2,6 +2,7 @@
 
 from strawberry.tools import create_type
 
+from server.graphql.mutations.ask import ASK
 from server.graphql.mutations.batch import WRITE_BATCH
 from server.graphql.mutations.cluster import CLUSTER_MUTATIONS
 from server.graphql.mutations.commands import COMMAND_MUTATIONS
@@ -17,6 +18,7 @@ Mutation = create_type(
     "Mutation",
     [
         *COMMAND_MUTATIONS,
+        ASK,
         ERASE,
         WRITE_BATCH,
         MEMQL_WRITE,

@@ -37,7 +37,7 @@ REQUIRED_SCOPES: Mapping[str, Mapping[str, Scope]] = {
             "insights", "goal", "goals", "task", "tasks", "stream", "streams", "entity", "entities", "proposal",
             "proposals", "itemDiff", "search", "memql", "memqlDiff", "memqlCheck", "memqlComplete", "memqlDescribe",
             "memqlExplain", "memqlFormat", "memqlWord", "graph", "shortestPaths", "catalog", "consolidation",
-            "position", "export", "me", "promptContext", "expectedHits", "profile",
+            "position", "export", "me", "promptContext", "expectedHits", "profile", "answers",
         ),
         _READ,
     )
@@ -46,7 +46,7 @@ REQUIRED_SCOPES: Mapping[str, Mapping[str, Scope]] = {
     "Subscription": dict.fromkeys(
         (
             "memoryChanged", "factChanged", "insightChanged", "goalChanged", "taskChanged", "proposalChanged",
-            "itemChanged", "relationChanged", "reminders", "memqlLive", "searchStream",
+            "itemChanged", "relationChanged", "reminders", "memqlLive", "searchStream", "answerOutdated",
         ),
         _READ,
     )

@@ -11,6 +11,7 @@ from server.graphql.connections.cursors import PageCursor
 from server.graphql.connections.pages import Paging
 from server.graphql.context import Context
 from server.graphql.types.errors import RefusalError
+from server.graphql.types.order_inputs import ItemOrder
 from server.graphql.types.scalars import Position, Timestamp
 
 
@@ -44,6 +45,13 @@ Id = Annotated[strawberry.ID, strawberry.argument(name="id", description="ID of 
 AsOfArgument = Annotated[AsOf | None, strawberry.argument(description=AS_OF)]
 ValidAt = Annotated[Timestamp | None, strawberry.argument(description=VALID_AT)]
 AtLeast = Annotated[Position | None, strawberry.argument(description=AT_LEAST)]
+OrderBy = Annotated[
+    list[ItemOrder] | None,
+    strawberry.argument(
+        description="Sort keys, the most important first; at most `requests.orders`. Default: the order in which the "
+        "items were recorded."
+    ),
+]
 WaitForMemories = Annotated[bool, strawberry.argument(description=WAIT_FOR_MEMORIES)]
 
 

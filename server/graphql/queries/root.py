@@ -18,10 +18,12 @@ from server.graphql.policy.cost import Cost
 from server.graphql.queries import keys as principals
 from server.graphql.queries import memql_describe as descriptions
 from server.graphql.queries import memql_editor as assist
+from server.graphql.queries.answers import read_answers
 from server.graphql.queries.arguments import (
     AsOfArgument,
     AtLeast,
     Id,
+    OrderBy,
     ValidAt,
     WaitForMemories,
     parse_paging,
@@ -49,6 +51,7 @@ from server.graphql.queries.profile import resolve_own_profile
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import PromptContext, read_prompt_context
+from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
 from server.graphql.types.fields import Kinds
 from server.graphql.types.filter_inputs import ItemFilter, Lifecycle, LifecycleArgument, Where
@@ -69,13 +72,6 @@ from server.graphql.types.references import (
 from server.graphql.types.scalars import Position
 
 Ids = Annotated[list[strawberry.ID], strawberry.argument(description="The IDs; at most `limits.read_rows`.")]
-OrderBy = Annotated[
-    list[ItemOrder] | None,
-    strawberry.argument(
-        description="Sort keys, the most important first; at most `requests.orders`. Default: the order in which the "
-        "items were recorded."
-    ),
-]
 StreamArgument = Annotated[
     ItemReferenceInput | None, strawberry.argument(description="Only events of this stream. Default: all streams.")
 ]
@@ -264,6 +260,9 @@ class Query:
     )
     proposals: Connection[Proposal] = strawberry.field(
         resolver=_page_resolver("Proposal"), description=f"Proposals, {_DEFAULT_ORDER}"
+    )
+    answers: Connection[AgentAnswer] = strawberry.field(
+        resolver=read_answers, description=f"What agents have answered, {_DEFAULT_ORDER}"
     )
     item_diff: ItemDiffConnection = strawberry.field(
         resolver=compare_items,

@@ -160,7 +160,9 @@ class ItemFeed:
         states = self._visible_states(view, [each for each in changes if not each.is_new])
         existing_states = {root: state for root, state in states.items() if not state.retired}
         matching_roots = self._matching_roots(builder, list(existing_states.values()))
-        items = _load_items(stream, builder, list(existing_states.values()), nested_fields(self.fields, "before"))
+        items = load_message_items(
+            stream, builder, list(existing_states.values()), nested_fields(self.fields, "before")
+        )
         return _PreviousItems(dict(zip(existing_states, items, strict=False)), matching_roots, builder.refusal)
 
     def _build_messages(
@@ -180,7 +182,7 @@ class ItemFeed:
             or each.root in matching_roots
             or each.root in previous_items.matching_roots
         ]
-        items = _load_items(
+        items = load_message_items(
             stream,
             builder,
             [states[each.root] for each in relevant_changes],
@@ -212,7 +214,7 @@ class ItemFeed:
         return frozenset(state.root for state in states if mask[state.dense])
 
 
-def _load_items(
+def load_message_items(
     stream: StreamContext, builder: ResponseBuilder, states: Sequence[ItemState], fields: Sequence[RequestedField]
 ) -> list[Item]:
     """Return the items, read in batches.

@@ -13,6 +13,7 @@ from server.graphql.queries.cluster import ClusterOverview
 from server.graphql.queries.memql import MemqlColumn, MemqlError
 from server.graphql.queries.operations import Consolidation
 from server.graphql.queries.search.hits import SearchConnection
+from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.errors import ERRORS
 from server.graphql.types.fields import field
 from server.graphql.types.items import Fact, Goal, Insight, Memory, Proposal, Task
@@ -110,6 +111,17 @@ CHANGE_MESSAGES: Mapping[str, tuple[Any, str]] = {
 """The kinds whose changes have a message type of their own, with the name of the field that holds the item."""
 
 
+@strawberry.type(description="An item on which an answer relied was corrected, superseded or forgotten.")
+class AnswerOutdated(Message):
+    answer: AgentAnswer = field("The answer. Its `givenItems` have the items before and after the change.")
+    changed_ids: list[strawberry.ID] = field("IDs of the items of this change on which it relied.")
+    position: Position = field("Journal position of the change.")
+    recorded_at: Timestamp = field("When the change was recorded.")
+    actor: str = field("ID of the principal that made the change.")
+    command: str = field("The mutation that made the change, such as `correctItem`.")
+    reason: str | None = field("The reason that was given for the change; null if none was.")
+
+
 # Records
 
 
@@ -195,6 +207,7 @@ CHANGE_UNIONS: Mapping[str, Any] = {
 }
 ITEM_UNION = _change_union("ItemEvent", ItemChanged)
 RELATION_UNION = _change_union("RelationEvent", RelationChanged)
+ANSWER_UNION = _change_union("AnswerEvent", AnswerOutdated)
 AUDIT_UNION = _change_union("AuditEvent", RecordAudited)
 REMINDER_UNION = _union(
     "ReminderEvent", "What has come due, the start or the early end of the subscription, or an error.",

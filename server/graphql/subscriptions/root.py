@@ -11,12 +11,14 @@ from server.graphql.policy.cost import Cost
 from server.graphql.queries.memql import Params, Text
 from server.graphql.queries.search.hits import First
 from server.graphql.queries.search.inputs import Search
+from server.graphql.subscriptions.answers import OutdatedAnswerFeed
 from server.graphql.subscriptions.audit import AuditFeed
 from server.graphql.subscriptions.cluster import watch_cluster
 from server.graphql.subscriptions.feeds import RecordSubscription
 from server.graphql.subscriptions.items import ItemFeed
 from server.graphql.subscriptions.live import LiveQuerySubscription
 from server.graphql.subscriptions.messages import (
+    ANSWER_UNION,
     AUDIT_UNION,
     CHANGE_MESSAGES,
     CHANGE_UNIONS,
@@ -135,6 +137,11 @@ def _relation_changes(
     return _select_messages(info, RecordSubscription(relations, info._raw_info), after)
 
 
+def _outdated_answers(info: StreamInfo, after: After = None) -> MessageStream:
+    answers = OutdatedAnswerFeed(requested_fields(info._raw_info))
+    return _select_messages(info, RecordSubscription(answers, info._raw_info), after)
+
+
 def _audit_records(
     info: StreamInfo, actors: Actors = None, commands: Commands = None, after: After = None
 ) -> MessageStream:
@@ -178,6 +185,13 @@ class Subscription:
         resolver=_relation_changes,
         graphql_type=RELATION_UNION,
         description="Sends a message for each change of a relation, in the order of recording.",
+        directives=[_SUBSCRIPTION_COST],
+    )
+    answer_outdated: Any = strawberry.subscription(
+        resolver=_outdated_answers,
+        graphql_type=ANSWER_UNION,
+        description="Sends a message for each answer that relied on an item which is corrected, superseded or "
+        "forgotten.",
         directives=[_SUBSCRIPTION_COST],
     )
     audit_recorded: Any = strawberry.subscription(

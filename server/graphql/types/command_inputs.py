@@ -22,6 +22,7 @@ from engine.model.commands import (
     Command,
     Embedding,
     EventInput,
+    GivenItem,
     ItemCommand,
     Link,
     NewEntity,
@@ -33,6 +34,7 @@ from engine.model.local_time import to_local
 from engine.model.references import ItemReference
 from memql.types.values import instant
 from server.graphql.execution.input_conversion import use_fast_conversion
+from server.graphql.types.answers import AnswerFeedback
 from server.graphql.types.mutations import MUTATIONS, convert_field_names, journal_command_name
 from server.graphql.types.references import REFERENCE_FIELDS, ItemReferenceInput
 from server.graphql.types.scalars import (
@@ -56,6 +58,7 @@ passages, and clients end a fact by correcting it."""
 
 ENUM_FIELDS: Mapping[str, type[Enum]] = {
     "domain": Domain, "on_error": OnError, "on_existing_key": OnExistingKey, "status": Status, "type": PropertyType,
+    "feedback": AnswerFeedback,
 }  # fmt: skip
 
 FIELD_DESCRIPTIONS: Mapping[str, str] = {
@@ -152,6 +155,16 @@ _INPUT_TEXTS: Mapping[type[BaseModel], _InputText] = {
             "if the event was forgotten or has ended since.",
             "valid_to": "When it ends, with the memories and facts that only it supports: reads of the present no "
             "longer return them. Default: no end.",
+        },
+    ),
+    GivenItem: _InputText(
+        "GivenItemInput",
+        "An item in the context of an answer.",
+        {
+            "cited": "Whether the answer cites it. Default: whether its label is in brackets in `content`.",
+            "id": "ID of the item.",
+            "label": "How the answer could cite it: `2` for `[2]`.",
+            "version": "The version that was given. Default: the current one.",
         },
     ),
     Link: _InputText(

@@ -7,9 +7,12 @@ import strawberry
 from strawberry.scalars import JSON
 from strawberry.utils.str_converters import to_camel_case
 
+from engine.model.state import ItemState
+from memql.catalog.catalog import is_lookalike
 from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import path_of
 from server.graphql.policy.cost import Cost
+from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
 from server.graphql.types.fields import ResolverInfo, field, read_loaded_field, resolve_loaded
 from server.graphql.types.filter_inputs import Where
@@ -317,6 +320,11 @@ ITEMS: Mapping[str, type[Item]] = {
         SavedQuery,
         RetentionRule,
         ConsolidationRun,
+        AgentAnswer,
     )
 }
 """The types of the built-in kinds by name."""
+
+
+def find_item_type(state: ItemState) -> type[Item]:
+    return CustomItem if is_lookalike(state.kind, state.id) else ITEMS.get(state.kind, CustomItem)

@@ -27,6 +27,8 @@ from engine.model.commands import (
     NameEntity,
     OpenStream,
     Propose,
+    RateAnswer,
+    RecordAnswer,
     RecordEvents,
     RejectProposal,
     Relate,
@@ -42,6 +44,7 @@ from engine.model.commands import (
 )
 from server.auth.identity import Scope
 from server.graphql.policy.cost import Cost
+from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.items import Entity, Fact, Goal, Insight, Memory, Proposal, Task
 from server.graphql.types.nodes import Event, Item, Relation, Stream
 
@@ -128,6 +131,39 @@ MUTATIONS: Sequence[MutationEntry] = (
         {"kind": "Name of the kind, which must be declared."},
     ),
     MutationEntry(
+        "recordAnswer", RecordAnswer,
+        "Records what an agent has answered, and the versions of the items that it was given. It is no event, so it "
+        "becomes no memory.",
+        PayloadField("answer", AgentAnswer | None, "The answer that was recorded."),
+        {
+            "answered_at": "When it was answered. Default: now.",
+            "author": "The agent that has answered.",
+            "content": "What was answered. Citations such as `[2]` and `[P1]` refer to the labels of `givenItems`.",
+            "domain": "Who it is for. It can be `ORGANIZATION` only if all given items are.",
+            "given_items": "The items of its context, as `promptContext` returns them; at most "
+            "`limits.relations_per_command`.",
+            "input_tokens": "Tokens that were sent to the model.",
+            "model": "The language model that wrote it.",
+            "output_tokens": "Tokens that the model returned.",
+            "owner": "Principal that owns it. Default: the owner of its private stream, if they may see all given "
+            "items; else you.",
+            "question": "What was asked.",
+            "stream": "Its conversation. A key that is not in use creates one.",
+        },
+    ),
+    MutationEntry(
+        "rateAnswer", RateAnswer,
+        "Gives feedback on an answer, in place of any earlier one. It counts for the items that the answer cites.",
+        PayloadField("answer", AgentAnswer | None, "The answer with the feedback."),
+        {"feedback": "The feedback. Null withdraws it.", "id": "ID of the answer."},
+    ),
+    MutationEntry(
+        "ask", None,
+        "Answers a question from what you may see, with the server's language model, and records the answer. Without "
+        "a model, it fails with the code `NO_LANGUAGE_MODEL`.",
+        cost=Cost(weight=1_000),
+    ),
+    MutationEntry(
         "correctItem", ReviseItem,
         "Changes an item by adding a version to it. Its ID and its history stay. What was derived from a changed "
         "sentence alone is forgotten.",
@@ -144,7 +180,7 @@ MUTATIONS: Sequence[MutationEntry] = (
     MutationEntry(
         "forgetItem", RetireItem,
         "Forgets an item, and what was derived from it alone: reads no longer return them, but their history stays. A "
-        "stream includes its events.",
+        "stream includes its events and answers.",
         _ITEM,
     ),
     MutationEntry(

@@ -4,7 +4,7 @@ These types refer to each other, which is why they are in one module.
 """
 
 from collections.abc import Mapping
-from typing import Annotated, Any
+from typing import TYPE_CHECKING, Annotated, Any
 
 import strawberry
 from strawberry import Private
@@ -30,6 +30,9 @@ from server.graphql.types.version_fields import (
     to_response,
     to_text,
 )
+
+if TYPE_CHECKING:
+    from server.graphql.types.answers import AnswerList
 
 _DOMAINS = {domain.value: domain for domain in Domain}
 
@@ -68,6 +71,23 @@ def resolve_lineage(root: Any, info: ResolverInfo, first: LineageSize = DEFAULT_
 @read_as(read_loaded_field)
 def resolve_derived_items(root: Any, info: ResolverInfo, kinds: Kinds = None) -> Any:
     """Return the items that were loaded with this argument."""
+    return root.loaded_fields[path_of(info.path)]
+
+
+DEFAULT_ANSWERS = 20
+AnswerCount = Annotated[
+    int, strawberry.argument(name="first", description="Maximum number of answers; at most `limits.read_rows`.")
+]
+IncludeUncited = Annotated[
+    bool, strawberry.argument(description="Whether to include answers that were given it, but cite other items.")
+]
+
+
+@read_as(read_loaded_field)
+def resolve_answers(
+    root: Any, info: ResolverInfo, first: AnswerCount = DEFAULT_ANSWERS, include_uncited: IncludeUncited = False
+) -> Any:
+    """Return the answers that were loaded with these arguments."""
     return root.loaded_fields[path_of(info.path)]
 
 
@@ -154,8 +174,13 @@ class Item(Node):
         "of recording. If the item is forgotten, searches still find these.",
         directives=[Cost(weight=3, assumed_size=5)],
     )
+    answers: Annotated["AnswerList", strawberry.lazy("server.graphql.types.answers")] = strawberry.field(
+        resolver=resolve_answers,
+        description="The answers that relied on any version of it.",
+        directives=[Cost(weight=3, multipliers=["first"], assumed_size=DEFAULT_ANSWERS)],
+    )
     usage: "Usage" = strawberry.field(
-        resolver=resolve_loaded, description="How often searches have found the item, by all callers until now."
+        resolver=resolve_loaded, description="How much the item is used, by all callers until now."
     )
     relation_counts: list["RelationCount"] = strawberry.field(
         resolver=resolve_loaded,
@@ -164,10 +189,17 @@ class Item(Node):
     )
 
 
-@strawberry.type(description="How often searches have found an item. Counts appear after a minute.")
+@strawberry.type(description="How often searches found an item, and answers cited it. Counts appear after a minute.")
 class Usage:
     search_count: int = field("Number of searches that returned the item.")
     last_found_at: Timestamp | None = field("When a search last returned it; null if none has.")
+    cite_count: int = field("Number of answers that cite the item.")
+    helpful_count: int = field("Number of these answers that were rated helpful.")
+    wrong_count: int = field("Number of these answers that were rated wrong.")
+    activation: float = field(
+        "Grows by 0.1 with each search, by 1 with each citation, and by 1 or -1 with feedback. It halves in "
+        "`limits.activation_half_life_days`."
+    )
 
 
 @strawberry.type(description="The number of an item's relations of one kind to items of one kind.")
@@ -321,7 +353,7 @@ class Relation(Node):
     source: Item = shared_field("The item at which the relation starts.")
     target: Item = shared_field("The item to which the relation leads.")
     read_version: int | None = computed_field(
-        "For DERIVED_FROM, the version of the target that was used; otherwise null.",
+        "For DERIVED_FROM and ANSWERED_FROM, the version of the target that was used; otherwise null.",
         lambda relation: relation.state.read_version or None,
     )
     valid_from: Timestamp = state_field("From when it is true in the world.")

@@ -52,6 +52,10 @@ def derived_from(source: str) -> Mapping[str, Any]:
     return {"kind": "DERIVED_FROM", "target": {"id": source}}
 
 
+def given(*ids: str) -> Sequence[Mapping[str, str]]:
+    return [{"id": id_, "label": str(number)} for number, id_ in enumerate(ids, 1)]
+
+
 PRIVATE_SOURCE = derived_from("%private-said")
 
 HISTORY: Sequence[Step] = (
@@ -108,6 +112,11 @@ HISTORY: Sequence[Step] = (
     ("alice", "tea", "correctItem", {"id": "%tea", "set": {"importance": 0.8}, "reason": "she said so again"}),
     ("bob", "private-recipe", "correctItem", {"id": "%private-recipe", "set": {"importance": 1.0}}),
     ("bob", "old", "remember", {"text": "the office serves water", "domain": "ORGANIZATION"}),
+    ("bob", "private-answer", "recordAnswer",
+     {"content": "water [1], or a secret [2]", "givenItems": given("%old", "%private-recipe", "%office")}),
+    ("bob", "private-reply", "recordAnswer", {"content": "Bob asked for tea", "givenItems": given("%office", "%oslo")}),
+    ("alice", "answer", "recordAnswer",
+     {"content": "water or tea", "stream": {"key": "chat"}, "givenItems": given("%old", "%tea", "%fact", "%office")}),
     ("bob", "old", "supersedeItem", {"id": "%old", "by": {"id": "%office"}, "reason": "they bought tea"}),
     ("bob", "private-gone", "remember", {"text": "a tea that is gone", "domain": "USER"}),
     ("bob", "private-gone", "forgetItem", {"id": "%private-gone", "reason": "nobody shall drink the tea"}),
@@ -147,7 +156,8 @@ HISTORY: Sequence[Step] = (
 
 _ID_PREFIXES = {"said": "evt", "ada": "ent", "zanzibar": "ent", "goal": "goal", "task": "task", "step": "task",
            "paper": "paper", "about": "rel", "supports": "rel", "needs": "rel", "hints": "rel", "doubts": "rel",
-           "mentions": "rel", "cellar": "str", "fact": "fact", "proposal": "prop"}  # fmt: skip
+           "mentions": "rel", "cellar": "str", "fact": "fact", "proposal": "prop", "answer": "ans",
+           "reply": "ans"}  # fmt: skip
 """Prefixes of the IDs that stand for items that a tenant doesn't have."""
 
 RECEIPT_FIELDS = (

@@ -32,6 +32,7 @@ from tests.harness.servers.tenant_pair import (
     TenantClient,
     create_tenant_pair,
     derived_from,
+    given,
 )
 from tests.server.conftest import run_server
 
@@ -42,6 +43,7 @@ ITEM = f"""
     history {{ id version properties }}
     sources {{ id content }}
     lineage {{ totalCount nodes {{ item {{ id }} relation {{ id }} parent depth repeated passage {{ text }} }} }}
+    answers(first: 3, includeUncited: true) {{ totalCount nodes {{ id }} }}
     derivedItems {{ id }} restatements {{ id }} relationCounts {{ kind direction otherKind count }}
     relations(first: 50) {{
         totalCount pageInfo {{ hasNextPage hasPreviousPage }}
@@ -64,6 +66,7 @@ KIND_FIELDS = {
     "Entity": "mentions(last: 5) { totalCount nodes { id } } facts { totalCount nodes { id ... on Fact { text } } } "
     f"profile {{ {PROFILE} }}",
     "Fact": "predicate object subject { id name } objectEntity { id name }",
+    "AgentAnswer": "outdated givenItems { label change item { id version } current { id } }",
     "Proposal": "command input decision results",
     "Stream": "name externalKey metadata eventCount firstEventAt lastEventAt",
 }
@@ -236,6 +239,10 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "entities": [page_query("entities"), summary_query("entities", "orderBy: [{field: NAME}], last: 2")],
     "facts": [page_query("facts"), summary_query("facts", "last: 1")],
     "proposals": [page_query("proposals"), summary_query("proposals", "last: 1")],
+    "answers": [
+        f"{{ answers({arguments}) {{ totalCount nodes {{ {ITEM} {KIND_FIELDS['AgentAnswer']} }} }} }}"
+        for arguments in ("first: 9", "outdated: true", 'reliedOn: ["%office"]', 'reliedOn: ["%private-recipe"]')
+    ],
     "fact": item_queries("fact", "fact", "private-fact", "private-fact-of-all"),
     "proposal": item_queries("proposal", "proposal", "private-proposal"),
     "insight": item_queries("insight", "insight", "theme", "private-recipe"),
@@ -244,9 +251,11 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "stream": [f'{{ stream(key: "{name}") {{ {ITEM} }} }}' for name in ("chat", "town", "cellar", "%private-cellar")],
     "undoPreview": ["{ undoPreview(position: 1000000) { totalCount effects { outcome summary node { id } } } }"],
     "writePreview": [
-        f"{{ writePreview(write: {{{write}}}) {{ counts {{ action kind count }} effects {{ {WRITE_EFFECT} }} }} }}"
+        f"{{ writePreview(write: {{{write}}}) {{ counts {{ action kind count }} effects {{ {WRITE_EFFECT} }} "
+        "outdatedAnswers { totalCount nodes { id } } } }"
         for write in (
             'forgetItem: {id: "%tea"}',
+            'forgetItem: {id: "%office"}',
             'forgetItem: {id: "%private-recipe"}',
             'supersedeItem: {id: "%ada", by: {id: "%oslo"}}',
         )
@@ -263,7 +272,8 @@ QUERIES: Mapping[str, Sequence[str]] = {
     ],
     "promptContext": [
         f'{{ promptContext(input: {{text: "{text}"}}, maxTokens: {max_tokens}) {{ '
-        f"text omittedCount notices hits {{ node {{ {ANY_ITEM} }} sources {{ id }} }} omitted {{ node {{ id }} }} }} }}"
+        f"text givenItems {{ id }} omittedCount notices hits {{ node {{ {ANY_ITEM} }} sources {{ id }} }} "
+        "omitted { node { id } } } }"
         for text, max_tokens in (("secret tea recipe", 2_000), ("tea in the cellar", 40), ("Zanzibar", 2_000))
     ]
     + [
@@ -441,6 +451,9 @@ MUTATIONS: Mapping[str, Inputs] = {
         {"id": "%private-recipe", "by": {"id": "%tea"}},
         {"id": "%team", "by": {"id": "%private-recipe"}},
     ],
+    "recordAnswer": [{"content": "tea [1]", "givenItems": given(id_)} for id_ in ("%private-recipe", "%office")],
+    "rateAnswer": [{"id": id_, "feedback": "WRONG"} for id_ in ("%private-answer", "%answer", "%private-recipe")],
+    "ask": [{"question": "the secret recipe?"}],
     "forgetItem": [{"id": "%private-recipe"}, {"id": "%private-gone"}],
     "link": [
         {"source": {"id": "%tea"}, "kind": "ABOUT", "target": {"id": "%private-ada"}},
@@ -544,8 +557,8 @@ SCOPES = {**REQUIRED_SCOPES, "Mutation": {entry.name: entry.scope for entry in r
 """The scope that each root field requires."""
 
 
-CACHE_ONLY = {"pattern_store": "cache"}
-"""Plans say whether the graph store is ready, and two tenants write theirs at different moments."""
+WITH_GRAPH_STORE = {"small_tenant_items": 0}
+"""Plans say whether the graph store is ready. Small tenants would write theirs at different moments."""
 REQUEST_LIMITS = RequestLimits(cost=10_000_000, cost_per_minute=0, compiled=4_000, kept_characters=20_000_000)
 """Some of the queries cost more than the default limit allows. All of them run several times, so they stay compiled."""
 
@@ -587,7 +600,7 @@ def _is_forbidden(response: Mapping[str, Any]) -> bool:
 async def test_responses_hide_private_items(open_server: Callable[..., Any], role: str) -> None:
     """Results, counts, ranks, plans and errors equal those of a tenant that never had the private items."""
     async with open_server(
-        model=HashEmbedder(), requests=REQUEST_LIMITS, schema=shared_schema(), limits=CACHE_ONLY
+        model=HashEmbedder(), requests=REQUEST_LIMITS, schema=shared_schema(), limits=WITH_GRAPH_STORE
     ) as server:
         clients = await create_tenant_pair(server)
         differences: list[str] = []

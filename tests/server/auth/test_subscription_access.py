@@ -39,6 +39,7 @@ SELECTIONS: Mapping[str, str] = {
     "goalChanged": f"... on GoalChanged {{ goal {{ {ITEM} {KIND_FIELDS['Goal']} }} {BEFORE} }}",
     "taskChanged": f"... on TaskChanged {{ task {{ {ITEM} {KIND_FIELDS['Task']} }} {BEFORE} }}",
     "relationChanged": f"... on RelationChanged {{ relation {{ {RELATION} }} before {{ version weight }} }}",
+    "answerOutdated": f"... on AnswerOutdated {{ changedIds actor reason answer {{ {ANY_ITEM} }} }}",
     "auditRecorded": "... on RecordAudited { position recordedAt actor command ids reason }",
     "reminders": f"... on RemindersDue {{ position reminders {{ time isDue item {{ {ANY_ITEM} }} }} }}",
     "memqlLive": """
@@ -64,6 +65,7 @@ ARGUMENTS: Mapping[str, Sequence[str]] = {
         "where: {weight: {gt: 0.5}}",
     ),
     "auditRecorded": ("", 'actors: ["bob"]', 'commands: ["rememberInsight", "forgetItem"]'),
+    "answerOutdated": ("",),
     "reminders": ("", 'assignee: "bob"'),
     "memqlLive": tuple(
         f'query: """LIVE {text}"""'
@@ -89,6 +91,7 @@ CHANGES: Sequence[Step] = (
     ("alice", "cake", "remember", {"text": "Ada likes cake", "links": [{"kind": "ABOUT", "target": {"id": "%ada"}}]}),
     ("bob", "private-recipe", "correctItem", {"id": "%private-recipe", "set": {"importance": 0.2}, "reason": "tired"}),
     ("bob", "office", "correctItem", {"id": "%office", "set": {"importance": 0.3}, "reason": "it closes"}),
+    ("bob", "office", "correctItem", {"id": "%office", "set": {"text": "the office serves tea at ten"}}),
     ("bob", "private-link", "link", link("%office", "ABOUT", "%private-zanzibar")),
     ("bob", "finding", "rememberInsight",
      {"text": "offices run on tea", "domain": "ORGANIZATION", "reason": "as one sees",

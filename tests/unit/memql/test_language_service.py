@@ -55,7 +55,7 @@ def test_relation_kinds_are_offered_where_the_grammar_expects_one() -> None:
     assert "Memory" not in completions
     assert completions["CITES"].description == "names as a source"
     assert completion_texts("MATCH (m)<-[r:CIT¦]-(n)") == ["CITED_WITH", "CITES"]
-    assert completion_texts("MATCH (m)-[r]->(n) WHERE r:CIT¦") == ["CITES"]
+    assert completion_texts("MATCH (m)-[r]->(n) WHERE r:CIT¦") == ["CITED_WITH", "CITES"]
 
 
 def test_properties_are_those_of_the_type_before_the_dot() -> None:

@@ -8,14 +8,17 @@ import strawberry
 
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.query.write_summary import Change, describe_changes
+from engine.read.answers import find_consequences
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, over_limit
+from server.graphql.connections.answers import list_answers
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
 from server.graphql.policy.cost import Cost
 from server.graphql.queries.previews.erasure import DEFAULT_EFFECTS
+from server.graphql.types.answers import AnswerList
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
 from server.graphql.types.nodes import Node
@@ -48,6 +51,9 @@ class WritePreview:
     effects: list[WriteEffect] = strawberry.field(
         description="The changes, at most `first`.", directives=[Cost(weight=0, assumed_size=1)]
     )
+    outdated_answers: AnswerList = field(
+        "The answers that relied on an item which it would correct, supersede or forget; at most `first`."
+    )
 
 
 async def read_write_preview(
@@ -57,7 +63,8 @@ async def read_write_preview(
         int, strawberry.argument(description="Maximum number of changes to list; at most `limits.read_rows`.")
     ] = DEFAULT_EFFECTS,
 ) -> Any:
-    context, fields = info.context, nested_fields(requested_fields(info._raw_info), "effects", "node")
+    context, own_fields = info.context, requested_fields(info._raw_info)
+    fields, answer_fields = nested_fields(own_fields, "effects", "node"), nested_fields(own_fields, "outdatedAnswers")
     request = to_request(write, "write")
     command = build_command(request)
     if isinstance(command, Refusal):
@@ -72,6 +79,7 @@ async def read_write_preview(
         with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
             events = _visible_events(view, decision.events)
             changes = describe_changes(view, events)
+            consequences = find_consequences(view, events) if answer_fields else {}
             builder = context.response_builder(view)
             nodes = builder.nodes([change.id or "" for change in changes[:first]], fields, includes_ended=True)
             result = WritePreview(
@@ -81,6 +89,7 @@ async def read_write_preview(
                     WriteEffect(action=ChangeAction(change.action), kind=change.kind, node=node, summary=change.summary)
                     for change, node in zip(changes, nodes, strict=False)
                 ],
+                outdated_answers=list_answers(builder, [consequences], first, answer_fields)[0],
             )
             return builder.refusal or result
 

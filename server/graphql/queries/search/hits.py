@@ -61,6 +61,9 @@ class ScoreSignal(Enum):
     QUESTION = member("question", "Penalty: the hit is a question, at least in part, or a stock reply.")
     NAMES = member("names", "How many names the hit has: a text that names people and places tells more.")
     ANSWER = member("answer", "The hit answers the item before it, which matches; it then ranks before that one.")
+    IMPORTANCE = member("importance", "Boost, if it has a weight: the importance of the hit.")
+    RECENCY = member("recency", "Boost, if it has a weight: how new the hit is, compared with the newest candidate.")
+    USE = member("use", "Boost, if it has a weight: the activation of the hit.")
 
 
 @strawberry.type(description="What one signal contributed to the score of a hit.")
@@ -255,10 +258,13 @@ def find_searched_items(
 def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[SearchSignal], Fusion]:
     """Return the requested signals with a weight above 0, and how to combine them."""
     weights = input_.weights or SearchWeights()
-    for name in ("text", "vector", "graph"):
+    for name in ("text", "vector", "graph", "importance", "recency", "use"):
         if not 0 <= getattr(weights, name) < math.inf:
             refusal = invalid("INVALID_VALUE", "a weight is finite and not negative", f"weights.{name}", "0 or more")
             builder.unwrap(refusal, None)
+    if weights.use and input_.as_of is not None:
+        message = "activation is not versioned, so it can't rank a search of the past"
+        builder.unwrap(invalid("INVALID_VALUE", message, "weights.use", "leave out `asOf`, or this weight"), None)
     check_min_relevance(builder, input_)
     max_hops = builder.view.limits.near_hops
     if not 1 <= input_.near_hops <= max_hops:
@@ -273,6 +279,7 @@ def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[S
         signals.append(SearchSignal("graph", roots, weights.graph, max_distance=input_.near_hops))
     fuse = input_.fuse
     fusion = ZSUM if fuse is None else Fusion(fuse.method.value, fuse.k, fuse.normalize.value)
+    fusion = replace(fusion, importance=weights.importance, recency=weights.recency, use=weights.use)
     if not math.isfinite(fusion.k) or fusion.k < 0:
         builder.unwrap(invalid("INVALID_VALUE", "`k` is finite and not negative", "fuse.k", "60"), None)
     return [signal for signal in signals if signal.weight > 0], fusion

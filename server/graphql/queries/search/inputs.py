@@ -50,6 +50,11 @@ class SearchWeights:
     text: float = strawberry.field(default=1.0, description="Full-text search, by words.")
     vector: float = strawberry.field(default=1.0, description="Semantic search, by embeddings.")
     graph: float = strawberry.field(default=1.0, description="Closeness in the graph to the items of `near`.")
+    importance: float = strawberry.field(default=0.0, description="The `importance` of an item; 0.5 if it has none.")
+    recency: float = strawberry.field(
+        default=0.0, description="How new an item is: half for each `limits.recency_half_life_days` before the newest."
+    )
+    use: float = strawberry.field(default=0.0, description="The activation of an item. It can't be used with `asOf`.")
 
 
 @strawberry.input(description="The text to search for, and options.")
@@ -74,7 +79,7 @@ class SearchInput:
         default=DEFAULT_MAX_DISTANCE,
         description="Maximum number of relations between a result and an item of `near`: from 1 to `limits.near_hops`.",
     )
-    weights: SearchWeights | None = optional_field("Weights of the signals. Default: 1 for each.")
+    weights: SearchWeights | None = optional_field("Weights of the signals. Default: 1 for text, vector and graph.")
     min_relevance: float | None = optional_field(
         "Minimum `relevance` of a hit, from 0 to 1; 0 returns the best candidates even if they have little to do with "
         f"the text. Default: {MIN_RELEVANCE}, and a semantic search returns nothing if no hit reaches "

@@ -30,8 +30,8 @@ from server.graphql.connections.field_loaders import find_told_facts
 from server.graphql.connections.pages import query_checksum
 from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
-from server.graphql.context import ResolverInfo
-from server.graphql.execution.selection import nested_fields, requested_fields
+from server.graphql.context import Context, ResolverInfo
+from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
 from server.graphql.policy.cost import Cost
 from server.graphql.queries.search.hits import (
     SearchEdge,
@@ -41,7 +41,7 @@ from server.graphql.queries.search.hits import (
     rank_items,
     visible_indexes,
 )
-from server.graphql.queries.search.inputs import Search
+from server.graphql.queries.search.inputs import Search, SearchInput
 from server.graphql.types.fields import field
 from server.graphql.types.profiles import Profile
 from server.graphql.types.references import ItemReferenceInput, read_reference
@@ -53,6 +53,13 @@ SHORT_HIT_TOKENS, SPARE_HITS = 20, 10
 MAX_OMITTED = 10
 """Omitted hits that are returned."""
 NO_PROFILE_NOTICE = "there is no profile, since no entity is known to stand for you; name the entity that does"
+
+
+@strawberry.type(description="A version of an item that is in the text of a context.")
+class ContextItem:
+    id: strawberry.ID = field("ID of the item.")
+    version: int = field("Its version.")
+    label: str | None = field("`2` for the hit `[2]`, `P1` for a line of the profile; null for what has no number.")
 
 
 @strawberry.type(description="The best hits of a search as text for the prompt of a language model.")
@@ -73,6 +80,10 @@ class PromptContext:
         description="The hits in the text; the first has the number 1. They lead to the sources of an answer that "
         "cites numbers.",
         directives=[Cost(weight=1, assumed_size=50)],
+    )
+    given_items: list[ContextItem] = strawberry.field(
+        description="All items in the text. Pass them to `recordAnswer` with the answer of the model.",
+        directives=[Cost(weight=0, assumed_size=1)],
     )
     omitted: list[SearchEdge] = strawberry.field(
         description=f"The best hits for which there was no space, at most {MAX_OMITTED}.",
@@ -103,25 +114,34 @@ async def read_prompt_context(
     info: ResolverInfo, input_: Search, max_tokens: MaxTokens = DEFAULT_TOKENS,
     profile: HasProfile = False, profile_of: ProfileOf = None,
 ) -> Any:  # fmt: skip
-    """Search the tenant, and write the profile and the hits that fit into a text."""
     fields = requested_fields(info._raw_info)
+    return await create_prompt_context(info.context, input_, max_tokens, profile, profile_of, fields)
+
+
+async def create_prompt_context(
+    context: Context, input_: SearchInput, max_tokens: int, profile: bool, profile_of: ItemReferenceInput | None,
+    fields: Sequence[RequestedField],
+) -> PromptContext:  # fmt: skip
+    """Search the tenant, and write the profile and the hits that fit into a text."""
 
     def read(builder: ResponseBuilder) -> PromptContext:
         if max_tokens < 1:
             builder.unwrap(invalid("INVALID_VALUE", "`maxTokens` is at least 1", "maxTokens", "2000"), None)
         query_key = query_key_of(builder, input_)
-        ranking, _ = rank_items(builder, info.context, input_, query_key)
+        ranking, _ = rank_items(builder, context, input_, query_key)
         indexes = [] if builder.refusal else list(visible_indexes(builder, ranking))
         considered = np.array(indexes[: max_tokens // SHORT_HIT_TOKENS + SPARE_HITS], np.int64)
         states = builder.view.items(ranking.dense_ids[considered].tolist())
         passages = find_passages(builder.view, ranking.passage_query, states)
-        entries = _create_entries(builder, states, [passage.text if passage else "" for passage in passages])
+        entries, noted_facts = _create_entries(
+            builder, states, [passage.text if passage else "" for passage in passages]
+        )
         whole_profile = _find_profile(builder.view, profile_of) if profile or profile_of else None
         if whole_profile:
             shortened_profile, included = select_context(whole_profile, entries, max_tokens)
             shown_profile = build_profile(builder, shortened_profile, nested_fields(fields, "profile"))
         else:
-            shown_profile, included = None, select_entries(entries, max_tokens)
+            shortened_profile, shown_profile, included = None, None, select_entries(entries, max_tokens)
         parts = shown_profile.text if shown_profile else "", format_entries([entries[index] for index in included])
         text = "\n\n".join(filter(None, parts))
         included_indexes = considered[included].tolist()
@@ -137,6 +157,7 @@ async def read_prompt_context(
             profile=shown_profile,
             tokens=estimate_prompt_tokens(text),
             hits=hits,
+            given_items=_list_items(shortened_profile, [(states[index], noted_facts[index]) for index in included]),
             omitted=omitted,
             omitted_count=len(omitted_indexes),
             position=Position(builder.view.position),
@@ -148,11 +169,11 @@ async def read_prompt_context(
             ],
         )
 
-    options, notices = await prepare_read(info.context, input_)
-    result = await info.context.read(read, options, needs=("texts", "vectors"))
+    options, notices = await prepare_read(context, input_)
+    result = await context.read(read, options, needs=("texts", "vectors"))
     result.notices += notices
     if input_.as_of is None:
-        await info.context.count_use(edge.node.state for edge in result.hits)
+        await context.count_use(edge.node.state for edge in result.hits)
     return result
 
 
@@ -168,31 +189,51 @@ def _find_profile(view: ReadView, reference: ItemReferenceInput | None) -> profi
     return profiles.read_profile(view, [entity])
 
 
-def _create_entries(builder: ResponseBuilder, states: Sequence[ItemState], texts: Sequence[str]) -> list[PromptEntry]:
+def _list_items(
+    profile: profiles.Profile | None, hits: Sequence[tuple[ItemState, Sequence[ItemState]]]
+) -> list[ContextItem]:
+    """Return the items of a text, given its profile, and its hits with the facts in their notes."""
+    lines = [line for section in profile.sections().values() for line in section] if profile else []
+    labelled = [(line.fact, f"P{number}") for number, line in enumerate(lines, 1)]
+    labelled += [(state, str(number)) for number, (state, _) in enumerate(hits, 1)]
+    others = [*([profile.entity] if profile and lines else []), *(fact for _, facts in hits for fact in facts)]
+    roots = {state.root for state, _ in labelled}
+    unlabelled = {state.root: (state, None) for state in others if state.root not in roots}
+    return [
+        ContextItem(id=strawberry.ID(state.id), version=state.version, label=label)
+        for state, label in (*labelled, *unlabelled.values())
+    ]
+
+
+def _create_entries(
+    builder: ResponseBuilder, states: Sequence[ItemState], texts: Sequence[str]
+) -> tuple[list[PromptEntry], list[list[ItemState]]]:
+    """Return the entry of each hit, and the facts in its notes."""
     view = builder.view
     streams = {state.root: state for state in view.last_known_items({state.stream for state in states} - {0})}
     told_facts = find_told_facts(builder, states)
     sources = builder.unwrap(view.sources(state.root for state in states if state.stream), {})
     notes = _describe_changes(view, {root for roots in told_facts.values() for root in roots})
-    return [
+    own_notes = [[notes[root] for root in told_facts.get(state.root, ()) if root in notes] for state in states]
+    entries = [
         PromptEntry(
             time=state.valid_from,
             sequence=state.root,
             text=text,
             stream=str(streams[state.stream].properties.get("name", "")) if state.stream in streams else "",
             speaker=_describe_speaker(state, sources.get(state.root, ())),
-            notes=tuple(
-                notes[root].format(utc_offset(state)) for root in told_facts.get(state.root, ()) if root in notes
-            ),
+            notes=tuple(note.format(utc_offset(state)) for note in hit_notes),
             utc_offset=utc_offset(state),
         )
-        for state, text in zip(states, texts, strict=True)
+        for state, text, hit_notes in zip(states, texts, own_notes, strict=True)
     ]
+    return entries, [[note.fact for note in hit_notes] for hit_notes in own_notes]
 
 
 class _Note(NamedTuple):
     """A fact that was corrected, or that has ended at `ended_at`."""
 
+    fact: ItemState
     text: str
     ended_at: int | None
 
@@ -211,9 +252,9 @@ def _describe_changes(view: ReadView, roots: Set[int]) -> Mapping[int, _Note]:
         text = view.catalog.text_of("Fact", fact.properties)
         first = first_versions.get(fact.root, fact)
         if view.scope.valid_at is not None and fact.valid_to <= view.scope.valid_at:
-            notes[fact.root] = _Note(text, fact.valid_to)
+            notes[fact.root] = _Note(fact, text, fact.valid_to)
         elif text != view.catalog.text_of("Fact", first.properties):
-            notes[fact.root] = _Note(text, None)
+            notes[fact.root] = _Note(fact, text, None)
     return notes
 
 

@@ -1,0 +1,118 @@
+"""The mutation `ask`: make a context, let the language model answer from it, and record the answer."""
+
+from functools import partial
+from typing import Any
+
+import strawberry
+
+from engine.llm.answer_writer import WrittenAnswer, write_answer
+from engine.llm.language_model import LanguageModel
+from engine.llm.model_extractor import ModelFactExtractor
+from engine.model.commands import GivenItem, Principal, RecordAnswer
+from engine.model.local_time import to_local
+from engine.read.read_options import ReadOptions
+from engine.refusals import unwrap
+from engine.tenant.tenant import Tenant
+from memql.errors import Problem, Reason, Refusal, invalid
+from server.graphql.connections.listing import vector_stores
+from server.graphql.context import ResolverInfo
+from server.graphql.execution.selection import nested_fields, requested_fields
+from server.graphql.mutations.commands import load_items
+from server.graphql.mutations.field import create_mutation
+from server.graphql.queries.search.inputs import SearchInput, SearchWeights
+from server.graphql.queries.search.prompt_context import DEFAULT_TOKENS, PromptContext, create_prompt_context
+from server.graphql.types.answers import AgentAnswer
+from server.graphql.types.errors import RefusalError
+from server.graphql.types.fields import field, optional_field
+from server.graphql.types.filter_inputs import ItemFilter
+from server.graphql.types.receipts import Receipt, receipt_fields
+from server.graphql.types.references import ItemReferenceInput, read_reference
+
+_NO_MODEL = Refusal(
+    Reason.INVALID,
+    (
+        Problem(
+            "NO_LANGUAGE_MODEL",
+            "this server has no language model, so it can't answer",
+            "",
+            'set `fact_extractor = "openai"` and `llm.model`, or give `promptContext` to a model of your own',
+        ),
+    ),
+)
+
+
+@strawberry.input(description="A question to the memory.")
+class AskInput:
+    question: str = field("The question, at most `limits.search_characters`.")
+    stream: ItemReferenceInput | None = optional_field(
+        "The conversation of the answer. A key that is not in use creates one. No event is recorded in it."
+    )
+    author: str | None = optional_field("The agent in whose name it is answered.")
+    where: ItemFilter | None = optional_field("Only items that match this filter are given to the model.")
+    weights: SearchWeights | None = optional_field("Weights of the signals of the search.")
+    profile: bool = strawberry.field(default=True, description="Whether the context begins with your own profile.")
+    max_tokens: int = strawberry.field(default=DEFAULT_TOKENS, description="Maximum number of tokens of the context.")
+
+
+@strawberry.type(description="The receipt of an answer, and the answer.")
+class AskPayload(Receipt):
+    answer: AgentAnswer | None = field("The answer as it was recorded.")
+    notices: list[str] = field("Notes on the search, and on citations that were removed from the answer.")
+
+
+async def _ask(info: ResolverInfo, input_: AskInput) -> AskPayload | Refusal:
+    context = info.context
+    model = await context.run_on_tenant(_find_model)
+    if isinstance(model, Refusal):
+        return model
+    if not input_.question.strip():
+        return invalid("EMPTY", "there is no question here", "question", "write one")
+    search = SearchInput(text=input_.question, where=input_.where, weights=input_.weights)
+    try:
+        prompt = await create_prompt_context(context, search, input_.max_tokens, input_.profile, None, ())
+    except RefusalError as error:
+        return error.refusal
+    outcome = await context.run_on_tenant(partial(_create_command, context.principal, model, input_, prompt))
+    if isinstance(outcome, Refusal):
+        return outcome
+    command, written = outcome
+    receipt = await context.write(command, None)
+    if isinstance(receipt, Refusal):
+        return receipt
+    fields = nested_fields(requested_fields(info._raw_info), "answer")
+    answers: list[Any] = await context.read(
+        lambda builder: load_items(builder, receipt.ids, fields),
+        ReadOptions(as_of=receipt.position, valid_at=None),
+        needs=vector_stores(fields),
+    )
+    removals = [
+        f"the citation [{label}] was removed: the context has no such entry" for label in written.removed_citations
+    ]
+    return AskPayload(**receipt_fields(receipt), answer=next(iter(answers), None), notices=[*prompt.notices, *removals])
+
+
+def _find_model(tenant: Tenant) -> LanguageModel | Refusal:
+    return tenant.extractor.model if isinstance(tenant.extractor, ModelFactExtractor) else _NO_MODEL
+
+
+def _create_command(
+    principal: Principal, model: LanguageModel, input_: AskInput, prompt: PromptContext, tenant: Tenant
+) -> tuple[RecordAnswer, WrittenAnswer]:
+    """Call the model, and return the command that records its answer. Raise `RefusedError` if either fails."""
+    command = RecordAnswer(
+        content="…",
+        question=input_.question,
+        given_items=tuple(GivenItem(id=each.id, version=each.version, label=each.label) for each in prompt.given_items),
+        stream=read_reference(input_.stream, "stream") if input_.stream else None,
+        author=input_.author,
+        model=model.name,
+    )
+    unwrap(tenant.preview(command, principal))  # A call costs money, so a mistake in the input is found before it.
+    labels = {each.label for each in prompt.given_items if each.label}
+    today = to_local(tenant.clock.now(), 0).date().isoformat()
+    written = unwrap(write_answer(model, input_.question, prompt.text, labels, today))
+    tokens = {"input_tokens": written.usage.input_tokens, "output_tokens": written.usage.output_tokens}
+    return command.model_copy(update={"content": written.text, **tokens}), written
+
+
+ASK = create_mutation("ask", AskInput, AskPayload, _ask)

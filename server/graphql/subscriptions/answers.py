@@ -1,0 +1,70 @@
+"""Messages for answers that a record outdates, because it changes an item on which they relied."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+from typing import Any
+
+import strawberry
+
+from engine.model.events import ItemRecorded, ItemRetired
+from engine.model.record_format import Record
+from engine.read.answers import find_consequences
+from engine.read.read_options import ReadOptions
+from engine.read.read_view import ReadView
+from engine.tenant.tenant import Tenant
+from memql.catalog.catalog import ANSWERED_FROM
+from memql.errors import Refusal
+from server.graphql.connections.cursors import ChangeCursor, format_cursor
+from server.graphql.connections.listing import vector_stores
+from server.graphql.execution.selection import RequestedField, nested_fields
+from server.graphql.subscriptions.items import load_message_items
+from server.graphql.subscriptions.messages import AnswerOutdated
+from server.graphql.subscriptions.operation_stream import StreamContext
+from server.graphql.types.mutations import public_command_name
+from server.graphql.types.scalars import Position, Timestamp
+
+
+@dataclass(frozen=True, slots=True)
+class OutdatedAnswerFeed:
+    fields: Sequence[RequestedField]
+
+    def check_access(self, stream: StreamContext, tenant: Tenant) -> Refusal | None:
+        return None
+
+    def messages(self, stream: StreamContext, tenant: Tenant, record: Record) -> Sequence[tuple[int, Any]] | Refusal:
+        changes = [
+            event
+            for event in record.events
+            if isinstance(event, ItemRetired) or (isinstance(event, ItemRecorded) and event.previous)
+        ]
+        if not changes or ANSWERED_FROM not in tenant.columns.codes:
+            return ()
+        options = ReadOptions(as_of=record.position - 1, valid_at=None)
+        consequences = tenant.read_sync(lambda view: find_consequences(view, changes), stream.principal, options)
+        if not consequences or isinstance(consequences, Refusal):
+            return consequences if isinstance(consequences, Refusal) else ()
+        changes_by_root = {event.root: event for event in changes}
+
+        def read(view: ReadView) -> Sequence[tuple[int, Any]] | Refusal:
+            builder = stream.response_builder(view)
+            # The same record may forget or erase an answer, and then nobody has to look at it.
+            states = [state for state in view.last_known_items(sorted(consequences)) if not state.retired]
+            answers: list[Any] = load_message_items(stream, builder, states, nested_fields(self.fields, "answer"))
+            messages = []
+            for index, (state, answer) in enumerate(zip(states, answers, strict=False)):
+                causes = [changes_by_root[root] for root in consequences[state.root]]
+                message = AnswerOutdated(
+                    cursor=format_cursor(ChangeCursor(record.position, index)),
+                    answer=answer,
+                    changed_ids=[strawberry.ID(cause.id) for cause in causes],
+                    position=Position(record.position),
+                    recorded_at=Timestamp(record.recorded_at),
+                    actor=record.actor,
+                    command=public_command_name(record.command),
+                    reason=causes[0].reason or None,
+                )
+                messages.append((index, message))
+            return builder.refusal or messages
+
+        options = replace(options, as_of=record.position, stores=vector_stores(self.fields))
+        return tenant.read_sync(read, stream.principal, options)
