@@ -40,7 +40,7 @@ from engine.projections.vectors.nearest import (
     rank_newest_first,
 )
 from engine.projections.vectors.snapshot import SearchPlan
-from engine.projections.vectors.space import APPEND_ROWS, Space
+from engine.projections.vectors.space import Space
 from engine.projections.vectors.table import FORMAT, REWRITTEN_FILE, Table, translate_errors
 from memql.errors import Refusal, invalid
 
@@ -180,7 +180,7 @@ class VectorIndex:
             self._purge_completely()
         if not self._may_write():
             return
-        full_spaces = [space for space in self._spaces.values() if space.unstored_count >= APPEND_ROWS]
+        full_spaces = [space for space in self._spaces.values() if space.has_full_batch(has_backlog=self._has_backlog)]
         for space in full_spaces:
             space.store()
         self._limit_memory()

@@ -39,7 +39,7 @@ from engine.projections.vectors.snapshot import (
     remaining_rows,
     search_snapshot,
 )
-from engine.projections.vectors.table import Rows, Table, translate_errors
+from engine.projections.vectors.table import BACKLOG_FACTOR, Rows, Table, translate_errors
 
 APPEND_ROWS = 1_000
 """Rows collected for one append to disk: each append costs 3 ms, a fragment and a version."""
@@ -132,6 +132,11 @@ class Space:
     def unstored_count(self) -> int:
         """Rows that are only in memory."""
         return self.count - self._stored_count
+
+    def has_full_batch(self, *, has_backlog: bool) -> bool:
+        """Return whether enough rows have collected to append them."""
+        is_delayed = has_backlog and self._stored_count >= MIN_INDEXED_DISK_ROWS
+        return self.unstored_count >= APPEND_ROWS * (BACKLOG_FACTOR if is_delayed else 1)
 
     # Writing
 

@@ -34,8 +34,9 @@ _MAX_FRAGMENTS = 100
 _MAX_UNINDEXED_ROWS = 10_000
 _MAX_UNINDEXED_SHARE = 0.05
 """Rows that are missing in the index are compared in memory, until they exceed this number and this share."""
-_BACKLOG_FACTOR = 8
-"""How much later a table is rewritten while many records wait, as in a rebuild: it would be outdated again at once."""
+BACKLOG_FACTOR = 8
+"""How much later rows are appended and indexed while many records wait, as in a rebuild: the table would be outdated
+again at once."""
 ROWS_PER_BATCH = 8_192
 
 Rows: TypeAlias = tuple[DenseIds, DenseIds, Passages, UnitVectors]
@@ -142,11 +143,11 @@ class Table:
 
     def needs_optimization(self, count: int, *, needs_index: bool, has_backlog: bool) -> bool:
         """Return whether the table of `count` rows has fragments to compact, or an index to build or to extend."""
-        factor = _BACKLOG_FACTOR if has_backlog else 1
-        if len(list((self.path / "data").iterdir())) >= factor * _MAX_FRAGMENTS:
+        if len(list((self.path / "data").iterdir())) >= _MAX_FRAGMENTS:
             return True
         if not self.indexed_count:
             return needs_index
+        factor = BACKLOG_FACTOR if has_backlog else 1
         return count - self.indexed_count > factor * max(_MAX_UNINDEXED_ROWS, _MAX_UNINDEXED_SHARE * count)
 
     def create_index(self) -> None:
