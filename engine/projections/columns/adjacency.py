@@ -4,7 +4,7 @@ delta of recent relations.
 Expanding from many start nodes takes half a millisecond here and fifty milliseconds in Cypher.
 """
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Any, Literal
 
@@ -281,6 +281,25 @@ class Adjacency:
         if codes is not None:
             mask &= isin_codes(self._arrays["kind"][rows], codes)
         return np.flatnonzero(mask) + rows.start
+
+    def candidate_rows(self, scope: Scope) -> Numbers | None:
+        """Return rows outside of which the principal may see no relation, ascending; None unless these are few."""
+        if isinstance(scope.rows, slice):
+            return None
+        return np.sort(self._find_rows(np.unique(self._columns.column("root")[scope.rows]), "out"))
+
+    def current_batches(self, scope: Scope, kinds: Sequence[str] | None) -> Iterator[Numbers | slice]:
+        """Yield the current relations of these kinds in the order of their rows, as `current_rows` returns them. Some
+        whose ends are not visible are left out."""
+        candidates = self.candidate_rows(scope)
+        if candidates is None:
+            yield from (self.current_rows(scope, block, kinds) for block in range(-(-self.count // BLOCK_ROWS)))
+            return
+        if kinds is not None:
+            codes = [self._columns.codes.get(kind, -1) for kind in kinds]
+            candidates = candidates[isin_codes(self._arrays["kind"][candidates], codes)]
+        candidates = candidates[self.is_current(scope, candidates)]
+        yield from (candidates[start : start + BLOCK_ROWS] for start in range(0, len(candidates), BLOCK_ROWS))
 
     def _block_bounds(self, block: int, rows: slice) -> "_BlockBounds":
         """Return the bounds of a complete block. They are computed again after one of its relations has ended."""

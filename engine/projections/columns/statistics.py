@@ -56,12 +56,15 @@ def _collect_statistics(scope: Scope, adjacency: Adjacency) -> Statistics:
     )
     roots = np.zeros(scope.count, np.bool_)
     roots[scope.columns.column("root")[: scope.count][scope.visible_mask]] = True
-    source, target = adjacency.column("source"), adjacency.column("target")
-    current = (adjacency.column("born") <= scope.position) & (adjacency.column("died") > scope.position)
-    current &= (source < scope.count) & (target < scope.count)
+    candidates = adjacency.candidate_rows(scope)
+    selection = slice(adjacency.count) if candidates is None else candidates
+    source, target, born, died, kind_codes = (
+        adjacency.column(name)[selection] for name in ("source", "target", "born", "died", "kind")
+    )
+    current = (born <= scope.position) & (died > scope.position) & (source < scope.count) & (target < scope.count)
     rows = np.flatnonzero(current)
     rows = rows[roots[source[rows]] & roots[target[rows]]]
-    relation_codes = adjacency.column("kind")[rows].astype(np.int64)
+    relation_codes = kind_codes[rows].astype(np.int64)
     ends: tuple[tuple[Direction, Numbers], ...] = (("out", source[rows]), ("in", target[rows]))
     relations, max_degrees = [], []
     for direction, nodes in ends:

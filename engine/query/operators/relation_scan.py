@@ -4,7 +4,6 @@ from collections.abc import Iterator
 
 import numpy as np
 
-from engine.projections.columns.adjacency import BLOCK_ROWS
 from engine.projections.columns.visibility import Numbers, isin_codes
 from engine.query.batch import Batch, Column, dense_ids_of
 from engine.query.execution import QueryExecution, kind_mask
@@ -29,8 +28,7 @@ def scan_relations(execution: QueryExecution, operator: Expand, batches: Iterato
         visible_ends = np.where(kind_mask(execution, visible_ends, operator.kinds), visible_ends, 0)
         known_ends = np.where(kind_mask(execution, known_ends, operator.kinds), known_ends, 0)
     near_end, far_end = ("source", "target") if operator.direction == "out" else ("target", "source")
-    for block in range(-(-adjacency.count // BLOCK_ROWS)):
-        rows = adjacency.current_rows(scope, block, kinds)
+    for rows in adjacency.current_batches(scope, kinds):
         near, far = adjacency.column(near_end)[rows], adjacency.column(far_end)[rows]
         near_versions, far_versions = visible_origins.take(near), visible_ends.take(far)
         if lasting_codes:
