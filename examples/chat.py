@@ -20,6 +20,7 @@ def chat(user: User, conversation: str, texts: list[str]) -> None:
         answer = complete([{"role": "system", "content": system}, *history])
         history.append({"role": "assistant", "content": answer})
         user.add(history, conversation=conversation)  # records only what is new
+        context.answered(answer, conversation=conversation)  # links the answer to what the model was given
         print(f"{conversation}  {user.name}: {text}\n{conversation}  Assistant: {answer}")
 
 

@@ -12,6 +12,7 @@ import asyncio
 import json
 from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
+from functools import partial
 from typing import Any
 
 from google.adk.events import Event
@@ -20,11 +21,11 @@ from google.adk.memory.memory_entry import MemoryEntry
 from google.adk.sessions import Session
 from google.genai.types import Content, Part
 
-from memql.client import Database, Hit, User
+from memql.client import Database, Hit, Item, User
 from memql.client.messages import replace_surrogates
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
-from .prompts import escape_tag, to_question
+from .prompts import PendingRecalls, Recall, escape_tag, to_question
 
 
 class MemQLMemoryService(BaseMemoryService):
@@ -43,6 +44,7 @@ class MemQLMemoryService(BaseMemoryService):
         profile: bool = False,
     ) -> None:
         self._db, self._get_name, self._limit, self._has_profile = db, get_name, limit, profile
+        self._recalls = PendingRecalls()
 
     async def add_session_to_memory(self, session: Session) -> None:
         await self.add_events_to_memory(
@@ -60,7 +62,12 @@ class MemQLMemoryService(BaseMemoryService):
     ) -> None:
         conversation = f"{app_name}/{session_id or DEFAULT_CONVERSATION}"
         metadata = {**(custom_metadata or {}), "app": app_name}
-        await asyncio.to_thread(_record, self._select_user(user_id), conversation, list(events), metadata)
+        user = self._select_user(user_id)
+        await asyncio.to_thread(_record, user, conversation, list(events), metadata)
+        question, answer = _read_last_turn(events)
+        if answer:
+            recall = self._recalls.pop(user, f"{app_name}/{question}")
+            await asyncio.to_thread(recall.record_answer, answer, conversation, metadata)
 
     async def add_memory(
         self,
@@ -78,13 +85,18 @@ class MemQLMemoryService(BaseMemoryService):
             await asyncio.to_thread(user.remember, _read_text(entry.content), key=key, metadata=metadata)
 
     async def search_memory(self, *, app_name: str, user_id: str, query: str) -> SearchMemoryResponse:
-        user, entries = self._select_user(user_id), []
+        user, entries, items = self._select_user(user_id), [], list[Item]()
         if self._has_profile and (profile := await asyncio.to_thread(user.profile)):
             entries.append(MemoryEntry(content=_to_content(str(profile), "user")))
+            items += profile.facts
         if question := to_question(query):
             where = {"metadata.app": app_name}
             hits = await asyncio.to_thread(user.search, question, where=where, limit=self._limit, kinds=["Memory"])
             entries += map(_to_entry, hits)
+            items[:0] = (hit.item for hit in hits)
+        if items:
+            record = partial(user.record_answer, sources=items, question=question)
+            self._recalls.put(user, f"{app_name}/{question}", Recall(record=record))
         return SearchMemoryResponse(memories=entries)
 
     async def delete_memory(self, *, app_name: str, user_id: str, memory_id: str | None = None) -> None:
@@ -104,6 +116,17 @@ def _record(user: User, conversation: str, events: Sequence[Event], metadata: Ma
                 user.forget(recorded.id, reason="the session was rewound")
     messages = [_to_message(event) for event in events if not event.partial and event.id not in rewound]
     user.add([message for message in messages if message["content"]], conversation=conversation, metadata=metadata)
+
+
+def _read_last_turn(events: Sequence[Event]) -> tuple[str, str]:
+    """Return the user's last message as `preload_memory` searches for it, and the last text after it, if any."""
+    answer = ""
+    for event in reversed(events):
+        parts = event.content.parts or () if event.content and not event.partial else ()
+        if event.author == "user" and parts and parts[0].text:
+            return to_question(parts[0].text), answer
+        answer = answer or (_read_text(event.content) if parts else "")
+    return "", ""
 
 
 def _find_rewound(events: Sequence[Event]) -> set[str]:

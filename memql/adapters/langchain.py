@@ -18,7 +18,7 @@ from langgraph.runtime import Runtime
 
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
-from .prompts import ContextOptions, UserSelector, quote_context, select_user
+from .prompts import ContextOptions, Recall, UserSelector, recall_context, select_user
 
 
 class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
@@ -40,12 +40,18 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
     def wrap_model_call(
         self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], ModelResponse]
     ) -> ModelResponse:
-        return handler(self._add_context(request))
+        recall = self._recall(request)
+        response = handler(_add_context(request, recall.text))
+        self._record_answer(recall, response)
+        return response
 
     async def awrap_model_call(
         self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], Awaitable[ModelResponse]]
     ) -> ModelResponse:
-        return await handler(await asyncio.to_thread(self._add_context, request))
+        recall = await asyncio.to_thread(self._recall, request)
+        response = await handler(_add_context(request, recall.text))
+        await asyncio.to_thread(self._record_answer, recall, response)
+        return response
 
     def after_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> None:
         messages = [
@@ -53,24 +59,35 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
             for message in _find_last_turn(state["messages"])
             if message.text and (_is_from_user(message) or isinstance(message, AIMessage))
         ]
-        thread = get_config().get("configurable", {}).get("thread_id", DEFAULT_CONVERSATION)
-        select_user(self._user, runtime).add(messages, conversation=str(thread), metadata=self._metadata)
+        select_user(self._user, runtime).add(messages, conversation=_read_thread(), metadata=self._metadata)
 
     async def aafter_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> None:
         await asyncio.to_thread(self.after_agent, state, runtime)
 
-    def _add_context(self, request: ModelRequest[Any]) -> ModelRequest[Any]:
-        """Change only the request, so that the context is in no state and no checkpoint."""
+    def _recall(self, request: ModelRequest[Any]) -> Recall:
         question = "\n".join(message.text for message in _find_last_turn(request.messages) if _is_from_user(message))
-        context = quote_context(select_user(self._user, request.runtime), question, self._options)
-        if not context:
-            return request
-        system = request.system_message or SystemMessage("")
-        if isinstance(system.content, str):
-            content: object = f"{system.content}\n\n{context}".lstrip()
-        else:  # Blocks may have marks for a provider's cache.
-            content = [*system.content, {"type": "text", "text": context}]
-        return request.override(system_message=system.model_copy(update={"content": content}))
+        return recall_context(select_user(self._user, request.runtime), question, self._options)
+
+    def _record_answer(self, recall: Recall, response: ModelResponse) -> None:
+        for message in response.result:
+            if isinstance(message, AIMessage) and not message.tool_calls:
+                recall.record_answer(str(message.text), _read_thread(), self._metadata)
+
+
+def _read_thread() -> str:
+    return str(get_config().get("configurable", {}).get("thread_id", DEFAULT_CONVERSATION))
+
+
+def _add_context(request: ModelRequest[Any], context: str) -> ModelRequest[Any]:
+    """Change only the request, so that the context is in no state and no checkpoint."""
+    if not context:
+        return request
+    system = request.system_message or SystemMessage("")
+    if isinstance(system.content, str):
+        content: object = f"{system.content}\n\n{context}".lstrip()
+    else:  # Blocks may have marks for a provider's cache.
+        content = [*system.content, {"type": "text", "text": context}]
+    return request.override(system_message=system.model_copy(update={"content": content}))
 
 
 def _find_last_turn(messages: Sequence[AnyMessage]) -> Sequence[AnyMessage]:

@@ -10,14 +10,14 @@ import asyncio
 from collections.abc import Mapping, Sequence
 from typing import Any, Self, Unpack
 
-from llama_index.core.bridge.pydantic import Field
+from llama_index.core.bridge.pydantic import Field, PrivateAttr
 from llama_index.core.llms import ChatMessage, MessageRole
 from llama_index.core.memory import Memory
 from llama_index.core.memory.memory import DEFAULT_TOKEN_LIMIT
 
 from memql.client import User
 
-from .prompts import ContextOptions, quote_context
+from .prompts import ContextOptions, Recall, recall_context
 
 
 class MemQLMemory(Memory):
@@ -28,6 +28,7 @@ class MemQLMemory(Memory):
     metadata: Mapping[str, Any] | None = None
     options: Any = Field(default_factory=dict)
     """`ContextOptions`, which pydantic can't validate on Python 3.11."""
+    _recall: Recall = PrivateAttr(default_factory=Recall)
 
     @classmethod
     def from_user(
@@ -47,8 +48,8 @@ class MemQLMemory(Memory):
         history = await super().aget(input, **block_kwargs)
         last = input or next((message for message in reversed(history) if message.role == MessageRole.USER), "")
         question = last if isinstance(last, str) else last.content or ""
-        context = await asyncio.to_thread(quote_context, self.user, question, self.options)
-        return [ChatMessage(role="system", content=context), *history] if context else history
+        self._recall = recall = await asyncio.to_thread(recall_context, self.user, question, self.options)
+        return [ChatMessage(role="system", content=recall.text), *history] if recall.text else history
 
     async def aput(self, message: ChatMessage) -> None:
         await self._record([message])
@@ -61,6 +62,9 @@ class MemQLMemory(Memory):
     async def _record(self, messages: Sequence[ChatMessage]) -> None:
         spoken = [(message.role.value, text) for message in messages if (text := _read_spoken(message))]
         await asyncio.to_thread(self.user.conversation(self.session_id).append, spoken, metadata=self.metadata)
+        if spoken and spoken[-1][0] != MessageRole.USER.value:
+            recall, self._recall = self._recall, Recall()
+            await asyncio.to_thread(recall.record_answer, spoken[-1][1], self.session_id, self.metadata)
 
 
 def _read_spoken(message: ChatMessage) -> str:

@@ -18,7 +18,9 @@ from agents.run_config import CallModelData, ModelInputData
 from memql.client import User
 from memql.client.messages import read_messages
 
-from .prompts import ContextOptions, UserSelector, quote_context, select_user
+from .prompts import ContextOptions, PendingRecalls, UserSelector, recall_context, select_user
+
+_RECALLS = PendingRecalls()
 
 
 class MemQLSession(SessionABC):
@@ -34,8 +36,9 @@ class MemQLSession(SessionABC):
         session_settings: SessionSettings | None = None,
     ) -> None:
         self.session_id, self.session_settings = session_id, session_settings
-        self._conversation = select_user(user, None).conversation(session_id)
-        self._metadata = metadata
+        self._user = select_user(user, None)
+        self._conversation = self._user.conversation(session_id)
+        self._metadata, self._question = metadata, ""
 
     async def get_items(self, limit: int | None = None) -> list[TResponseInputItem]:
         if limit is None and self.session_settings:
@@ -45,6 +48,12 @@ class MemQLSession(SessionABC):
 
     async def add_items(self, items: list[TResponseInputItem]) -> None:
         await asyncio.to_thread(self._conversation.append, items, metadata=self._metadata)
+        messages = read_messages(items)
+        self._question = next((each.text for each in reversed(messages) if each.role == "user"), self._question)
+        # A text before a tool call is not the answer yet.
+        if items and items[-1].get("role") == "assistant":
+            recall = _RECALLS.pop(self._user, self._question)
+            await asyncio.to_thread(recall.record_answer, messages[-1].text, self.session_id, self._metadata)
 
     async def pop_item(self) -> TResponseInputItem | None:
         return cast(TResponseInputItem | None, await asyncio.to_thread(self._conversation.pop))
@@ -64,5 +73,7 @@ class MemQLContext:
         items = data.model_data.input
         last = next((item for item in reversed(items) if item.get("role") == "user"), "")
         user = select_user(self._user, data.context)
-        context = await asyncio.to_thread(quote_context, user, read_messages(last)[0].text, self._options)
-        return ModelInputData(items, "\n\n".join(filter(None, (data.model_data.instructions, context))) or None)
+        question = read_messages(last)[0].text
+        recall = await asyncio.to_thread(recall_context, user, question, self._options)
+        _RECALLS.put(user, question, recall)
+        return ModelInputData(items, "\n\n".join(filter(None, (data.model_data.instructions, recall.text))) or None)

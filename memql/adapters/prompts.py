@@ -1,12 +1,16 @@
-"""What the adapters have in common: whose memory a run uses, and how its context is put into a prompt."""
+"""What the adapters have in common: whose memory a run uses, how its context is put into a prompt, and how
+the answer is recorded."""
 
 from __future__ import annotations
 
+import logging
 import re
-from collections.abc import Callable
-from typing import TypeAlias, TypedDict, TypeVar
+import threading
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any, TypeAlias, TypedDict, TypeVar
 
-from memql.client import User
+from memql.client import ConflictError, NotFoundError, User
 from memql.client.messages import replace_surrogates
 from memql.client.variables import Where
 
@@ -30,6 +34,45 @@ class ContextOptions(TypedDict, total=False):
     max_tokens: int
     where: Where
     profile: bool
+    weights: Mapping[str, float]
+
+
+@dataclass(frozen=True, slots=True)
+class Recall:
+    """What a prompt gets from the memory: a quotation, or "" if nothing is known. `record` is `Context.answered`."""
+
+    text: str = ""
+    record: Callable[..., object] | None = None
+
+    def record_answer(self, text: str, conversation: str, metadata: Mapping[str, Any] | None) -> None:
+        """Record the answer to that prompt, if the memory had a part in it."""
+        if self.record is None or not text.strip():
+            return
+        try:
+            self.record(text, conversation=conversation, metadata=metadata)
+        except (ConflictError, NotFoundError) as error:  # The answer may quote what must not be stored any more.
+            logging.getLogger("memql").warning("MemQL: an answer is not recorded: %s", error)
+
+
+class PendingRecalls:
+    """Recalls by user and question, for frameworks in which another object than that of the prompt gets the answer."""
+
+    MAX_COUNT = 1_000
+
+    def __init__(self) -> None:
+        self._recalls: dict[tuple[User, str], Recall] = {}
+        self._lock = threading.Lock()
+
+    def put(self, user: User, question: str, recall: Recall) -> None:
+        with self._lock:
+            self._recalls.pop((user, question), None)
+            self._recalls[user, question] = recall
+            if len(self._recalls) > self.MAX_COUNT:  # Runs that fail leave theirs.
+                del self._recalls[next(iter(self._recalls))]
+
+    def pop(self, user: User, question: str) -> Recall:
+        with self._lock:
+            return self._recalls.pop((user, question), Recall())
 
 
 def select_user(selector: UserSelector[_Run], run: _Run) -> User:
@@ -39,16 +82,15 @@ def select_user(selector: UserSelector[_Run], run: _Run) -> User:
     return user
 
 
-def quote_context(user: User, question: str, options: ContextOptions) -> str:
-    """Return the context for a user's message as a quotation for a system prompt; "" if nothing is known."""
-    if question := to_question(question):
-        # Some frameworks record a message before they answer it, and it would be its own best hit.
-        where = options.get("where") or {}
-        where = {**where, "and": [*where.get("and", ()), {"not": {"text": question}}]}
-        text = str(user.context(question, **(options | {"where": where})))
-    else:
-        text = str(user.profile()) if options.get("profile", True) else ""
-    return quote(text)
+def recall_context(user: User, question: str, options: ContextOptions) -> Recall:
+    """Return the context for a user's message, for a system prompt."""
+    if not (question := to_question(question)):
+        return Recall(quote(str(user.profile())) if options.get("profile", True) else "")
+    # Some frameworks record a message before they answer it, and it would be its own best hit.
+    where = options.get("where") or {}
+    where = {**where, "and": [*where.get("and", ()), {"not": {"text": question}}]}
+    context = user.context(question, **(options | {"where": where}))
+    return Recall(quote(context.text), context.answered) if context else Recall()
 
 
 def quote(text: str) -> str:

@@ -17,7 +17,7 @@ from pydantic_ai.messages import ModelMessage, ModelResponse, TextContent, UserC
 
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
-from .prompts import ContextOptions, UserSelector, quote_context, select_user
+from .prompts import ContextOptions, Recall, UserSelector, recall_context, select_user
 
 
 class MemQLCapability(AbstractCapability[Any]):
@@ -35,7 +35,7 @@ class MemQLCapability(AbstractCapability[Any]):
         **options: Unpack[ContextOptions],
     ) -> None:
         self._user, self._metadata, self._options = user, metadata, options
-        self._context: str | None = None
+        self._recall: Recall | None = None
 
     @classmethod
     def get_serialization_name(cls) -> None:
@@ -52,18 +52,20 @@ class MemQLCapability(AbstractCapability[Any]):
         user, messages = select_user(self._user, ctx), list(_read_spoken(result.new_messages()))
         conversation = ctx.conversation_id or DEFAULT_CONVERSATION
         await asyncio.to_thread(user.add, messages, conversation=conversation, metadata=self._metadata)
+        if self._recall and messages and messages[-1]["role"] == "assistant":
+            await asyncio.to_thread(self._recall.record_answer, messages[-1]["content"], conversation, self._metadata)
         return result
 
     async def _load_context(self, ctx: RunContext[Any]) -> str:
-        if self._context is None:  # This is called for each request to the model.
+        if self._recall is None:  # This is called for each request to the model.
             if ctx.prompt is None:  # The run continues a history.
                 prompts = [each["content"] for each in _read_spoken(ctx.messages) if each["role"] == "user"]
                 question = prompts[-1] if prompts else ""
             else:
                 question = _read_text(ctx.prompt)
             user = select_user(self._user, ctx)
-            self._context = await asyncio.to_thread(quote_context, user, question, self._options)
-        return self._context
+            self._recall = await asyncio.to_thread(recall_context, user, question, self._options)
+        return self._recall.text
 
 
 def _read_spoken(messages: Sequence[ModelMessage]) -> Iterator[dict[str, Any]]:

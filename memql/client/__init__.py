@@ -6,6 +6,8 @@ It needs only httpx, and nothing else of this package, so that it can be install
 
 from typing import TYPE_CHECKING
 
+from .answers import Answer, AnswerSource
+from .context_sync import Context
 from .conversation_sync import Conversation
 from .core.errors import (
     AuthenticationError,
@@ -27,28 +29,29 @@ from .core.errors import (
 from .core.protocol import Retries
 from .core.runtime import StatementError
 from .database_sync import Database
-from .results import Added, Context, Erased, Hit, Hits, Item, Profile
+from .results import Added, Erased, Hit, Hits, Item, Profile
 from .table import LiveTable, Table
 from .user_sync import User
 
 if TYPE_CHECKING:
+    from .context import AsyncContext
     from .conversation import AsyncConversation
     from .database import AsyncDatabase
     from .user import AsyncUser
 else:
     # asyncio takes a third as long to import as all the rest.
     def __getattr__(name: str) -> object:
-        if name not in ("AsyncConversation", "AsyncDatabase", "AsyncUser"):
+        if name not in ("AsyncContext", "AsyncConversation", "AsyncDatabase", "AsyncUser"):
             raise AttributeError(f"module 'memql.client' has no attribute {name!r}")
-        from . import conversation, database, user
+        from . import context, conversation, database, user
 
-        return {**vars(conversation), **vars(database), **vars(user)}[name]
+        return {**vars(context), **vars(conversation), **vars(database), **vars(user)}[name]
 
 
 __all__ = [
-    "Added", "AsyncConversation", "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError",
-    "ConnectError", "Context", "Conversation", "Database", "DisconnectedError", "Erased", "ForbiddenError", "Hit",
-    "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LimitExceededError", "LiveTable", "NotFoundError",
-    "OperationError", "Problem", "Profile", "ResponseTimeoutError", "Retries", "ServerBusyError", "StatementError",
-    "Table", "UnavailableError", "User",
+    "Added", "Answer", "AnswerSource", "AsyncContext", "AsyncConversation", "AsyncDatabase", "AsyncUser",
+    "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "Context", "Conversation", "Database",
+    "DisconnectedError", "Erased", "ForbiddenError", "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item",
+    "LimitExceededError", "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError",
+    "Retries", "ServerBusyError", "StatementError", "Table", "UnavailableError", "User",
 ]  # fmt: skip

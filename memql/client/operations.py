@@ -13,6 +13,10 @@ _ITEM = f"{_VERSION} ... on Event {{ stream {{ externalKey }} }}"
 _SOURCES = f"sources {{ {_ITEM} }}"
 _HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} {_SOURCES} facts {{ {_VERSION} }}"
 _PROFILE = f"text sections {{ title lines {{ fact {{ {_VERSION} }} }} }}"
+_ANSWER = (
+    "id content question validFrom feedback stream { externalKey } "
+    f"givenItems(reliedOnOnly: true) {{ label change item {{ {_VERSION} }} }}"
+)
 _PAGE = "pageInfo { hasNextPage endCursor }"
 _TABLE = "columns { name type } rows notices"
 _WAIT = "$waitForMemories: Boolean! = false"
@@ -70,7 +74,14 @@ CONTEXT = _query(
     "Context",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
     "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) "
-    f"{{ text tokens embedder omittedCount notices hits {{ {_HIT} }} profile {{ {_PROFILE} }} }}",
+    f"{{ text tokens embedder omittedCount notices hits {{ {_HIT} }} profile {{ {_PROFILE} }} "
+    "givenItems { id version label } }",
+)
+ANSWERS = _query(
+    "Answers",
+    "$outdated: Boolean, $reliedOn: [ID!], $last: Int!, $before: String",
+    "answers(outdated: $outdated, reliedOn: $reliedOn, last: $last, before: $before) "
+    f"{{ nodes {{ {_ANSWER} }} pageInfo {{ hasPreviousPage startCursor }} }}",
 )
 PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
 QUERY = _query(
@@ -85,6 +96,14 @@ REMEMBER = _mutation("remember", f"... on RememberPayload {{ memory {{ {_VERSION
 CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
 FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
 ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }")
+RECORD_ANSWER = _mutation("recordAnswer", "... on RecordAnswerPayload { ids }")
+RATE_ANSWER = _mutation("rateAnswer", "... on RateAnswerPayload { position }")
+ASK = Document(
+    "Ask",
+    "mutation Ask($input: AskInput!) "
+    f"{{ result: ask(input: $input) {{ ... on AskPayload {{ answer {{ {_ANSWER} }} }} }} }}",
+    is_repeatable=False,
+)
 WRITE = _mutation("memqlWrite", f"... on MemqlResult {{ {_TABLE} }} {PROBLEMS}")
 
 LIVE = Document(

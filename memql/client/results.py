@@ -1,4 +1,4 @@
-"""What the client returns: items, hits, contexts and profiles."""
+"""What the client returns: items, hits and profiles."""
 
 from __future__ import annotations
 
@@ -148,36 +148,6 @@ class Profile:
     def facts(self) -> tuple[Item, ...]:
         """All facts. The first has the number `[P1]` in the text."""
         return tuple(fact for facts in self.sections.values() for fact in facts)
-
-    def __str__(self) -> str:
-        return self.text
-
-    def __bool__(self) -> bool:
-        return bool(self.text)
-
-
-@dataclass(frozen=True, slots=True)
-class Context:
-    """What a language model should know for its next answer. `str(context)` is the text for its prompt; it is false
-    if nothing is known."""
-
-    text: str
-    tokens: int
-    """An estimate, which is usually more than a language model counts."""
-    hits: tuple[Hit, ...] = field(repr=False)
-    """The first has the number `[1]` in the text."""
-    profile: Profile = field(repr=False)
-    omitted_count: int = field(repr=False)
-    """Number of hits for which there was no space."""
-    notices: tuple[str, ...] = field(repr=False)
-    """Notes of the server, such as why there are no hits."""
-
-    @classmethod
-    def parse(cls, context: Mapping[str, Any]) -> Context:
-        hits, profile = tuple(map(Hit.parse, context["hits"])), Profile.parse(context["profile"])
-        return cls(
-            context["text"], context["tokens"], hits, profile, context["omittedCount"], tuple(context["notices"])
-        )
 
     def __str__(self) -> str:
         return self.text

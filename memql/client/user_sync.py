@@ -5,19 +5,23 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from types import EllipsisType
-from typing import Any
+from typing import Any, Unpack
 
 from . import operations
+from .answers import Answer, AnswerOptions, Feedback, to_answer_input
 from .connection_sync import Connection
+from .context_sync import Context
 from .conversation_sync import PAGE_SIZE, Conversation
 from .core.errors import NotFoundError
 from .core.protocol import Document
 from .messages import Messages, to_payload
 from .queries_sync import Queries
-from .results import Added, Context, Erased, Hits, Item, Profile
+from .results import Added, Erased, Hits, Item, Profile
 from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_reference, without_none
 
 DEFAULT_CONVERSATION = "default"
+ANSWER_PAGE_SIZE = 20
+"""Each answer comes with its sources."""
 _NEWEST_FIRST = [{"field": "RECORDED_AT", "direction": "DESC"}]
 
 
@@ -32,6 +36,15 @@ class User(Queries):
 
     def __repr__(self) -> str:
         return f"<user {self.id!r} at {self._connection.url}>"
+
+    def __eq__(self, other: object) -> bool:
+        """Return whether it is the same user of the same `Database`."""
+        if not isinstance(other, User):
+            return NotImplemented
+        return other.id == self.id and other._connection.state is self._connection.state
+
+    def __hash__(self) -> int:
+        return hash(self.id)
 
     # Writing
 
@@ -129,17 +142,24 @@ class User(Queries):
     # Reading
 
     def context(
-        self, question: str, *, max_tokens: int = 1_000, where: Where | None = None, profile: bool = True
+        self,
+        question: str,
+        *,
+        max_tokens: int = 1_000,
+        where: Where | None = None,
+        profile: bool = True,
+        weights: Mapping[str, float] | None = None,
     ) -> Context:
         """Return what a language model should know to answer: the user's profile, then the best hits.
 
         >>> prompt = f"What you know:\\n{ann.context('What should I cook?', max_tokens=500)}"
 
         The profile does not depend on `where`; leave it out if a prompt must have nothing from outside the filter.
+        `weights` are those of `search`. Record what the model makes of it with `answered`.
         """
-        fields = without_none(text=question, where=to_filter(where) if where else None)
+        fields = without_none(text=question, where=to_filter(where) if where else None, weights=weights)
         variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
-        return Context.parse(self._read_filtered(operations.CONTEXT, variables))
+        return Context.parse(self._read_filtered(operations.CONTEXT, variables), question, self._connection)
 
     def search(
         self,
@@ -150,16 +170,18 @@ class User(Queries):
         kinds: Sequence[str] | None = None,
         min_relevance: float | None = None,
         embedding: Mapping[str, Any] | None = None,
+        weights: Mapping[str, float] | None = None,
     ) -> Hits:
         """Return the memories, insights, goals and tasks that match a question or keywords, the best first.
 
         >>> hits = ann.search("allergy", where={"metadata.project": "kiln"})
 
-        `embedding` is a vector of your own to search by: `{"model": name, "vector": numbers}`.
+        `embedding` is a vector of your own to search by: `{"model": name, "vector": numbers}`. `weights` such as
+        `{"recency": 1}` let `importance`, `recency` and `use` count.
         """
         item_filter = to_filter(where) if where else None
         fields = without_none(
-            text=text, where=item_filter, kinds=kinds, minRelevance=min_relevance, embedding=embedding
+            text=text, where=item_filter, kinds=kinds, minRelevance=min_relevance, embedding=embedding, weights=weights
         )
         return Hits(self._read_filtered(operations.SEARCH, {"input": fields, "first": limit}))
 
@@ -192,6 +214,47 @@ class User(Queries):
         """Return all versions of an item, the oldest first, with who wrote each and why; none if there is no item."""
         node = (self._connection.execute(operations.HISTORY, {"id": id}))["result"]
         return [Item.parse(version) for version in (node or {}).get("history", ())]
+
+    # Answers
+
+    def ask(
+        self, question: str, *, conversation: str | None = None, max_tokens: int = 1_000, where: Where | None = None
+    ) -> Answer:
+        """Let the server's language model answer from the user's context, and record the answer. Raise
+        `InvalidInputError` if the server has no model."""
+        stream, item_filter = None if conversation is None else {"key": conversation}, where and to_filter(where)
+        fields = without_none(question=question, stream=stream, maxTokens=max_tokens, where=item_filter)
+        return Answer.parse((self._connection.execute(operations.ASK, {"input": fields}))["result"]["answer"])
+
+    def record_answer(
+        self, text: str, sources: Sequence[Item], *, question: str | None = None, **options: Unpack[AnswerOptions]
+    ) -> str:
+        """Record an answer from a prompt of your own, in which the first of `sources` is `[1]`. Return its ID. With a
+        `context`, use its method `answered`."""
+        items = [{"id": item.id, "version": item.version, "label": str(n)} for n, item in enumerate(sources, 1)]
+        fields = to_answer_input(text, question, items, options)
+        return str((self._connection.execute(operations.RECORD_ANSWER, {"input": fields}))["result"]["ids"][0])
+
+    def rate(self, id: str, feedback: Feedback | None, *, reason: str | None = None) -> None:
+        """Say whether an answer was "helpful" or "wrong"; None takes that back. It counts for what the answer cites."""
+        fields = without_none(id=id, feedback=feedback and feedback.upper(), reason=reason)
+        self._connection.execute(operations.RATE_ANSWER, {"input": fields})
+
+    def answers(
+        self, *, outdated: bool | None = None, relied_on: str | None = None, limit: int | None = None
+    ) -> list[Answer]:
+        """Return the recorded answers, the newest first: all, the `outdated` ones, or those that relied on the item
+        with an ID."""
+        answers: list[Answer] = []
+        variables = without_none(outdated=outdated, reliedOn=None if relied_on is None else [relied_on])
+        while limit is None or len(answers) < limit:
+            variables["last"] = ANSWER_PAGE_SIZE if limit is None else min(ANSWER_PAGE_SIZE, limit - len(answers))
+            page = (self._connection.execute(operations.ANSWERS, variables))["result"]
+            answers += map(Answer.parse, reversed(page["nodes"]))
+            if not page["pageInfo"]["hasPreviousPage"]:
+                break
+            variables["before"] = page["pageInfo"]["startCursor"]
+        return answers
 
     def _list(self, document: Document, where: Where | None, limit: int | None, newest_first: bool) -> list[Item]:
         items: list[Item] = []

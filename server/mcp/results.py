@@ -48,6 +48,10 @@ class RecentResult(BaseModel):
     items: list[Item] = Field(description="The newest first.")
 
 
+class AnswerResult(_JsonText):
+    recorded: Item = Field(description="The answer.")
+
+
 class ShowResult(Item, _JsonText):
     history: list[dict[str, Any]] = []
     sources: list[Item] = []

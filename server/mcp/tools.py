@@ -2,7 +2,7 @@
 what the API key in use may."""
 
 from collections.abc import Awaitable, Callable, Mapping
-from typing import Annotated, Any, ClassVar, TypeAlias
+from typing import Annotated, Any, ClassVar, Literal, TypeAlias
 
 from mcp.server.mcpserver import MCPServer
 from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError, ToolError
@@ -16,6 +16,7 @@ from server.auth.identity import Scope
 from server.graphql_calls import ERROR_FIELDS, build_mutation, parse_refusal
 from server.mcp.hints import describe_refusal, reword
 from server.mcp.results import (
+    AnswerResult,
     ProfileResult,
     QueryResult,
     RecentResult,
@@ -38,8 +39,8 @@ INSTRUCTIONS = """\
 MemQL is a long-term memory that you share with people. Search it before you answer questions about earlier
 conversations, people, decisions or plans. Record what is said in a conversation with `record_events`; memories and
 facts are derived from it. Use `remember` for a conclusion of your own. Every item has an ID: `show` returns the
-sentences that it came from, so quote them when it matters. People can see, correct and undo everything that you
-change."""
+sentences that it came from, so quote them when it matters. After you have answered from the memory, call
+`record_answer`. People can see, correct and undo everything that you change."""
 
 _ITEM = "id kind validFrom validTo properties"
 _LINES = "sections { lines { text fact { id kind } } }"
@@ -68,6 +69,7 @@ _ITEM_DETAILS = f"""
         {_ITEM} version owner labels retiredAt
         history {{ version validFrom validTo recordedAt properties provenance {{ actor reason }} }}
         sources {{ {_ITEM} }}
+        answers(first: 5) {{ totalCount nodes {{ id content question recipient outdated }} }}
         relations(first: 50) {{ edges {{ node {{ kind weight }} other {{ id kind properties }} }} }}
     }}
 """
@@ -76,6 +78,7 @@ _SHOW = f"""
     query ($id: ID!) {{
         node(id: $id) {{
             {_ITEM_DETAILS}
+            ... on AgentAnswer {{ givenItems(reliedOnOnly: true) {{ change item {{ {_ITEM} }} }} }}
             ... on Relation {{ id kind weight source {{ id kind properties }} target {{ id kind properties }} }}
         }}
     }}
@@ -102,6 +105,8 @@ SYNONYMS = {
     "record_events": {"messages": "events", **_STREAM_SYNONYMS},
     "remember": dict.fromkeys(("content", "memory", "fact"), "text"),
     "remember_task": dict.fromkeys(("text", "task"), "title"),
+    "record_answer": {"text": "answer", "content": "answer", "items": "sources", **_STREAM_SYNONYMS},
+    "rate_answer": dict.fromkeys(("id", "answer_id", "item"), "answer") | {"rating": "feedback"},
     "correct": {"set": "properties", "changes": "properties", **_ITEM_SYNONYMS},
     "forget": _ITEM_SYNONYMS,
 }
@@ -175,7 +180,8 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
         node = (await request(_SHOW, id=item))["node"] or (await request(_SHOW_ENTITY, name=item))["entity"]
         if node is None:
             raise _MissingItemError(f"there is no item {item}, or you may not see it; `search` finds the IDs of items")
-        shortened: Mapping[str, Any] = shorten(node)
+        has_answers = node.get("answers", {}).get("totalCount")
+        shortened: Mapping[str, Any] = shorten(node if has_answers else node | {"answers": None})
         return shortened
 
     @server.tool(annotations=reads)
@@ -238,8 +244,8 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
     async def show(
         item: Annotated[str, Field(description="ID of an item or relation, or the name of an entity.")],
     ) -> Annotated[CallToolResult, ShowResult]:
-        """Show an item with its earlier versions, its relations, and the events that it came from. An entity begins
-        with its profile, and its relations lead to all facts about it."""
+        """Show an item with its earlier versions, its relations, the events that it came from, and the answers that
+        relied on it. An entity begins with its profile, and its relations lead to all facts about it."""
         return to_result_with_json(await read_item(item))
 
     @server.tool(annotations=reads)
@@ -304,6 +310,36 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
             "dependsOn": [{"id": id_} for id_ in depends_on or []],
         }
         return to_result_with_json(await mutate("rememberTask", "... on RememberTaskPayload { task { id } }", input_))
+
+    async def write_directly(mutation: str, selection: str, input_: Mapping[str, Any]) -> CallToolResult:
+        """Run a mutation that can't be proposed."""
+        payload = await write(mutation, selection, input_)
+        if isinstance(payload, Refusal):
+            raise ToolError(describe_refusal(payload))
+        return to_result_with_json(shorten(payload))
+
+    @server.tool(annotations=adds)
+    async def record_answer(
+        answer: Annotated[str, Field(description="What you have answered, word for word.")],
+        sources: Annotated[list[str], Field(description="IDs of the items on which the answer relies.")],
+        question: Annotated[str | None, Field(description="What was asked.")] = None,
+        stream: Annotated[str | None, Field(description="Key of the conversation.")] = None,
+    ) -> Annotated[CallToolResult, AnswerResult]:
+        """Record an answer that you gave from the memory. If one of its sources turns out to be wrong, people can then
+        find the answer."""
+        items = [{"id": id_, "cited": True} for id_ in dict.fromkeys(sources)]
+        input_ = {"content": answer, "question": question, "givenItems": items, "stream": stream and {"key": stream}}
+        return await write_directly("recordAnswer", "... on RecordAnswerPayload { recorded: answer { id } }", input_)
+
+    @server.tool(annotations=adds)
+    async def rate_answer(
+        answer: Annotated[str, Field(description="ID of the answer, from `record_answer`.")],
+        feedback: Annotated[Literal["helpful", "wrong"], Field(description="What the user has said about it.")],
+        reason: Annotated[str | None, Field(description="Why; people see it.")] = None,
+    ) -> Annotated[CallToolResult, AnswerResult]:
+        """Pass on the user's feedback on an answer. If a source is wrong, also `correct` or `forget` that."""
+        input_ = {"id": answer, "feedback": feedback.upper(), "reason": reason}
+        return await write_directly("rateAnswer", "... on RateAnswerPayload { recorded: answer { id } }", input_)
 
     @server.tool(annotations=changes)
     async def correct(

@@ -65,6 +65,19 @@ def read_recorded():
     return read
 
 
+@pytest.fixture
+def read_answers():
+    """Return question and text of the recorded answers, the oldest first. Check that they relied on the allergy."""
+
+    def read(user):
+        answers = user.answers()[::-1]
+        assert all(any("allergic" in source.item.text for source in answer.sources) for answer in answers)
+        assert all(answer.conversation for answer in answers)
+        return [(answer.question, answer.text) for answer in answers]
+
+    return read
+
+
 def pytest_sessionfinish(session):
     """Fail if a test was skipped: it would pass for a tested framework."""
     if session.config.pluginmanager.get_plugin("terminalreporter").stats.get("skipped"):

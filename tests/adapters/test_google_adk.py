@@ -33,7 +33,7 @@ async def remember(callback_context):
     await callback_context.add_session_to_memory()
 
 
-def test_second_conversation_of_the_same_user_and_app_gets_the_first(memql_db, ann, read_recorded):
+def test_second_conversation_of_the_same_user_and_app_gets_the_first(memql_db, ann, read_recorded, read_answers):
     call = Part.from_function_call(name="load_memory", args={"query": "peanuts"})
     answers = [[Part(text="Hm", thought=True), "Noted."], "No.", call, "Never.", "Yes.", "Yes."]
     model = ScriptedModel(model="scripted", answers=answers, prompts=[])
@@ -51,6 +51,7 @@ def test_second_conversation_of_the_same_user_and_app_gets_the_first(memql_db, a
     say("kitchen", "ann", "c2", "Are you sure?")
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No.", "Are you sure?", "Never."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 3, said, strict=True))
+    assert read_answers(ann)[0] == ("Can I eat peanuts?", "No.")
     assert [fact.text for fact in ann.facts()] == ["Ann is allergic to peanuts"]
     assert "allergic" not in say("kitchen", "bob", "c1", "Can I eat peanuts?")
     assert "allergic" not in say("garden", "ann", "c1", "Can I eat peanuts?")

@@ -33,7 +33,9 @@ def read_pantry() -> str:
 
 
 @pytest.mark.parametrize("is_async", [False, True])
-def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read_quotation, read_recorded, is_async):
+def test_second_conversation_of_the_same_user_gets_the_first(
+    memql_db, ann, read_quotation, read_recorded, read_answers, is_async
+):
     call = AIMessage("", tool_calls=[{"name": "read_pantry", "args": {}, "id": "call-1"}])
     model = script(call, "Noted.", "No.", "Yes.")
     memory = MemQLMiddleware(lambda runtime: memql_db.user(runtime.context["user"], runtime.context["user"].title()))
@@ -55,6 +57,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read
     assert say("bob", "c3", "Can I eat peanuts?") == "Be brief."
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))
+    assert read_answers(ann) == [("Can I eat peanuts?", "No.")]
     assert [conversation.key for conversation in ann.conversations()] == ["c1", "c2"]
 
 

@@ -40,7 +40,9 @@ def read_pantry() -> str:
 
 
 @pytest.mark.parametrize("kind", SCRIPTS)
-def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read_quotation, read_recorded, kind):
+def test_second_conversation_of_the_same_user_gets_the_first(
+    memql_db, ann, read_quotation, read_recorded, read_answers, kind
+):
     prompts = []
     agent = kind(llm=script(SCRIPTS[kind], prompts), tools=[read_pantry], system_prompt="Be brief.")
 
@@ -57,6 +59,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read
     assert "allergic" not in asyncio.run(say(memql_db.user("bob"), "c1", "Can I eat peanuts?"))
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))
+    assert read_answers(ann) == [("Can I eat peanuts?", "No.")]
 
 
 def test_synchronous_chat_engine_remembers(ann, read_quotation):

@@ -54,7 +54,9 @@ def read_pantry() -> str:
 
 
 @pytest.mark.parametrize("is_streamed", [False, True])
-def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read_quotation, read_recorded, is_streamed):
+def test_second_conversation_of_the_same_user_gets_the_first(
+    memql_db, ann, read_quotation, read_recorded, read_answers, is_streamed
+):
     answers = [[assistant_message(text)] for text in ("Noted.", "No.", "Yes.", "Yes.")]
     model = ScriptedModel([[function_call("read_pantry", {}, call_id="call-1")], *answers])
     agent = Agent(name="cook", instructions="Be brief.", model=model, tools=[read_pantry])
@@ -79,6 +81,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read
     assert len(model.last_call.input) == 1
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))
+    assert read_answers(ann) == [("Can I eat peanuts?", "No.")]
 
     asyncio.run(MemQLSession(ann, "c1").clear_session())
     assert "allergic" not in asyncio.run(say(ann, "c3", "Are peanuts fine?"))

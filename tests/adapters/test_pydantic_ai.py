@@ -15,7 +15,9 @@ def read_pantry() -> ToolReturn:
     return ToolReturn("I live in the pantry.", content="I work at the pantry.")
 
 
-def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read_quotation, read_recorded):
+def test_second_conversation_of_the_same_user_gets_the_first(
+    memql_db, ann, read_quotation, read_recorded, read_answers
+):
     parts, prompts = iter([ToolCallPart("read_pantry", {}), *map(TextPart, ["Noted.", "No.", "Yes.", "Bye."])]), []
 
     def answer(messages, info):
@@ -34,6 +36,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(memql_db, ann, read
     agent.run_sync("Thanks.", deps="ann", message_history=second.all_messages())
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No.", "Thanks.", "Bye."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 3, said, strict=True))
+    assert read_answers(ann) == [("Can I eat peanuts?", "No."), ("Thanks.", "Bye.")]
     assert len(ann.conversations()) == 2
 
 

@@ -1,5 +1,6 @@
 /** The client of MemQL for any runtime with `fetch`. In Node.js, `open` is added. */
 
+export type { Answer, AnswerOptions, AnswerSource, Feedback } from "./answers.js";
 export { Conversation } from "./conversation.js";
 export type { AddOptions } from "./conversation.js";
 export * from "./core/errors.js";

@@ -7,6 +7,8 @@ const ITEM = `${VERSION} ... on Event { stream { externalKey } }`;
 const SOURCES = `sources { ${ITEM} }`;
 const HIT = `score relevance node { ${ITEM} } passage { text } ${SOURCES} facts { ${VERSION} }`;
 const PROFILE = `text sections { title lines { fact { ${VERSION} } } }`;
+const ANSWER = `id content question validFrom feedback stream { externalKey }
+  givenItems(reliedOnOnly: true) { label change item { ${VERSION} } }`;
 const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
 const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
 const WAIT = "$waitForMemories: Boolean! = false";
@@ -67,7 +69,14 @@ export const operations = {
     "Context",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
     `result: promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) {
-      text tokens embedder omittedCount notices hits { ${HIT} } profile { ${PROFILE} }
+      text tokens embedder omittedCount notices hits { ${HIT} } profile { ${PROFILE} } givenItems { id version label }
+    }`,
+  ),
+  answers: query(
+    "Answers",
+    "$outdated: Boolean, $reliedOn: [ID!], $last: Int!, $before: String",
+    `result: answers(outdated: $outdated, reliedOn: $reliedOn, last: $last, before: $before) {
+      nodes { ${ANSWER} } pageInfo { hasMore: hasPreviousPage cursor: startCursor }
     }`,
   ),
   profile: query("Profile", WAIT, `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`),
@@ -81,6 +90,15 @@ export const operations = {
   correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
   forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
   erase: mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }"),
+  recordAnswer: mutation("recordAnswer", "... on RecordAnswerPayload { ids }"),
+  rateAnswer: mutation("rateAnswer", "... on RateAnswerPayload { position }"),
+  ask: {
+    name: "Ask",
+    text: `mutation Ask($input: AskInput!) {
+      result: ask(input: $input) { ... on AskPayload { answer { ${ANSWER} } } }
+    }`,
+    isRepeatable: false,
+  },
   write: mutation("memqlWrite", TABLE),
   live: {
     name: "Live",

@@ -1,5 +1,6 @@
 /** What the client returns: items, hits, contexts and profiles. */
 
+import type { AnswerOptions } from "./answers.js";
 import type { DateTime, Json } from "./core/values.js";
 
 /** One version of a memory, fact, event or any other item. */
@@ -69,6 +70,11 @@ export interface Context {
   readonly omittedCount: number;
   /** Notes of the server, such as why there are no hits. */
   readonly notices: readonly string[];
+  /**
+   * Records what the model has answered from this context, and returns the ID of the answer. Citations such as `[2]`
+   * are read from the text. This adds no message.
+   */
+  answered(text: string, options?: AnswerOptions): Promise<string>;
 }
 
 /** What became of the messages that were passed to `add`. */
@@ -114,7 +120,8 @@ export interface ProfileJson {
   readonly sections: readonly { readonly lines: readonly { readonly fact: ItemJson }[] }[];
 }
 
-export interface ContextJson extends Omit<Context, "hits" | "profile"> {
+export interface ContextJson extends Omit<Context, "hits" | "profile" | "answered"> {
+  readonly givenItems: readonly object[];
   readonly hits: readonly HitJson[];
   readonly profile: ProfileJson | null;
 }
@@ -163,8 +170,12 @@ export function parseProfile(profile: ProfileJson | null): Profile {
   return printAsText({ text: profile?.text ?? "", facts });
 }
 
-export function parseContext({ text, tokens, omittedCount, notices, hits, profile }: ContextJson): Context {
+export function parseContext(
+  { text, tokens, omittedCount, notices, hits, profile }: ContextJson,
+  answered: Context["answered"],
+): Context {
   return printAsText({
+    answered,
     text,
     tokens,
     omittedCount,

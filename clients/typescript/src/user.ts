@@ -1,5 +1,7 @@
 /** The memory of one user. */
 
+import { parseAnswer, recordAnswer } from "./answers.js";
+import type { Answer, AnswerJson, AnswerOptions, Feedback } from "./answers.js";
 import type { Connection } from "./connection.js";
 import { Conversation, PAGE_SIZE } from "./conversation.js";
 import type { AddOptions } from "./conversation.js";
@@ -9,7 +11,18 @@ import type { Messages } from "./messages.js";
 import { operations } from "./operations.js";
 import { Queries, withNotices } from "./queries.js";
 import { parseContext, parseHit, parseItem, parseProfile } from "./results.js";
-import type { Added, Context, Erased, Hit, HitJson, Item, ItemJson, PageJson, Profile } from "./results.js";
+import type {
+  Added,
+  Context,
+  ContextJson,
+  Erased,
+  Hit,
+  HitJson,
+  Item,
+  ItemJson,
+  PageJson,
+  Profile,
+} from "./results.js";
 import { addArguments, toExpiry, toFilter, toPayload } from "./variables.js";
 import type { Where } from "./variables.js";
 
@@ -18,6 +31,9 @@ export interface Embedding {
   readonly model: string;
   readonly vector: readonly number[];
 }
+
+/** How much these count in a search, beside its words and meaning. Default: 0. */
+export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", number>>>;
 
 export interface RememberOptions extends AddOptions {
   /** With the key of an earlier memory, it becomes the next version of that. */
@@ -37,6 +53,7 @@ export interface ContextOptions {
   readonly where?: Where | undefined;
   /** Whether the text begins with the user's profile, which does not depend on `where`. Default: true. */
   readonly profile?: boolean | undefined;
+  readonly weights?: Weights | undefined;
 }
 
 export interface SearchOptions {
@@ -45,6 +62,7 @@ export interface SearchOptions {
   readonly limit?: number;
   readonly kinds?: readonly string[];
   readonly minRelevance?: number;
+  readonly weights?: Weights;
   readonly embedding?: Embedding;
 }
 
@@ -58,6 +76,17 @@ export interface ListOptions {
 
 /** The ID of an item, or the key of a memory. */
 export type Reference = string | { readonly key: string };
+
+export interface AnswerListOptions {
+  readonly outdated?: boolean;
+  /** The ID of an item. */
+  readonly reliedOn?: string;
+  /** Default: all. */
+  readonly limit?: number;
+}
+
+/** Each answer comes with its sources. */
+const ANSWER_PAGE_SIZE = 20;
 
 type ErasureJson = { ids: string[]; purged: boolean; remaining: { isEmpty: boolean } };
 
@@ -144,10 +173,13 @@ export class User extends Queries {
   /** Returns what a language model should know to answer: the user's profile, then the best hits. */
   async context(
     question: string,
-    { maxTokens = 1000, where, profile = true }: ContextOptions = {},
+    { maxTokens = 1000, where, profile = true, weights }: ContextOptions = {},
   ): Promise<Context> {
-    const input = { text: question, where: where && toFilter(where) };
-    return parseContext(await this.readFiltered(operations.context, { input, maxTokens, profile }));
+    const input = { text: question, where: where && toFilter(where), weights };
+    const result = await this.readFiltered<ContextJson>(operations.context, { input, maxTokens, profile });
+    return parseContext(result, (text, options = {}) =>
+      recordAnswer(this.connection, { text, question, givenItems: result.givenItems }, options),
+    );
   }
 
   /** Returns the memories, insights, goals and tasks that match, the best first. `notices` say why there may be none. */
@@ -191,6 +223,56 @@ export class User extends Queries {
   async history(id: string): Promise<Item[]> {
     const node = await this.connection.execute<{ history?: ItemJson[] } | null>(operations.history, { id });
     return node?.history?.map(parseItem) ?? [];
+  }
+
+  /** Lets the server's language model answer from the user's context, and records the answer. */
+  async ask(
+    question: string,
+    options: ContextOptions & { readonly conversation?: string } = {},
+  ): Promise<Answer> {
+    const { conversation, where, maxTokens = 1000, profile, weights } = options;
+    const stream = conversation === undefined ? undefined : { key: conversation };
+    const input = { question, stream, where: where && toFilter(where), maxTokens, profile, weights };
+    return parseAnswer(
+      (await this.connection.execute<{ answer: AnswerJson }>(operations.ask, { input })).answer,
+    );
+  }
+
+  /** Records an answer from a prompt of your own, in which the first of `sources` is `[1]`, and returns its ID. */
+  recordAnswer(
+    text: string,
+    sources: readonly Item[],
+    options: AnswerOptions & { readonly question?: string } = {},
+  ): Promise<string> {
+    const givenItems = sources.map(({ id, version }, index) => ({ id, version, label: String(index + 1) }));
+    return recordAnswer(this.connection, { text, question: options.question, givenItems }, options);
+  }
+
+  /** Says whether an answer was helpful or wrong; null takes that back. It counts for what the answer cites. */
+  async rate(
+    id: string,
+    feedback: Feedback | null,
+    { reason }: { readonly reason?: string } = {},
+  ): Promise<void> {
+    await this.connection.execute(operations.rateAnswer, {
+      input: { id, feedback: feedback?.toUpperCase(), reason },
+    });
+  }
+
+  /** Returns the recorded answers, the newest first. */
+  async answers({ outdated, reliedOn, limit = Infinity }: AnswerListOptions = {}): Promise<Answer[]> {
+    const answers: Answer[] = [];
+    for (let before: string | null = null; answers.length < limit;) {
+      const last = Math.min(ANSWER_PAGE_SIZE, limit - answers.length);
+      const page: Pick<PageJson, "pageInfo"> & { nodes: AnswerJson[] } = await this.connection.execute(
+        operations.answers,
+        { outdated, reliedOn, last, before },
+      );
+      answers.push(...page.nodes.map(parseAnswer).reverse());
+      if (!page.pageInfo.hasMore) break;
+      before = page.pageInfo.cursor;
+    }
+    return answers;
   }
 
   private async write(operation: Operation, input: object): Promise<Item> {

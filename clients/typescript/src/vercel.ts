@@ -3,7 +3,9 @@
 import type { LanguageModelMiddleware } from "ai";
 
 import type { AddOptions } from "./conversation.js";
+import { ConflictError, NotFoundError } from "./core/errors.js";
 import { readText, replaceSurrogates } from "./messages.js";
+import type { Context } from "./results.js";
 import type { ContextOptions, User } from "./user.js";
 
 export interface MemoryOptions extends AddOptions, ContextOptions {
@@ -17,17 +19,31 @@ const PREFACE =
 const QUESTION_CHARACTERS = 2000;
 
 /**
- * Returns middleware that adds the user's context to each prompt, and records the conversation.
+ * Returns middleware that adds the user's context to each prompt, and records the conversation and the answers.
  *
  * ```ts
  * const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(ann, { conversation: "c1" }) });
  * ```
  */
 export function memoryMiddleware(user: User, options: MemoryOptions = {}): LanguageModelMiddleware {
-  let last = { question: "", context: "" };
-  // The context is a system message, which `add` leaves out.
-  const record = (prompt: readonly object[], content: readonly object[]) =>
-    user.add([...prompt, { role: "assistant", content }], options);
+  let last: { question: string; context: Context } | undefined;
+  // One model may serve several calls at once, so each prompt has its own context.
+  const contexts = new WeakMap<object, Context>();
+
+  async function record(prompt: readonly object[], content: readonly object[]): Promise<void> {
+    // The context is a system message, which `add` leaves out.
+    await user.add([...prompt, { role: "assistant", content }], options);
+    const text = readText(content);
+    if (!text.trim() || content.some((part) => "type" in part && part.type === "tool-call")) return;
+    try {
+      const { conversation = "default", metadata } = options;
+      await contexts.get(prompt)?.answered(text, { conversation, metadata });
+    } catch (error) {
+      // The answer may quote what must not be stored any more.
+      if (!(error instanceof ConflictError || error instanceof NotFoundError)) throw error;
+      console.warn(`MemQL: an answer is not recorded: ${error.message}`);
+    }
+  }
 
   return {
     specificationVersion: "v3",
@@ -37,13 +53,15 @@ export function memoryMiddleware(user: User, options: MemoryOptions = {}): Langu
       const question = toQuestion(readText(prompt.findLast(({ role }) => role === "user")?.content).trim());
       if (!question) return params;
       // A later step of a tool loop would find the question itself.
-      const isLaterStep = prompt.at(-1)?.role === "tool" && question === last.question;
-      const context = isLaterStep ? last.context : (await user.context(question, options)).text;
+      const isLaterStep = prompt.at(-1)?.role === "tool" && question === last?.question;
+      const context = (isLaterStep && last?.context) || (await user.context(question, options));
       last = { question, context };
-      if (!context) return params;
+      if (!context.text) return params;
       const start = prompt.findIndex(({ role }) => role !== "system");
-      const memory = { role: "system", content: quote(context) } as const;
-      return { ...params, prompt: [...prompt.slice(0, start), memory, ...prompt.slice(start)] };
+      const memory = { role: "system", content: quote(context.text) } as const;
+      const promptWithMemory = [...prompt.slice(0, start), memory, ...prompt.slice(start)];
+      contexts.set(promptWithMemory, context);
+      return { ...params, prompt: promptWithMemory };
     },
 
     async wrapGenerate({ doGenerate, params }) {

@@ -42,6 +42,26 @@ test("a context has what was just added, for its user alone", async () => {
   assert.equal(warnings.length, 1);
 });
 
+test("an answer follows its context", async () => {
+  const user = db.user("answers");
+  const seat = await user.remember("Prefers the window");
+  const id = await (await user.context("window?")).answered("The window [1].", { conversation: "trip" });
+  await user.rate(id, "wrong");
+  await user.update(seat.id, "Prefers the aisle");
+  const own = await user.recordAnswer("The aisle [1].", [await user.get(seat.id)]);
+  const [answer] = await user.answers({ outdated: true });
+  assert.deepEqual(
+    [answer.id, answer.question, answer.feedback, answer.isOutdated],
+    [id, "window?", "wrong", true],
+  );
+  assert.deepEqual([answer.sources[0].item.text, answer.sources[0].change], [seat.text, "corrected"]);
+  assert.deepEqual(
+    (await user.answers({ reliedOn: seat.id })).map((each) => each.id),
+    [own, id],
+  );
+  await assert.rejects(user.ask("Which seat?"), InvalidInputError);
+});
+
 test("only what is new is added", async () => {
   const user = db.user("turns");
   for (const words of ["a b", "a b c d", "c d e", "a b c D", "a"]) await user.add(words.split(" "));
@@ -180,6 +200,9 @@ for (const [name, run] of Object.entries({ generateText, streamText })) {
     const [step, laterStep] = (await ask(ann, "c2", question)).instructions;
     assert.match(step[1], /Ann is allergic to peanuts/);
     assert.deepEqual(laterStep, step);
+    const answers = (await ann.answers()).filter(({ conversation }) => conversation === "c2");
+    assert.deepEqual(texts(answers), ["Try the lentils."]);
+    assert.match(texts(answers[0].sources.map(({ item }) => item)).join(), /allergic to peanuts/);
     assert.doesNotMatch(JSON.stringify(await ann.conversation("c2").messages()), /peanuts/);
     assert.doesNotMatch(texts(await ann.memories()).join(), /pantry/);
     assert.deepEqual((await ask(db.user(`other ${name}`), "c2", question)).instructions[0], ["You cook."]);

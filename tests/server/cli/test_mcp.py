@@ -87,6 +87,13 @@ async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None
         assert entity["profile"]["sections"][0]["lines"][0]["fact"]["id"] == line_id
         assert "Fact" in {edge["other"]["kind"] for edge in entity["relations"]["edges"]}
 
+        assert "answers" not in await first.call("show", item=line_id)
+        answer = (await first.call("record_answer", answer="Green tea.", sources=[line_id]))["recorded"]["id"]
+        await first.call("rate_answer", answer=answer, feedback="helpful")
+        assert [each["id"] for each in (await first.call("show", item=line_id))["answers"]["nodes"]] == [answer]
+        shown = await first.call("show", item=answer)
+        assert (shown["feedback"], shown["givenItems"][0]["item"]["id"]) == ("helpful", line_id)
+
         await first.call("remember_task", title="buy tea", due="2031-05-02T09:00:00Z")
         query = "MATCH (t:Task) WHERE t.title = $title RETURN t.status"
         assert (await first.call("query", memql=query, parameters={"title": "buy tea"}))["rows"] == [

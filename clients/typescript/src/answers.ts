@@ -1,0 +1,100 @@
+/** Recorded answers, and the request that records one. */
+
+import type { Connection } from "./connection.js";
+import type { DateTime, Json } from "./core/values.js";
+import { replaceSurrogates } from "./messages.js";
+import { operations } from "./operations.js";
+import { parseItem } from "./results.js";
+import type { Item, ItemJson } from "./results.js";
+
+export type Feedback = "helpful" | "wrong";
+
+/** What else is known about an answer. */
+export interface AnswerOptions {
+  readonly conversation?: string | undefined;
+  /** The agent that has answered. */
+  readonly author?: string | undefined;
+  /** Its language model. */
+  readonly model?: string | undefined;
+  readonly inputTokens?: number | undefined;
+  readonly outputTokens?: number | undefined;
+  readonly metadata?: Readonly<Record<string, Json>> | undefined;
+}
+
+/** An item on which an answer relied, in the version that it was given. */
+export interface AnswerSource {
+  /** `2` for `[2]`. */
+  readonly label: string | null;
+  readonly item: Item;
+  /** What has happened to it since. */
+  readonly change: "corrected" | "superseded" | "forgotten" | null;
+}
+
+/** What an agent has answered. */
+export interface Answer {
+  readonly id: string;
+  readonly text: string;
+  readonly question: string | null;
+  readonly answeredAt: DateTime;
+  readonly conversation: string | null;
+  readonly feedback: Feedback | null;
+  /** What it cites; all that it was given, if it cites nothing. */
+  readonly sources: readonly AnswerSource[];
+  readonly isOutdated: boolean;
+}
+
+export interface AnswerJson {
+  readonly id: string;
+  readonly content: string | null;
+  readonly question: string | null;
+  readonly validFrom: DateTime;
+  readonly feedback: string | null;
+  readonly stream: { readonly externalKey: string | null } | null;
+  readonly givenItems: readonly { label: string | null; item: ItemJson; change: string | null }[];
+}
+
+export function parseAnswer({
+  id,
+  content,
+  question,
+  validFrom,
+  feedback,
+  stream,
+  givenItems,
+}: AnswerJson): Answer {
+  const sources = givenItems.map(({ label, item, change }) => ({
+    label,
+    item: parseItem(item),
+    change: (change?.toLowerCase() ?? null) as AnswerSource["change"],
+  }));
+  return {
+    id,
+    text: content ?? "",
+    question,
+    answeredAt: validFrom,
+    conversation: stream?.externalKey ?? null,
+    feedback: (feedback?.toLowerCase() ?? null) as Feedback | null,
+    sources,
+    isOutdated: sources.some(({ change }) => change !== null),
+  };
+}
+
+/** Records an answer, and returns its ID. */
+export async function recordAnswer(
+  connection: Connection,
+  answer: { text: string; question: string | undefined; givenItems: readonly object[] },
+  { conversation, author, model, inputTokens, outputTokens, metadata }: AnswerOptions,
+): Promise<string> {
+  const input = {
+    content: replaceSurrogates(answer.text),
+    question: answer.question || undefined,
+    givenItems: answer.givenItems,
+    stream: conversation === undefined ? undefined : { key: conversation },
+    author,
+    model,
+    inputTokens,
+    outputTokens,
+    metadata,
+  };
+  return (await connection.execute<{ ids: [string] }>(operations.recordAnswer, { input })).ids[0];
+}

@@ -1,0 +1,87 @@
+"""Recorded answers, and the input that records one."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from typing import Any, Literal, TypeAlias, TypedDict
+
+from .messages import replace_surrogates
+from .results import Item
+from .variables import without_none
+
+Feedback: TypeAlias = Literal["helpful", "wrong"]
+
+
+class AnswerOptions(TypedDict, total=False):
+    """What else is known about an answer. `author` names the agent, `model` its language model."""
+
+    conversation: str | None
+    author: str | None
+    model: str | None
+    input_tokens: int | None
+    output_tokens: int | None
+    metadata: Mapping[str, Any] | None
+
+
+def to_answer_input(
+    text: str, question: str | None, given_items: Sequence[Mapping[str, Any]], options: AnswerOptions
+) -> dict[str, Any]:
+    if unknown := sorted(options.keys() - AnswerOptions.__optional_keys__):
+        raise TypeError(f"an answer has no option {unknown[0]!r}")
+    conversation = options.get("conversation")
+    return without_none(
+        content=replace_surrogates(text),
+        question=question or None,
+        givenItems=given_items,
+        stream=None if conversation is None else {"key": conversation},
+        author=options.get("author"),
+        model=options.get("model"),
+        inputTokens=options.get("input_tokens"),
+        outputTokens=options.get("output_tokens"),
+        metadata=options.get("metadata"),
+    )
+
+
+@dataclass(frozen=True, slots=True)
+class AnswerSource:
+    """An item on which an answer relied, in the version that it was given."""
+
+    label: str | None
+    """`2` for `[2]`."""
+    item: Item
+    change: str | None
+    """`corrected`, `superseded` or `forgotten`, if that has happened since."""
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """What an agent has answered. `str(answer)` is its text."""
+
+    id: str
+    text: str
+    question: str | None
+    answered_at: datetime = field(repr=False)
+    conversation: str | None = field(repr=False)
+    feedback: Feedback | None = field(repr=False)
+    sources: tuple[AnswerSource, ...] = field(repr=False)
+    """What it cites; all that it was given, if it cites nothing."""
+
+    @classmethod
+    def parse(cls, node: Mapping[str, Any]) -> Answer:
+        sources = tuple(
+            AnswerSource(each["label"], Item.parse(each["item"]), each["change"] and each["change"].lower())
+            for each in node["givenItems"]
+        )
+        return cls(
+            node["id"], node["content"] or "", node["question"], datetime.fromisoformat(node["validFrom"]),
+            (node["stream"] or {}).get("externalKey"), node["feedback"] and node["feedback"].lower(), sources,
+        )  # fmt: skip
+
+    @property
+    def is_outdated(self) -> bool:
+        return any(source.change for source in self.sources)
+
+    def __str__(self) -> str:
+        return self.text

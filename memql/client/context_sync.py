@@ -1,0 +1,59 @@
+# Generated from context.py by tests/client/test_sync_modules.py. Do not edit.
+"""Synchronous use of a context for a language model: its text, and the record of what the model has answered."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+from typing import Any, Unpack
+
+from . import operations
+from .answers import AnswerOptions, to_answer_input
+from .connection_sync import Connection
+from .results import Hit, Profile
+
+
+@dataclass(frozen=True, slots=True)
+class Context:
+    """What a language model should know for its next answer. `str(context)` is the text for its prompt; it is false
+    if nothing is known."""
+
+    text: str
+    tokens: int
+    """An estimate, which is usually more than a language model counts."""
+    hits: tuple[Hit, ...] = field(repr=False)
+    """The first has the number `[1]` in the text."""
+    profile: Profile = field(repr=False)
+    omitted_count: int = field(repr=False)
+    """Number of hits for which there was no space."""
+    notices: tuple[str, ...] = field(repr=False)
+    """Notes of the server, such as why there are no hits."""
+    question: str = field(repr=False)
+    _given_items: list[Mapping[str, Any]] = field(repr=False, compare=False)
+    _connection: Connection = field(repr=False, compare=False)
+
+    @classmethod
+    def parse(cls, context: Mapping[str, Any], question: str, connection: Connection) -> Context:
+        hits, profile = tuple(map(Hit.parse, context["hits"])), Profile.parse(context["profile"])
+        return cls(
+            context["text"], context["tokens"], hits, profile, context["omittedCount"], tuple(context["notices"]),
+            question, context["givenItems"], connection,
+        )  # fmt: skip
+
+    def answered(self, text: str, **options: Unpack[AnswerOptions]) -> str:
+        """Record what the model has answered from this context, and return the ID of the answer. Citations such as
+        `[2]` are read from the text.
+
+        >>> context.answered("Try the risotto [2].", conversation="c1")
+
+        This adds no message. Raise `ConflictError` if an item of the context was erased meanwhile.
+        """
+        fields = to_answer_input(text, self.question, self._given_items, options)
+        receipt = (self._connection.execute(operations.RECORD_ANSWER, {"input": fields}))["result"]
+        return str(receipt["ids"][0])
+
+    def __str__(self) -> str:
+        return self.text
+
+    def __bool__(self) -> bool:
+        return bool(self.text)

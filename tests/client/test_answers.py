@@ -1,0 +1,50 @@
+"""Answers with the Python client."""
+
+import pytest
+
+from memql.client import ConflictError, InvalidInputError
+
+
+def test_answer_follows_its_context(memql_db, ann):
+    ann.add("I am allergic to peanuts.")
+    seat = ann.remember("Prefers the seat by the window")
+    context = ann.context("Which seat by the window?")
+    number = [hit.id for hit in context.hits].index(seat.id) + 1
+    id_ = context.answered(f"The window [{number}] \ud83d", conversation="trip", model="m")
+    ann.rate(id_, "wrong", reason="aisle")
+    assert ann.answers(outdated=True) == []
+
+    ann.update(seat.id, "Prefers the aisle")
+    (answer,) = ann.answers(outdated=True)
+    assert (answer.id, answer.question, answer.conversation) == (id_, "Which seat by the window?", "trip")
+    assert (answer.feedback, answer.is_outdated) == ("wrong", True)
+    assert [(str(each.item), each.change) for each in answer.sources] == [(seat.text, "corrected")]
+    assert ann.answers(relied_on=seat.id) == [answer]
+    assert memql_db.user("bob").answers() == []
+    ann.rate(id_, None)
+    assert ann.answers()[0].feedback is None
+
+
+def test_answers_are_listed_newest_first(ann):
+    source = ann.remember("tea")
+    ids = [ann.record_answer(f"Tea [1], for the {count}th time", [source]) for count in range(23)]
+    assert [answer.id for answer in ann.answers()] == ids[::-1]
+    assert [answer.id for answer in ann.answers(limit=21)] == ids[:1:-1]
+
+
+def test_mistakes_are_named(ann):
+    source = ann.remember("The code is 1234")
+    context = ann.context("code")
+    with pytest.raises(TypeError, match="session"):
+        context.answered("1234", session="c1")
+    ann.erase(source.id)
+    with pytest.raises(ConflictError, match="erased"):
+        context.answered("1234")
+    with pytest.raises(InvalidInputError, match="no language model"):
+        ann.ask("What is the code?")
+
+
+def test_weights_change_the_order(ann):
+    ann.remember("green tea", importance=0.1)
+    important = ann.remember("black tea", importance=1)
+    assert ann.search("tea", weights={"importance": 3})[0].id == important.id
