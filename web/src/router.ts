@@ -1,4 +1,5 @@
 import { createRouter } from "@tanstack/react-router";
+import { answersRoute, consequencesRoute } from "./pages/answers/route";
 import { askRoute } from "./pages/ask/route";
 import { auditRoute } from "./pages/audit/route";
 import { changesRoute } from "./pages/changes/route";
@@ -17,6 +18,8 @@ import { rootRoute } from "./shell/rootRoute";
 const routeTree = rootRoute.addChildren([
   homeRoute,
   askRoute,
+  answersRoute,
+  consequencesRoute,
   queryRoute,
   itemsRoute,
   itemRoute,

@@ -6,6 +6,7 @@ import { Dialog } from "../ui/Overlay";
 import { ErrorPanel } from "../ui/States";
 import styles from "./curation.module.css";
 import { DialogForm } from "./DialogForm";
+import { OutdatedAnswers } from "./OutdatedAnswers";
 import { text } from "./text";
 import { useCurate } from "./useCurate";
 import { WritePreview } from "./WritePreview";
@@ -38,7 +39,7 @@ export function WriteDialog({
 }: WriteDialogProps) {
   const [reason, setReason] = useState("");
   const curate = useCurate();
-  const previewed = hasPreview ? writes?.() : undefined;
+  const previewed = writes?.() ?? [];
 
   function submit() {
     const changes = writes?.(reason.trim() || undefined);
@@ -50,7 +51,8 @@ export function WriteDialog({
     <Dialog title={title} isOpen onOpenChange={onClose}>
       <DialogForm onSubmit={submit}>
         {children}
-        {previewed?.length === 1 && previewed[0] && <WritePreview write={previewed[0]} />}
+        {hasPreview && previewed.length === 1 && previewed[0] && <WritePreview write={previewed[0]} />}
+        {previewed[0] && <OutdatedAnswers write={previewed[0]} />}
         <TextField label={text.reason} hint={text.reasonHint} value={reason} onChange={setReason} />
         {curate.error && <ErrorPanel error={curate.error} />}
         <div className={styles.buttons}>

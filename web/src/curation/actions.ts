@@ -28,6 +28,7 @@ export function availableActions(item: CuratedItemFragment, caller: Caller): Act
     case "Stream":
       return ["correct", "forget", ...undo, ...erase];
     case "Proposal":
+    case "AgentAnswer":
       return ["forget", ...undo, ...erase];
     case "ConsolidationRun":
       return ["undoRun", "forget", ...undo, ...erase];

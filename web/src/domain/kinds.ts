@@ -19,6 +19,7 @@ export const KINDS: Readonly<Record<string, KindStyle>> = {
   Goal: { plural: "Goals", letter: "G", color: "--kind-goal" },
   Task: { plural: "Tasks", letter: "T", color: "--kind-task" },
   Proposal: { plural: "Proposals", letter: "P", color: "--kind-proposal" },
+  AgentAnswer: { plural: "Answers", letter: "A", color: "--kind-other" },
   SavedQuery: { plural: "Saved queries", letter: "Q", color: "--kind-other" },
   RetentionRule: { plural: "Retention rules", letter: "L", color: "--kind-other" },
   ConsolidationRun: { plural: "Consolidation runs", letter: "R", color: "--kind-other" },
@@ -39,6 +40,7 @@ export function itemText(item: ItemSummaryFragment): string {
   if (item.erased) return "Erased";
   switch (item.__typename) {
     case "Event":
+    case "AgentAnswer":
       return item.content ?? item.id;
     case "Memory":
     case "Fact":

@@ -15,6 +15,7 @@ interface PageLink {
 export const PAGES = [
   { to: "/", title: "Home", key: "h", scope: "READ" },
   { to: "/ask", title: "Ask", key: "a", scope: "READ" },
+  { to: "/answers", title: "Answers", key: "w", scope: "READ" },
   { to: "/query", title: "Query", key: "q", scope: "READ" },
   { to: "/items", title: "Items", key: "i", scope: "READ" },
   { to: "/graph", title: "Graph", key: "g", scope: "READ" },

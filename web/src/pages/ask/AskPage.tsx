@@ -5,8 +5,10 @@ import { toConditions, type AskFilters } from "../../domain/askFilters";
 import { largestShare } from "../../domain/scores";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
+import { Select } from "../../ui/Field";
 import { Page } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
+import { AnswerButton } from "./AnswerButton";
 import styles from "./ask.module.css";
 import { Filters } from "./Filters";
 import { HitRow } from "./HitRow";
@@ -19,17 +21,22 @@ import { WhyNot } from "./WhyNot";
 /** Hits that are shown first, and each time that more are requested. */
 const PAGE_SIZE = 20;
 
+/** Weight of what the reader prefers: as much as a time that the question names. */
+const PREFERRED_WEIGHT = 2;
+
 const route = getRouteApi("/ask");
 
 /** A question and its hits, each with its source and the reasons for its rank. */
 export function AskPage() {
   const search = route.useSearch();
+  const navigate = route.useNavigate();
   const readTime = useReadTime();
   const { kind, ...conditions } = toConditions(search);
   const input: SearchInput = {
     text: search.q ?? "",
     ...readTime,
     ...(kind && { kinds: [search.kind ?? ""] }),
+    ...(search.prefer && { weights: { [search.prefer]: PREFERRED_WEIGHT } }),
     where: { and: Object.values(conditions) },
   };
   return (
@@ -39,7 +46,17 @@ export function AskPage() {
         search.q && (
           <>
             <Filters filters={search} />
+            <Select
+              label={text.prefer}
+              isLabelHidden
+              options={text.preferences}
+              value={search.prefer ?? "none"}
+              onChange={(value) =>
+                void navigate({ search: (old) => ({ ...old, prefer: value === "none" ? undefined : value }) })
+              }
+            />
             <PromptText input={input} />
+            <AnswerButton input={input} />
           </>
         )
       }

@@ -8,6 +8,8 @@ const commands: Readonly<Record<string, string>> = {
   rememberTask: "Added a task",
   rememberEntity: "Named an entity",
   rememberItem: "Added an item",
+  recordAnswer: "Answered",
+  rateAnswer: "Rated an answer",
   correctItem: "Corrected",
   supersedeItem: "Replaced",
   forgetItem: "Forgot",
@@ -27,6 +29,7 @@ const commands: Readonly<Record<string, string>> = {
   declarePredicate: "Declared a predicate",
   declareLabel: "Declared a label",
   setCatalog: "Changed the catalog",
+  recordUse: "Learned from answers",
   foldState: "Updated counts",
 };
 

@@ -15,7 +15,7 @@ const SHOWN = new Set(
     ["text", "content", "title", "name", "author", "external_key", "metadata"],
     ["subject", "object", "predicate", "qualifier", "negated", "happened_from", "happened_to"],
     ["status", "due_at", "remind_at", "progress", "priority", "assignee", "description", "result"],
-    ["monthly_counts", "input", "command"],
+    ["monthly_counts", "input", "command", "question", "unknown_citations"],
   ].flat(),
 );
 
@@ -23,7 +23,7 @@ const SHOWN = new Set(
 export function Details({ item }: { item: ShownItemFragment }) {
   const { provenance, retirement } = item;
   const author = "author" in item ? item.author : null;
-  const stream = item.__typename === "Event" ? item.eventStream : item.__typename === "Memory" && item.stream;
+  const stream = item.__typename === "Event" ? item.eventStream : "stream" in item && item.stream;
   return (
     <aside className={styles.aside} aria-label={text.details}>
       {retirement && (
@@ -64,6 +64,10 @@ export function Details({ item }: { item: ShownItemFragment }) {
           <Detail name={text.usage}>
             {text.searches(item.usage.searchCount)} <Time value={item.usage.lastFoundAt} />
           </Detail>
+        )}
+        {item.usage.citeCount > 0 && <Detail name={text.citedBy}>{text.citations(item.usage)}</Detail>}
+        {item.usage.activation > 0 && (
+          <Detail name={text.activation}>{item.usage.activation.toFixed(2)}</Detail>
         )}
         <Detail name={text.externalKey}>{item.externalKey}</Detail>
         <Detail name={text.id}>

@@ -4,6 +4,7 @@ import { itemTitle } from "../../domain/kinds";
 import { useScope } from "../../shell/session";
 import { ButtonLink } from "../../ui/Button";
 import { Page } from "../../ui/Page";
+import { AnswerDetails } from "./AnswerDetails";
 import { Conversation } from "./Conversation";
 import { DerivedItems } from "./DerivedItems";
 import { Details } from "./Details";
@@ -12,6 +13,7 @@ import { EntityMentions } from "./EntityMentions";
 import { EntityProfile } from "./EntityProfile";
 import { EventConversation } from "./EventConversation";
 import { InsightDetails } from "./InsightDetails";
+import { ItemAnswers } from "./ItemAnswers";
 import { ItemText } from "./ItemText";
 import styles from "./item.module.css";
 import { ProposalDetails } from "./ProposalDetails";
@@ -28,10 +30,11 @@ const NAMED_KINDS = new Set(["Entity", "Stream", "Goal", "Task", "CustomItem"]);
 export function ItemView({ item }: { item: ShownItemFragment }) {
   const title = itemTitle(item);
   const hasTitle = NAMED_KINDS.has(item.__typename) || (item.__typename === "Insight" && Boolean(item.title));
+  const isAnswer = item.__typename === "AgentAnswer";
   const canAudit = useScope("AUDIT");
   return (
     <Page
-      title={hasTitle ? title : item.kind}
+      title={hasTitle ? title : isAnswer ? text.answer : item.kind}
       tabTitle={title.slice(0, 80)}
       actions={
         <>
@@ -49,8 +52,9 @@ export function ItemView({ item }: { item: ShownItemFragment }) {
     >
       <div className={styles.columns}>
         <div className={styles.main}>
-          {!NAMED_KINDS.has(item.__typename) && <ItemText item={item} />}
+          {!NAMED_KINDS.has(item.__typename) && !isAnswer && <ItemText item={item} />}
           <Body item={item} />
+          {!isAnswer && <ItemAnswers id={item.id} />}
           <Relations item={item} />
           <Versions item={item} />
         </div>
@@ -84,6 +88,8 @@ function Body({ item }: { item: ShownItemFragment }) {
     case "Goal":
     case "Task":
       return <Work item={item} />;
+    case "AgentAnswer":
+      return <AnswerDetails answer={item} />;
     case "ConsolidationRun":
       return null;
     default:

@@ -25,7 +25,11 @@ const SHOWN: Readonly<Record<string, string[]>> = {
 };
 
 function isShownElsewhere({ kind, direction }: Group, item: ShownItemFragment): boolean {
-  return kind === "DERIVED_FROM" || Boolean(SHOWN[item.kind]?.includes(`${kind} ${direction}`));
+  return (
+    kind === "DERIVED_FROM" ||
+    kind === "ANSWERED_FROM" ||
+    Boolean(SHOWN[item.kind]?.includes(`${kind} ${direction}`))
+  );
 }
 
 /** The relations of an item in groups, which are read when they are opened. */

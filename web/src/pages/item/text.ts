@@ -52,6 +52,40 @@ export const text = {
   inStream: "in",
   derived: "What was derived from it",
   whole: "Show all of it",
+  // Answers
+  answer: "Answer",
+  agent: "Agent",
+  outdated: "This answer is outdated: something on which it relied has changed since.",
+  unknownCitations: (labels: readonly string[]) => `It cites [${labels.join(", ")}], which it was not given.`,
+  feedback: "Feedback",
+  helpful: "Helpful",
+  wrong: "Wrong",
+  rated: "Feedback recorded.",
+  cites: "What it cites",
+  wasGiven: "What it was given",
+  givenNothing: "It was given nothing that you can see.",
+  uncited: (count: number) => `Also given, but not cited (${count.toLocaleString()})`,
+  goToSource: (label: string) => `Source ${label}`,
+  tells: (label: string) => (label ? `[${label}] tells:` : "Tells:"),
+  saidBy: (speaker: string) => (speaker ? `Said by ${speaker},` : "Said"),
+  sourceChanges: { CORRECTED: "Corrected", SUPERSEDED: "No longer true", FORGOTTEN: "Forgotten" },
+  reliedOnBy: (count: number) =>
+    `${count === 1 ? "One answer" : `${count.toLocaleString()} answers`} relied on it`,
+  consequences: "Consequences",
+  citedBy: "Cited by",
+  citations: ({
+    citeCount,
+    helpfulCount,
+    wrongCount,
+  }: Record<"citeCount" | "helpfulCount" | "wrongCount", number>) =>
+    [
+      citeCount === 1 ? "one answer" : `${citeCount.toLocaleString()} answers`,
+      helpfulCount && `${helpfulCount.toLocaleString()} rated helpful`,
+      wrongCount && `${wrongCount.toLocaleString()} rated wrong`,
+    ]
+      .filter(Boolean)
+      .join(", "),
+  activation: "Activation",
   // Versions
   versions: "Versions",
   versionNumber: (version: number) => `Version ${String(version)}`,
