@@ -1,24 +1,25 @@
-"""The examples of the Python client's manual run in order, and print what the page shows."""
+"""The examples of the manuals with the Python client run in order, and print what the pages show."""
 
 from functools import partial
+
+import pytest
 
 import memql
 from tests.harness.repository import ROOT
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.system.documentation.test_readme import find_missing_line
 
-PAGE = ROOT / "docs" / "PYTHON.md"
 
-
-def test_examples_print_the_documented_output(tmp_path, monkeypatch, capsys):
+@pytest.mark.parametrize(("page", "example_count"), [("PYTHON.md", 7), ("ANSWERS.md", 2)])
+def test_examples_print_the_documented_output(page, example_count, tmp_path, monkeypatch, capsys):
     monkeypatch.setitem(vars(memql), "open", partial(memql.open, settings=SETTINGS, program=forked_program()))
     monkeypatch.chdir(tmp_path)
     names, count = {}, 0
-    for part in PAGE.read_text().split("```python\n")[1:]:
+    for part in (ROOT / "docs" / page).read_text().split("```python\n")[1:]:
         code, _, rest = part.partition("```\n\n")
         exec(code, names)  # noqa: S102 - the code of the manual
         expected = rest.partition("\n\n")[0]
         assert expected.startswith("    "), f"the page shows no output of:\n{code}"
         assert not find_missing_line(expected, capsys.readouterr().out)
         count += 1
-    assert count == 7
+    assert count == example_count
