@@ -59,7 +59,8 @@ def test_second_conversation_of_the_same_user_gets_the_first(
     assert "allergic" not in asyncio.run(say(memql_db.user("bob"), "c1", "Can I eat peanuts?"))
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))
-    assert read_answers(ann) == [("Can I eat peanuts?", "No.")]
+    # A message is recorded before its context is made, so the first turn has a profile too.
+    assert read_answers(ann) == [("I am allergic to peanuts.", "Noted."), ("Can I eat peanuts?", "No.")]
 
 
 def test_synchronous_chat_engine_remembers(ann, read_quotation):

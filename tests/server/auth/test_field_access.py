@@ -255,7 +255,7 @@ QUERIES: Mapping[str, Sequence[str]] = {
         "outdatedAnswers { totalCount nodes { id } } } }"
         for write in (
             'forgetItem: {id: "%tea"}',
-            'forgetItem: {id: "%office"}',
+            'forgetItem: {id: "%office", keepDerived: true}',
             'forgetItem: {id: "%private-recipe"}',
             'supersedeItem: {id: "%ada", by: {id: "%oslo"}}',
         )

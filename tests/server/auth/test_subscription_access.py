@@ -39,7 +39,7 @@ SELECTIONS: Mapping[str, str] = {
     "goalChanged": f"... on GoalChanged {{ goal {{ {ITEM} {KIND_FIELDS['Goal']} }} {BEFORE} }}",
     "taskChanged": f"... on TaskChanged {{ task {{ {ITEM} {KIND_FIELDS['Task']} }} {BEFORE} }}",
     "relationChanged": f"... on RelationChanged {{ relation {{ {RELATION} }} before {{ version weight }} }}",
-    "answerOutdated": f"... on AnswerOutdated {{ changedIds actor reason answer {{ {ANY_ITEM} }} }}",
+    "answerOutdated": f"... on AnswerOutdated {{ changedIds reason answer {{ {ITEM} {KIND_FIELDS['AgentAnswer']} }} }}",
     "auditRecorded": "... on RecordAudited { position recordedAt actor command ids reason }",
     "reminders": f"... on RemindersDue {{ position reminders {{ time isDue item {{ {ANY_ITEM} }} }} }}",
     "memqlLive": """
@@ -91,7 +91,8 @@ CHANGES: Sequence[Step] = (
     ("alice", "cake", "remember", {"text": "Ada likes cake", "links": [{"kind": "ABOUT", "target": {"id": "%ada"}}]}),
     ("bob", "private-recipe", "correctItem", {"id": "%private-recipe", "set": {"importance": 0.2}, "reason": "tired"}),
     ("bob", "office", "correctItem", {"id": "%office", "set": {"importance": 0.3}, "reason": "it closes"}),
-    ("bob", "office", "correctItem", {"id": "%office", "set": {"text": "the office serves tea at ten"}}),
+    ("bob", "office", "correctItem",
+     {"id": "%office", "set": {"text": "the office serves tea at ten"}, "keepDerived": True}),
     ("bob", "private-link", "link", link("%office", "ABOUT", "%private-zanzibar")),
     ("bob", "finding", "rememberInsight",
      {"text": "offices run on tea", "domain": "ORGANIZATION", "reason": "as one sees",
