@@ -482,10 +482,7 @@ def test_index_is_searched_if_many_vectors_in_memory_qualify(large_index: tuple[
     for step, search_count in ((5, 0), (2, 1)):
         mask = np.arange(len(vectors) + 1) % step == 1
         dense_ids, scores = store.search("m", query, mask=mask, limit=10)
-        nearest = nearest_ids(stored, query, 10, mask)
-        assert (dense_ids[0], len(searches)) == (nearest[0], search_count)
-        # The partitions of the index are trained from a random start, and it may miss a neighbour in another one.
-        assert len(set(dense_ids.tolist()) & set(nearest)) >= (8 if search_count else 10)
+        assert (dense_ids.tolist(), len(searches)) == (nearest_ids(stored, query, 10, mask), search_count)
         assert scores.tolist() == store.scores("m", query, dense_ids).tolist()
 
 
