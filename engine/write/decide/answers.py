@@ -159,7 +159,7 @@ def _check_version(view: DecisionView, event: ItemRecorded, first_version: ItemR
         raise RefusedError(invalid("EMPTY", "an answer has a `content`", "content", "give what was answered"))
     if properties.get("feedback") not in (None, *FEEDBACK):
         hint = f"one of {', '.join(FEEDBACK)}"
-        raise RefusedError(invalid("INVALID_VALUE", "this is no feedback on an answer", "feedback", hint))
+        raise RefusedError(invalid("INVALID_VALUE", "this is not a valid value for `feedback`", "feedback", hint))
     if event.version > 1:
         old = (first_version or view.item_by_root(event.root)).properties
         if _fixed_properties(old) != _fixed_properties(properties):

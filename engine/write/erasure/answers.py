@@ -20,9 +20,9 @@ def find_quoting_answers(data: StoredItems, erased: Numbers, entities: Iterable[
     event with its question or its text, or an entity that has lost a value which it repeats."""
     if ANSWER_KIND not in data.columns.codes:
         return {}
-    origins = dict(_find_users(data, erased)) | dict(_find_in_streams(data, erased))
+    origins = dict(_find_given_answers(data, erased)) | dict(_find_in_streams(data, erased))
     for entity in entities:
-        answers = data.items(answer for answer, _ in _find_users(data, np.array([entity.item.root])))
+        answers = data.items(answer for answer, _ in _find_given_answers(data, np.array([entity.item.root])))
         values = [value.casefold() for value in entity.lost_values]
         for root, answer in answers.items():
             if any(value in text.casefold() for text in _read_texts(answer) for value in values):
@@ -30,7 +30,8 @@ def find_quoting_answers(data: StoredItems, erased: Numbers, entities: Iterable[
     return origins
 
 
-def _find_users(data: StoredItems, roots: Numbers) -> Iterable[tuple[int, int]]:
+def _find_given_answers(data: StoredItems, roots: Numbers) -> Iterable[tuple[int, int]]:
+    """Return the answers that were given these items, each with the item."""
     rows = data.relation_rows(roots)
     rows = rows[data.relation_column("kind")[rows] == data.columns.codes.get(ANSWERED_FROM, -1)]
     answers, items = data.relation_column("source")[rows], data.relation_column("target")[rows]
