@@ -27,7 +27,6 @@ from engine.model.record_format import Receipt
 from engine.projections.columns import adjacency
 from engine.projections.graph import cypher
 from engine.query.graph.statements import pattern_statement
-from engine.query.operators import relation_scan
 from engine.query.queries import QueryResult, execute
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
@@ -342,7 +341,6 @@ def test_relations_are_aggregated_the_same_in_the_order_of_their_rows(seed: int)
     with pytest.MonkeyPatch.context() as patch, tempfile.TemporaryDirectory() as folder:
         patch.setattr(relation_scans, "_MIN_SHARE", 0)
         patch.setattr(adjacency, "BLOCK_ROWS", 4)
-        patch.setattr(relation_scan, "BLOCK_ROWS", 4)
         with tenants.open_tenant(Path(folder) / "t") as tenant:
             tenants.fill(tenant, rng)
 
