@@ -32,6 +32,7 @@ from engine.tenant.tenant import Tenant
 from memql.types.values import instant, iso
 from tests.harness.oracle.oracle import History
 from tests.harness.oracle.valid_time import existence_start
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.commands import ADMIN, EPOCH, PEOPLE, STEPS, CommandGenerator, Step
 
 laws = settings(
@@ -79,6 +80,7 @@ def open_world(steps: Sequence[Step], *, with_erasures: bool = False) -> Iterato
                 if isinstance(receipt, Receipt):
                     generator.add_ids(command, receipt.ids)
                     times.append(tenant.clock.now())
+            assert tenant.wait_for_stores(MAX_SECONDS)  # Otherwise a search reads the position of its slowest store.
             yield TenantWithTimes(tenant, times)
         finally:
             tenant.close()
