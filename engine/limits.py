@@ -171,6 +171,13 @@ class Limits(BaseModel):
     retention_items: int = Field(1_000, ge=1)
     """Items that a retention rule forgets in one record: other writers wait for it. Further ones follow in others."""
 
+    # Sharing
+    grants_per_owner: int = Field(1_000, ge=1)
+    """Grants in force of one owner: they are evaluated again after each change of the owner's items."""
+    user_sharing: Literal["none", "principals", "organization"] = "principals"
+    """With whom the role `user` can share: nobody, single users and agents, or also the whole organization. What is
+    shared reaches the prompts of its recipients."""
+
     # Tenants: number
     open_tenants: int = Field(64, ge=1)
     """Tenants open at the same time. The least recently used one is closed to open another."""

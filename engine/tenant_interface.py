@@ -11,6 +11,7 @@ from engine.limits import Limits
 from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt, Record
 from engine.projections.columns.adjacency import Adjacency
+from engine.projections.columns.grants import Grants
 from engine.projections.columns.statistics import StatisticsCollector
 from engine.projections.columns.visibility import Columns
 from engine.read.read_options import LATEST, ReadOptions
@@ -36,6 +37,7 @@ class TenantInterface(Protocol):
     journal: Journal
     columns: Columns
     adjacency: Adjacency
+    grants: Grants
     statistics: StatisticsCollector
     slow_queries: SlowQueryLog
 

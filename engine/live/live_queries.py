@@ -23,6 +23,7 @@ from engine.live.record_changes import change_of
 from engine.live.row_diff import KeyedRows, diff_rows, key_rows
 from engine.live.validity_boundaries import next_validity_change
 from engine.model.commands import Principal
+from engine.projections.columns.shared_access import SharedAccess
 from engine.projections.columns.visibility import visible_owners
 from engine.query.parameters import bind_parameters
 from engine.query.queries import QueryRequest, QueryResult, compile_cached, open_result
@@ -59,8 +60,8 @@ QueryKey: TypeAlias = tuple[str, str, frozenset[str] | None]
 
 @dataclass(frozen=True, slots=True)
 class _Result:
-    """The result of a query at a cursor, and what can change it: records that concern one of `kinds` (None: any), and
-    time, at `next_change_at`."""
+    """The result of a query at a cursor, and what can change it: records that concern one of `kinds` (None: any), time,
+    at `next_change_at`, and another access than `shared`."""
 
     cursor: Cursor
     rows: QueryResult
@@ -69,6 +70,7 @@ class _Result:
     footprint: Footprint
     kinds: frozenset[str] | None
     next_change_at: int
+    shared: SharedAccess
 
 
 @dataclass(slots=True, eq=False)
@@ -212,7 +214,7 @@ class LiveQueries(Worker):
             self._read_feed(queries)
             now, ticks = self._clock.now(), self._clock.monotonic()
             for query in queries:
-                if query.result is not None and query.result.next_change_at <= now:
+                if query.result is not None and (query.result.next_change_at <= now or self._has_new_access(query)):
                     query.is_stale = True
                 if query.new_subscribers or (query.is_stale and query.rest_end <= ticks):
                     self._serve_or_fail(query)
@@ -263,6 +265,18 @@ class LiveQueries(Worker):
                         query.is_stale = is_affected(result.footprint, change)
         self._compared_position = records[-1].position
 
+    def _has_new_access(self, query: _LiveQuery) -> bool:
+        """Return whether grants have changed what the principal may read since the query has run."""
+        grants = self._tenant.grants
+        if query.result is None or query.is_stale or not grants.concerns(query.principal):
+            return False
+        try:
+            with self._journal.read_connection() as db:
+                access = grants.find_access(query.principal, self._clock.now(), ItemIndex(db, self._names))
+        except JOURNAL_READ_ERRORS:
+            return True  # The next read reports the damage.
+        return access is not query.result.shared
+
     def _current_result(self, query: _LiveQuery) -> _Result:
         """Return the query's result. It is still valid at every position that was compared since and did not affect
         it."""
@@ -288,6 +302,7 @@ class LiveQueries(Worker):
         """Run the query if it is stale, send the difference to its subscribers, and all rows to the new ones."""
         with self._condition:
             new_subscribers = list(query.new_subscribers)
+        query.is_stale |= bool(new_subscribers) and self._has_new_access(query)
         if query.is_stale or query.result is None:
             refusal = self._refresh(query)
             if refusal is not None:
@@ -345,15 +360,17 @@ class LiveQueries(Worker):
         compiled = compile_cached(query.text, view.catalog)
         assert isinstance(compiled, CompiledQuery)
         reads = _bind_footprint(view, compiled, query)
-        has_order = is_ordered(compiled.query)
+        has_order, shared = is_ordered(compiled.query), view.scope.shared
         return _Result(
             Cursor(view.position, rows.at), rows,
             key_rows(rows.rows, key_columns(compiled.query), has_order), has_order,
-            reads, reads.kinds, next_validity_change(view, reads, rows.at),
+            reads, reads.kinds, min(next_validity_change(view, reads, rows.at), shared.expires_at), shared,
         )  # fmt: skip
 
     def _changes_since(self, query: _LiveQuery, result: _Result, after: Cursor) -> Snapshot | Delta:
         """Return the difference since the cursor, or all rows if the result at the cursor is no longer available."""
+        if result.shared.since_position > after.position or result.shared.since_time > after.at:
+            return _snapshot_of(result, "what is shared with you may have changed since the cursor")
         if after == result.cursor:
             return Delta(result.cursor)
         if reason := self._snapshot_reason(result, after):
@@ -389,7 +406,8 @@ def _bind_footprint(view: ReadView, compiled: CompiledQuery, query: _LiveQuery) 
     parameters = bind_parameters(compiled.parameters, query.params)
     assert not isinstance(parameters, Refusal), "the query ran with these parameters"
     constant = Evaluator(EmptyGraph(instant(0)), parameters).evaluate_constant
-    reads = resolve_footprint(query.compiled_footprint[1], constant, visible_owners(query.principal))
+    owners = visible_owners(query.principal)
+    reads = resolve_footprint(query.compiled_footprint[1], constant, owners and owners | view.scope.shared.owners)
     root_by_id = {id_: item.root for id_ in reads.id_values if (item := view.index.item(id_)) is not None}
     return replace(reads, roots=root_by_id)
 

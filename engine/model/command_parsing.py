@@ -19,6 +19,7 @@ from engine.model.commands import (
     AddItem,
     AddTask,
     Command,
+    CreateGrant,
     DeriveInsight,
     EraseItem,
     FoldState,
@@ -36,6 +37,7 @@ from engine.model.commands import (
     RetireRelation,
     ReviseItem,
     ReviseRelation,
+    RevokeGrant,
     SetGoal,
     SupersedeItem,
     Undo,
@@ -50,7 +52,7 @@ COMMANDS: Mapping[str, type[Command]] = {
         OpenStream, RecordEvents, Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity, Propose, AddItem,
         ReviseItem, SupersedeItem, RetireItem, AcceptProposal, RejectProposal, EraseItem, Relate, ReviseRelation,
         RetireRelation, DeclareKind, DeclareRelationKind, DeclareProperty, DeclareLabel, DeclarePredicate, SetCatalog,
-        FoldState, Undo, RecordAnswer, RateAnswer,
+        FoldState, Undo, RecordAnswer, RateAnswer, CreateGrant, RevokeGrant,
     )
 }  # fmt: skip
 

@@ -405,6 +405,34 @@ class RateAnswer(Command):
         return ItemReference(id=self.id)
 
 
+# Sharing
+
+
+class CreateGrant(Command):
+    """Let `recipient`, or the whole organization, read private memories and facts of the owner. Whoever sends a `query`
+    runs it, and adds the ids of its results."""
+
+    recipient: str | None = None
+    organization: bool = False
+    stream: Reference | None = Field(None, strict=False)
+    labels: tuple[str, ...] = ()
+    kinds: tuple[str, ...] = ()
+    item_ids: tuple[str, ...] = ()
+    query: str | None = None
+    parameters: Values | None = None
+    query_results: tuple[str, ...] | None = Field(None, exclude=True)
+    include_sources: bool = False
+    valid_to: Time | None = None
+    name: str | None = None
+    owner: str | None = None
+    reason: str | None = None
+
+
+class RevokeGrant(Command):
+    id: str
+    reason: str | None = None
+
+
 # Statements
 
 
@@ -494,13 +522,15 @@ CONSOLIDATION_ID = "memql:consolidation"
 class Principal:
     """The identity that runs a command or a read. It sees the organization's items, its own and those of `owners`, an
     administrator all. It may erase its own and those of `owners`; with `has_erase_scope`, all that it sees. An end
-    user (`is_end_user`) changes nothing of the organization."""
+    user (`is_end_user`) changes nothing of the organization. It also reads what others have shared with it, unless
+    `receives_grants` is false: for reads whose results are changed or exported."""
 
     id: str
     owners: frozenset[str] = frozenset()
     admin: bool = False
     has_erase_scope: bool = False
     is_end_user: bool = False
+    receives_grants: bool = True
 
     def owns(self, owner: str) -> bool:
         return owner == self.id or owner in self.owners

@@ -226,8 +226,9 @@ def _resolve_read_times(
 def _write_result(
     tenant: TenantInterface, compiled: CompiledQuery, request: QueryRequest
 ) -> Iterator[tuple[ReadView, QueryResult]]:
-    """Run a writing statement: read and draft its changes, write them as one command, then read the result."""
-    principal, key = request.principal, request.key
+    """Run a writing statement: read and draft its changes, write them as one command, then read the result. It doesn't
+    match what others have shared, so their grants don't change what it does, and nothing is derived from them."""
+    principal, key = replace(request.principal, receives_grants=False), request.key
     parameters = unwrap(bind_parameters(compiled.parameters, request.params))
     identity = build_request(compiled, parameters)
     statement = WriteStatement(compiled, parameters, principal, tenant.clock, tenant.preview, identity, {})

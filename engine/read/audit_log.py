@@ -5,7 +5,7 @@ The columns tell which records match; only the records of the requested page are
 """
 
 from collections.abc import Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
 import numpy as np
@@ -137,6 +137,11 @@ def create_entry(view: ReadView, record: Record) -> AuditEntry:
     statements = (event.statement for event in record.events if isinstance(event, StatementExecuted))
     statement = next(statements, "") if principal.admin or record.actor == principal.id else ""
     changes = tuple(change for event in record.events for change in _event_changes(event) if is_visible(view, event))
+    # A grant shows no version from before it.
+    changes = tuple(
+        each if each.is_of_relation or view.scope.accessible_mask[each.previous] else replace(each, previous=0)
+        for each in changes
+    )
     undone_positions = tuple(event.position for event in record.events if isinstance(event, RecordUndone))
     return AuditEntry(
         record.position, record.recorded_at, record.actor, record.command, statement, changes, undone_positions

@@ -68,10 +68,12 @@ def find_source_spans(view: ReadView, relations: Sequence[RelationState]) -> lis
 
 
 def find_version_read(view: ReadView, item: ItemState, relation: RelationState) -> ItemState:
-    """Return the version of a source that was read; the last one if none is recorded."""
+    """Return the version of a source that was read; the last one if none is recorded, or if the principal may not
+    see that one."""
     if not 0 < relation.read_version < item.version:
         return item
-    return view.items([view.index.versions(item.root)[relation.read_version - 1]])[0]
+    dense = view.index.versions(item.root)[relation.read_version - 1]
+    return view.items([dense])[0] if view.scope.accessible_mask[dense] else item
 
 
 def _find_span(text: str, derived_text: str, relation: RelationState) -> tuple[int, int]:

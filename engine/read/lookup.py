@@ -112,7 +112,11 @@ class _LastKnownItems:
 def find_item(view: ReadView, reference: ItemReference, context: ReferenceContext) -> ItemState | None:
     """Return the item that a reference names, in its last version known at the position, even if that was retired; None
     if there is none that the principal may see. Raise `RefusedError` if the reference does not determine one item."""
-    return resolve_reference(_LastKnownItems(view), reference, view.scope.principal, context)
+    items = _LastKnownItems(view)
+    if reference.key is not None:
+        return resolve_reference(items, reference, view.scope.principal, context)
+    item = items.item(reference.id or "")  # An id also names what others have shared.
+    return item if item and item.kind in (context.kinds or (item.kind,)) else None
 
 
 def find_visible_item(

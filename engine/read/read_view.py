@@ -17,6 +17,7 @@ from engine.journal.journal import JournalError
 from engine.limits import Limits
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.adjacency import Adjacency, Direction, RelationSteps
+from engine.projections.columns.grants import Grants
 from engine.projections.columns.property_cache import PropertyColumns
 from engine.projections.columns.visibility import Mask, Numbers, Scope, visible_owners
 from engine.projections.stores import Stores
@@ -49,6 +50,7 @@ class ReadView:
     scope: Scope
     index: ItemIndex
     adjacency: Adjacency
+    grants: Grants
     properties: PropertyColumns
     stores: Stores
     property_text_index: PropertyTextIndex
@@ -139,7 +141,11 @@ class ReadView:
 
     def word_query(self, text: str) -> WordQuery:
         """Return the query of the text index for the words of a text, with the statistics of the principal's items."""
-        return self.stores.texts.query(text, visible_owners(self.scope.principal))
+        return self.stores.texts.query(text, visible_owners(self.scope.principal), self.scope.shared)
+
+    def is_granted(self, item: ItemState) -> bool:
+        """Return whether the principal sees a visible item only because its owner has shared it."""
+        return not self.scope.principal.can_see(item.owner, item.domain)
 
     # Relations
 

@@ -39,7 +39,8 @@ _INVISIBLE = re.compile("[\x80-\x84\x86-\x9f\u200b\u202a-\u202e\u2060\u2066-\u20
 class PromptEntry:
     """What a prompt says about a hit. `time` is in microseconds since 1970, and `utc_offset` the seconds by which
     the speaker's time was ahead of UTC. `notes` say what else is known about the text, such as that a fact in it was
-    corrected. `sequence` orders entries of the same time, as all messages of a request without times are."""
+    corrected. `sequence` orders entries of the same time, as all messages of a request without times are.
+    `shared_by` is the owner of a text that the reader has by a grant: its "I" is somebody else."""
 
     time: int
     text: str
@@ -48,6 +49,7 @@ class PromptEntry:
     notes: tuple[str, ...] = ()
     utc_offset: int = 0
     sequence: int = 0
+    shared_by: str = ""
 
 
 def estimate_prompt_tokens(text: str) -> int:
@@ -150,6 +152,8 @@ def _format_entry(number: int, entry: PromptEntry) -> str:
 def _heading(entry: PromptEntry) -> str:
     day = to_local(entry.time, entry.utc_offset).date()
     heading = f"{day} {day:%A}"
+    if entry.shared_by:
+        heading = f"Shared by {_join_lines(entry.shared_by)}, from their own memory: {heading}"
     return f"{heading}, {_join_lines(entry.stream)}" if entry.stream else heading
 
 

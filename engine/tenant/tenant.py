@@ -80,7 +80,7 @@ class Tenant:
         self.relation_cache: VersionCache[RelationState] = VersionCache(self.columns, self.limits.relation_memory)
         self.statistics = StatisticsCollector(self.columns, self.adjacency)
         self.committer = Committer(log, index, self.columns, self.adjacency, environment, self._on_commit)
-        self.item_cache = self.committer.item_cache
+        self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
         self._column_writer = ColumnWriter(journal, self.columns, column_file, lambda: self.catalog, self.limits)
         self.stores = Stores.open(directory, journal.uid.hex(), environment, self._ids)
         self.property_text_index = PropertyTextIndex(self.limits)
@@ -288,9 +288,11 @@ class Tenant:
             store_positions = self.readiness.wait(options, as_of, principal)
             position = min([self.columns.position, *store_positions]) if as_of is None else as_of
             now = self.clock.now() if options.now is None else options.now
-            scope = self.columns.scope(position, principal, now if options.valid_at == "now" else options.valid_at)
+            valid_at = now if options.valid_at == "now" else options.valid_at
             with self.journal.read_connection() as db, self._guard_reads():
-                yield self._create_view(scope, ItemIndex(db, self._names))
+                index = ItemIndex(db, self._names)
+                shared = self.grants.find_access(principal, self.clock.now(), index)  # Never by the time of the read.
+                yield self._create_view(self.columns.scope(position, principal, valid_at, shared), index)
         except JOURNAL_READ_ERRORS as error:
             raise RefusedError(self._report_damage(error)) from error
 
@@ -325,7 +327,7 @@ class Tenant:
     def _create_view(self, scope: Scope, index: ItemIndex) -> ReadView:
         cancellation, deadline = current_cancellation(), self.clock.monotonic() + self.limits.read_ms / 1000
         return ReadView(
-            scope, index, self.adjacency, self.properties, self.stores, self.property_text_index,
+            scope, index, self.adjacency, self.grants, self.properties, self.stores, self.property_text_index,
             self.catalog, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self.embedder,

@@ -12,12 +12,13 @@ from engine.journal.journal import Journal, JournalError
 from engine.journal.record_log import RecordLog
 from engine.journal.replication import apply_record
 from engine.limits import Limits
-from engine.model.commands import CommandRequest
+from engine.model.commands import CommandRequest, Principal
 from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
 from engine.model.item_names import NameQuery
 from engine.model.record_format import Receipt, Record, StoredRecord, create_receipt, decode_record, encode_record
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.projections.columns.adjacency import Adjacency
+from engine.projections.columns.grants import Grants
 from engine.projections.columns.visibility import Columns, isin_codes
 from engine.read.version_cache import VersionCache
 from engine.write.decide.decision import Decision
@@ -47,6 +48,7 @@ class CommitGroup:
     index: ItemIndex
     columns: Columns
     adjacency: Adjacency
+    grants: Grants
     clock: Clock
     limits: Limits
     catalog: Catalog
@@ -147,6 +149,15 @@ class CommitGroup:
         rows = set(self.adjacency.rows_at(np.array([root])).tolist())
         rows |= {event.row for event in self._find_relation_changes().recorded_at(root)}
         return [relation for relation in self.index.relations(sorted(rows)).values() if not relation.retired]
+
+    def is_granted(self, version: ItemState, principal: Principal) -> bool:
+        return version.dense in self.grants.find_access(principal, self.recorded_at, self.index).granted
+
+    def is_withheld(self, answer: ItemState, principal: Principal) -> bool:
+        return answer.root in self.grants.find_access(principal, self.recorded_at, self.index).withheld
+
+    def count_grants(self, owner: str) -> int:
+        return self.grants.count_in_force(owner, self.recorded_at)
 
     def _find_relation_changes(self) -> RelationChanges:
         """Return the relations that the records of this group changed. They are only collected for the few commands

@@ -26,6 +26,7 @@ from engine.model.events import apply_declaration
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState
 from engine.projections.columns.adjacency import Adjacency
+from engine.projections.columns.grants import Grants
 from engine.projections.columns.visibility import Columns
 from engine.read.version_cache import VersionCache
 from engine.write.commit_group import CommitGroup
@@ -76,6 +77,7 @@ class Committer:
         self._index = index
         self._columns = columns
         self._adjacency = adjacency
+        self.grants = Grants(index, columns, adjacency, self.catalog)
         index.find_first_uses = partial(_find_first_uses, columns, adjacency)
         self._clock = environment.clock
         self._limits = environment.limits
@@ -224,8 +226,8 @@ class Committer:
                     return NOT_OWNER
         recorded_at = max(self._clock.now(), self._journal.last_recorded_at + 1)
         return CommitGroup(
-            self._log, self._journal, self._index, self._columns, self._adjacency, self._clock, self._limits,
-            self.catalog, recorded_at, self._columns.count, self._adjacency.count, self.item_cache,
+            self._log, self._journal, self._index, self._columns, self._adjacency, self.grants, self._clock,
+            self._limits, self.catalog, recorded_at, self._columns.count, self._adjacency.count, self.item_cache,
         )  # fmt: skip
 
     def preview(self, request: CommandRequest) -> Decision | Refusal:
@@ -292,6 +294,7 @@ class Committer:
             for record in records:
                 # Reads show the position of the columns, so that these come last.
                 self._adjacency.apply(record)
+                self.grants.apply(record, catalog)
                 self._columns.apply(record)
         except Exception as error:
             raise JournalError(f"committed records could not be shown ({type(error).__name__})") from error

@@ -40,8 +40,11 @@ another type, as it could then."""
 
 ANSWER_KIND = "AgentAnswer"
 ANSWERED_FROM, CITED_WITH = "ANSWERED_FROM", "CITED_WITH"
+GRANT_KIND = "AccessGrant"
+SHAREABLE_KINDS = ("Fact", "Memory")
+"""The kinds that a grant can select."""
 
-ADDED_KINDS = frozenset({ANSWER_KIND, ANSWERED_FROM, CITED_WITH})
+ADDED_KINDS = frozenset({ANSWER_KIND, ANSWERED_FROM, CITED_WITH, GRANT_KIND})
 """The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
 it could then, and does without the built-in ones."""
 
@@ -300,6 +303,24 @@ KINDS = (
         "what an agent has answered, with relations to the items that it was given",
     ),
     Kind(
+        GRANT_KIND,
+        "grant",
+        None,
+        "",
+        _create_properties(
+            name="string",
+            recipient="string",
+            organization="boolean",
+            stream_id="string",
+            shared_labels="string[]",
+            shared_kinds="string[]",
+            item_ids="string[]",
+            includes_sources="boolean",
+            **_SOURCE_PROPERTIES,
+        ),
+        "lets a principal or the organization read some private memories and facts of its owner",
+    ),
+    Kind(
         RUN_KIND,
         "run",
         None,
@@ -464,6 +485,10 @@ class Catalog:
     def is_declared(self, name: str) -> bool:
         """Return whether the tenant has declared the kind or relation kind with that name."""
         return any(name in kinds and kinds[name].is_declared for kinds in (self.kinds, self.relations))
+
+    def is_built_in(self, kind: str, id_: str) -> bool:
+        """Return whether an item is of one of `ADDED_KINDS`, and not of the tenant's own kind with that name."""
+        return kind in _ADDED_PREFIXES and not is_lookalike(kind, id_) and not self.is_declared(kind)
 
     def with_kind(self, kind: Kind) -> "Catalog":
         kinds = MappingProxyType({**self.kinds, kind.name: kind})

@@ -42,7 +42,8 @@ def read_rules(view: ReadView) -> list[RetentionRule]:
 
 
 def _parse_rule(item: ItemState) -> RetentionRule:
-    principal = Principal(RETENTION_ID, frozenset({item.owner}), admin=bool(item.properties.get("all_owners")))
+    is_for_all = bool(item.properties.get("all_owners"))
+    principal = Principal(RETENTION_ID, frozenset({item.owner}), admin=is_for_all, receives_grants=False)
     name = item.properties.get("name") or item.id
     return RetentionRule(item.id, str(name), str(item.properties.get("query", "")), principal)
 

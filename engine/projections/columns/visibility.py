@@ -1,7 +1,7 @@
 """Columns of all item versions that decide their visibility, in memory as numpy arrays: one row per dense id.
 
 A `Scope` combines tenant, principal, valid time and position into masks over dense ids. A mask takes one pass over
-all rows, or over the principal's own and the shared ones if these are few.
+all rows, or over those that the principal may access if these are few.
 """
 
 import sqlite3
@@ -23,6 +23,7 @@ from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER
 from engine.projections.columns.grouped_rows import GroupedRows
+from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, isin_sorted
 
 Numbers: TypeAlias = NDArray[np.int64]
 Mask: TypeAlias = NDArray[np.bool_]
@@ -287,10 +288,12 @@ class Columns:
         order = np.lexsort((dense_ids, root_indexes))
         return root_indexes[order], dense_ids[order]
 
-    def scope(self, position: int, principal: Principal, valid_at: int | None) -> "Scope":
+    def scope(
+        self, position: int, principal: Principal, valid_at: int | None, shared: SharedAccess = NO_SHARED_ACCESS
+    ) -> "Scope":
         """Return what `principal` sees at `position`. With `valid_at` None, items are visible whatever their valid
         time."""
-        return Scope(self, self.count, position, principal, valid_at)
+        return Scope(self, self.count, position, principal, valid_at, shared=shared)
 
 
 @dataclass(frozen=True)
@@ -300,7 +303,8 @@ class Scope:
 
     `valid_at` is the time at which an item must be valid, in microseconds. With `valid_until` it must be valid at any
     time from `valid_at` until before `valid_until`. With `history`, all versions recorded by `position` are visible,
-    also those that were superseded by a newer version.
+    also those that were superseded by a newer version. `shared` has what grants add to the principal's own items and
+    those of the organization.
     """
 
     columns: Columns
@@ -310,6 +314,7 @@ class Scope:
     valid_at: int | None
     valid_until: int | None = None
     history: bool = False
+    shared: SharedAccess = NO_SHARED_ACCESS
 
     def _column(self, name: str) -> NDArray[Any]:
         return self.columns.column(name)[: self.count]
@@ -319,12 +324,17 @@ class Scope:
         """Rows outside of which the principal may access nothing: their dense ids if they are few, else all."""
         if not self.principal.admin:
             index, audiences = self.columns.by_audience, [_SHARED, *self._owner_codes]
-            max_rows = self.count // _MIN_ROWS_PER_OWN_ROW
+            max_rows = self.count // _MIN_ROWS_PER_OWN_ROW - len(self._granted)
             if index.estimate_count(audiences, self.count) <= max_rows:
                 rows = index.find(audiences, self.count)
                 if len(rows) <= max_rows:
-                    return rows
+                    return np.sort(np.concatenate([rows, self._granted]), kind="stable") if len(self._granted) else rows
         return slice(0, self.count)
+
+    @cached_property
+    def _granted(self) -> Numbers:
+        granted = self.shared.granted
+        return granted[: np.searchsorted(granted, self.count)]
 
     def for_owner(self, owner: str) -> "Scope":
         """Return a scope that has at least what this one has of an owner's items and the shared ones, and never more
@@ -346,7 +356,11 @@ class Scope:
     def accessible_mask(self) -> Mask:
         """Versions that the principal may access and that were recorded by `position`, including retired and superseded
         ones."""
-        return self.select(None, self._is_accessible)
+        mask = self.select(None, self._is_accessible)
+        if self.shared is not NO_SHARED_ACCESS:
+            mask[self._granted] = self._column("born")[self._granted] <= self.position
+            mask[self.shared.withheld[self.shared.withheld < self.count]] = False
+        return mask
 
     def _is_accessible(self, rows: Rows) -> Mask:
         mask: Mask = (self._column("born")[rows] <= self.position) & (self._column("root")[rows] > 0)
@@ -377,7 +391,7 @@ class Scope:
             return self.accessible_mask
         if not isinstance(self.rows, slice):  # Cheap enough not to replace the mask that others share.
             return self.select(self.accessible_mask, lambda rows: self._column("died")[rows] > self.position)
-        key = self.position, self.count, visible_owners(self.principal)
+        key = self.position, self.count, visible_owners(self.principal), self.shared
         last_key, mask = self.columns.last_current_mask
         if key != last_key:
             is_applied = self.position <= self.columns.position  # Otherwise its record is being applied.
@@ -465,8 +479,12 @@ class Scope:
         versions = self.columns.newest_versions(roots, self.position)
         if self.principal.admin:
             return versions
-        is_shared = self._column("domain")[versions] == _ORGANIZATION
-        return np.where(is_shared | isin_codes(self._column("owner")[versions], self._owner_codes), versions, 0)
+        is_accessible = self._column("domain")[versions] == _ORGANIZATION
+        is_accessible |= isin_codes(self._column("owner")[versions], self._owner_codes)
+        if self.shared is not NO_SHARED_ACCESS:
+            is_accessible |= isin_sorted(versions, self.shared.granted)
+            is_accessible &= ~isin_sorted(versions, self.shared.withheld)
+        return np.where(is_accessible, versions, 0)
 
     @cached_property
     def _owner_codes(self) -> list[int]:

@@ -28,6 +28,7 @@ from engine.journal.store_seal import StoreSeal
 from engine.limits import Limits
 from engine.model.events import Event, ItemErased, ItemRecorded, KindDeclared, VersionsErased, apply_declaration
 from engine.model.record_format import Record
+from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
 from engine.projections.contract import ProjectionError
 from engine.projections.texts.documents import (
     SCHEMA,
@@ -45,6 +46,7 @@ from engine.projections.texts.documents import (
     read_pages,
     select_values,
 )
+from engine.projections.texts.granted_texts import find_granted_texts
 from engine.projections.texts.snapshot import AudienceSizes, CorpusSize, TextSnapshot, count_documents
 from engine.projections.texts.text_traits import TextTraits
 from engine.projections.texts.word_query import WordQuery
@@ -374,10 +376,11 @@ class TextIndex:
 
     # Reads
 
-    def query(self, text: str, owners: Set[str] | None) -> WordQuery:
-        """Return the query for the words of a text, for a caller who sees the shared items and those of `owners`; all
-        items if it is None."""
-        return WordQuery(self._snapshot, text, owners)
+    def query(self, text: str, owners: Set[str] | None, shared: SharedAccess = NO_SHARED_ACCESS) -> WordQuery:
+        """Return the query for the words of a text, for a caller who sees the organization's items, those of `owners`
+        and those of `shared`; all items if `owners` is None."""
+        snapshot = self._snapshot
+        return WordQuery(snapshot, text, owners, find_granted_texts(snapshot, self._traits, shared))
 
     def question_shares(self, dense_ids: DenseIds) -> Scores:
         """Return how much of each version is questions, from 0 to 1; of a long text, how much of the passage that asks

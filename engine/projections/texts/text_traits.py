@@ -1,5 +1,5 @@
-"""How much of each text is questions, how many names it has, and how many passages, in memory: every search needs
-this of many versions, and it never changes."""
+"""How much of each text is questions, how many names it has, and how many passages and words, in memory: every
+search needs this of many versions, and it never changes."""
 
 from typing import TypeVar
 
@@ -22,6 +22,7 @@ class TextTraits:
         self._question_percents = np.zeros(1, np.int8)
         self._name_counts = np.zeros(1, np.int8)
         self._passage_counts = np.zeros(1, np.int32)
+        self._word_counts = np.zeros(1, np.int32)
 
     def add(self, documents: DocumentNumbers) -> None:
         """Add the traits of these documents, with all passages of a long text: it has those of the passage that asks
@@ -36,12 +37,14 @@ class TextTraits:
             self._question_percents = _extend(self._question_percents, count * 5 // 4)
             self._name_counts = _extend(self._name_counts, count * 5 // 4)
             self._passage_counts = _extend(self._passage_counts, count * 5 // 4)
+            self._word_counts = _extend(self._word_counts, count * 5 // 4)
+        self._word_counts[versions] = np.bincount(indexes, documents.length)
         self._question_percents[versions] = least_percents
         self._name_counts[versions] = most_names
         self._passage_counts[versions] = np.bincount(indexes)
 
     def remove(self, dense_ids: DenseIds) -> None:
-        for values in (self._question_percents, self._name_counts, self._passage_counts):
+        for values in (self._question_percents, self._name_counts, self._passage_counts, self._word_counts):
             values[dense_ids] = 0
 
     def question_shares(self, dense_ids: DenseIds) -> Scores:
@@ -58,6 +61,9 @@ class TextTraits:
 
     def passage_counts(self, dense_ids: DenseIds) -> NDArray[np.int32]:
         return self._passage_counts.take(dense_ids, mode="clip")
+
+    def word_counts(self, dense_ids: DenseIds) -> NDArray[np.int32]:
+        return self._word_counts.take(dense_ids, mode="clip")
 
 
 def _extend(values: NDArray[Trait], length: int) -> NDArray[Trait]:

@@ -7,6 +7,7 @@ documents, or on how the index is divided into segments.
 """
 
 import math
+from collections import Counter
 from collections.abc import Mapping, Sequence, Set
 from functools import cached_property
 from typing import Literal, NamedTuple
@@ -31,6 +32,7 @@ from engine.projections.texts.documents import (
     read_field,
     select_values,
 )
+from engine.projections.texts.granted_texts import GrantedTexts
 from engine.projections.texts.snapshot import CorpusSize, TextSnapshot, add_sizes
 from engine.projections.texts.terms import tokenize_query
 
@@ -56,9 +58,11 @@ class _Term(NamedTuple):
 
 class WordQuery:
     """The words of one text in one commit of the index. Any of them may match; stop words are ignored, unless there are
-    no others. `owners` are those whose private items the caller sees; None for all."""
+    no others. `owners` are those whose private items the caller sees; None for all. It also sees the `granted` ones."""
 
-    def __init__(self, snapshot: TextSnapshot, text: str, owners: Set[str] | None) -> None:
+    def __init__(
+        self, snapshot: TextSnapshot, text: str, owners: Set[str] | None, granted: GrantedTexts | None = None
+    ) -> None:
         self._snapshot, self._searcher = snapshot, snapshot.searcher
         self._sees_all = owners is None
         self._audiences: list[int] | None = None
@@ -70,7 +74,14 @@ class WordQuery:
             snapshot.total_size if self._audiences is None else add_sizes(map(snapshot.sizes.__getitem__, audiences))
         )
         self._occurrences = tokenize_query(text)
-        self._words = sorted((self._count_documents(word), word) for word in self._occurrences)
+        frequencies = Counter({word: self._count_documents(word) for word in self._occurrences})
+        self._granted, self._filtered_count = granted, self._size.documents
+        """The second is the number of documents that pass `_visibility_filter`."""
+        if granted:
+            frequencies.update(granted.count_documents(self._searcher, self._occurrences))
+            self._size = add_sizes([self._size, granted.size])
+            self._filtered_count += granted.filtered_count
+        self._words = sorted((frequency, word) for word, frequency in frequencies.items())
         """Each word after the number of the caller's documents that have it."""
         matching_words = [pair for pair in self._words if pair[0]][:MAX_QUERY_WORDS]
         self._weights = {word: self._weigh_word(word, frequency) for frequency, word in matching_words}
@@ -83,8 +94,15 @@ class WordQuery:
     def _audience_filter(self) -> Query | None:
         return None if self._audiences is None else select_values("audience", self._audiences)
 
+    @cached_property
+    def _visibility_filter(self) -> Query | None:
+        """The caller's documents. With granted ones, others of their owners may pass too, which masks leave out."""
+        if not self._granted or not self._audience_filter:
+            return self._audience_filter
+        return Query.boolean_query([(Occur.Should, self._audience_filter), (Occur.Should, self._granted.filter)])
+
     def _count_documents(self, word: str) -> int:
-        """Return how many of the caller's documents have the word."""
+        """Return how many documents of the caller's audiences have the word."""
         frequency = self._searcher.doc_freq("words", word) if self._size.documents else 0
         if not frequency or (self._audiences is None and not self._snapshot.has_deleted):
             return frequency
@@ -155,13 +173,14 @@ class WordQuery:
         that the caller sees. Return fewer if fewer match. The mask must have no version that the caller can't see."""
         if not self._terms or limit < 1:
             return _NO_HITS
+        assert mask is not None or not self._granted, "only a mask leaves out what was not granted"
         restriction = self._choose_restriction(mask)
         if restriction == "dense" and mask is not None:
             return _select_best(self._search_versions(np.flatnonzero(mask)), None, limit)
         if self._is_small:
             return _select_best(self._all_hits, mask, limit)
-        query = _intersect(self._audience_filter if restriction else None, self._query)
-        searched_count = self._size.documents if restriction else self._searcher.num_docs
+        query = _intersect(self._visibility_filter if restriction else None, self._query)
+        searched_count = self._filtered_count if restriction else self._searcher.num_docs
         qualifying_count = self._size.documents if mask is None else int(np.count_nonzero(mask))
         # A little more than their share: repeating the search costs more than reading some documents in vain.
         fetch_limit = limit * searched_count * 5 // (4 * qualifying_count) + 16
@@ -221,7 +240,7 @@ class WordQuery:
 
     @cached_property
     def _all_hits(self) -> Hits:
-        query = _intersect(self._audience_filter, self._query)
+        query = _intersect(self._visibility_filter, self._query)
         return self._read_hits(find_documents(self._searcher, query, self._size.documents))
 
     def _search_versions(self, dense_ids: NDArray[np.integer]) -> Hits:

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from engine.model.commands import GivenItem, Principal, RateAnswer, RecordAnswer, ReviseItem
 from engine.model.events import Event, ItemRecorded, RelationRecorded, RelationRetired
+from engine.model.grant import ORGANIZATION
 from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
@@ -52,7 +53,7 @@ def record_answer(view: DecisionView, command: RecordAnswer, principal: Principa
         properties["unknown_citations"] = [*unknown_citations]
     owner = find_owner(command.owner, principal, "owner")
     properties["recipient"] = recipient = stream.owner if stream and stream.domain != "organization" else owner
-    if command.owner is None and all(_is_for(source.item, recipient) for source in sources):
+    if command.owner is None and all(_may_read(view, source.item, Principal(recipient)) for source in sources):
         owner = recipient
 
     creation = [stream.creation] if stream and stream.creation else []
@@ -79,7 +80,7 @@ def _find_sources(
     for index, entry in enumerate(entries):
         place = f"given_items[{index}]"
         item = view.item(entry.id)
-        if item is None or not principal.can_see(item.owner, item.domain):
+        if item is None or not _may_read(view, item, principal):
             raise RefusedError(not_found("item", entry.id, f"{place}.id"))
         is_cited = entry.label in citations if entry.cited is None else entry.cited
         version = item.version if entry.version is None else entry.version
@@ -88,10 +89,14 @@ def _find_sources(
     roots = {source.item.root for source in sources}
     for source in [each for each in sources if each.properties["cited"]]:
         for fact in _find_told_facts(view, source.item):
-            if fact.root not in roots and principal.can_see(fact.owner, fact.domain):
+            if fact.root not in roots and _may_read(view, fact, principal):
                 roots.add(fact.root)
                 sources.append(_Source(fact, {**source.properties, "given_version": fact.version, "implied": True}))
     return sources
+
+
+def _may_read(view: DecisionView, version: ItemState, principal: Principal) -> bool:
+    return principal.can_see(version.owner, version.domain) or view.is_granted(version, principal)
 
 
 def _find_told_facts(view: DecisionView, memory: ItemState) -> Iterator[ItemState]:
@@ -103,10 +108,6 @@ def _find_told_facts(view: DecisionView, memory: ItemState) -> Iterator[ItemStat
         is_current = not item.retired and item.valid_to > view.recorded_at
         if item.kind == "Fact" and is_current and (item.owner, item.domain) == (memory.owner, memory.domain):
             yield item
-
-
-def _is_for(item: ItemState, owner: str) -> bool:
-    return item.domain == "organization" or item.owner == owner
 
 
 def rate_answer(view: DecisionView, command: RateAnswer, principal: Principal) -> Decision:
@@ -188,15 +189,17 @@ def _complete_relation(
     if source.erased:
         message = f"`{source.id}` was erased, and the answer may quote it"
         raise RefusedError(conflict("ERASED", message, place, "answer again from a new context"))
-    if source.domain != "organization" and (
-        answer.domain == "organization" or answer.owner not in (source.owner, principal.id)
-    ):
-        message = f"`{source.id}` is private, and the answer would be visible to others than its owner"
-        raise RefusedError(forbidden("PRIVATE_SOURCE", message, place, "leave out `owner` and `domain`"))
     version = relation.properties.get("given_version", source.version)
     if not isinstance(version, int) or not 1 <= version <= source.version:
         message = f"`{source.id}` has no version {version}"
         raise RefusedError(invalid("INVALID_VALUE", message, f"{place}.version", f"from 1 to {source.version}"))
+    reader = Principal(ORGANIZATION if answer.domain == "organization" else answer.owner)
+    if not _may_read(view, source, reader) and (answer.domain == "organization" or answer.owner != principal.id):
+        message = f"`{source.id}` is private, and the answer would be visible to others than its owner"
+        raise RefusedError(forbidden("PRIVATE_SOURCE", message, place, "leave out `owner` and `domain`"))
+    if version < source.version and not _may_read(view, view.recorded_versions(source.root)[version - 1], principal):
+        message = f"version {version} of `{source.id}` is not shared with you"
+        raise RefusedError(forbidden("PRIVATE_SOURCE", message, f"{place}.version", "answer again from a new context"))
     relation.read_version = version
     relation.properties = {"cited": False, **relation.properties, "given_version": version}
     if not principal.can_change(source.owner, source.domain):

@@ -69,6 +69,18 @@ class DecisionView(Protocol):
         """Return the current relations that start or end at an item."""
         ...
 
+    def is_granted(self, version: ItemState, principal: Principal) -> bool:
+        """Return whether a committed grant lets the principal read this version of another owner."""
+        ...
+
+    def is_withheld(self, answer: ItemState, principal: Principal) -> bool:
+        """Return whether an answer was given an item that the principal may no longer read."""
+        ...
+
+    def count_grants(self, owner: str) -> int:
+        """Return the number of an owner's committed grants that are in force."""
+        ...
+
 
 def neighbours(view: DecisionView, kind: str, root: int, direction: Literal["out", "in"] = "out") -> list[int]:
     """Return the roots at the other ends of the current relations of that kind from an item, or to it."""

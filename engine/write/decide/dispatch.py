@@ -17,6 +17,7 @@ from engine.model.commands import (
     AcceptProposal,
     Command,
     CommandRequest,
+    CreateGrant,
     Curate,
     FoldState,
     NewItem,
@@ -34,6 +35,7 @@ from engine.model.commands import (
     RetireRelation,
     ReviseItem,
     ReviseRelation,
+    RevokeGrant,
     SupersedeItem,
 )
 from engine.model.record_format import SkippedEvent
@@ -44,6 +46,7 @@ from engine.write.decide import (
     dependents,
     entity_merge,
     facts,
+    grants,
     items,
     proposals,
     relations,
@@ -80,6 +83,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
             decision = replace(decision, events=(*decision.events, *changes))
         check_restored_keys(view, decision.events, "valid_to")
         answers.complete_answers(view, decision.events, principal)
+        grants.check_grants(view, decision.events, principal)
     except RefusedError as error:
         return error.refusal
     if refusal := check_own_items(view, decision.events, principal):
@@ -150,6 +154,10 @@ def _decide_command(
             return answers.record_answer(view, command, principal)
         case RateAnswer():
             return answers.rate_answer(view, command, principal)
+        case CreateGrant():
+            return grants.create_grant(view, command, principal)
+        case RevokeGrant():
+            return grants.revoke_grant(view, command, principal)
         case RecordUse():
             return _record_use(view, command, principal)
         case FoldState():

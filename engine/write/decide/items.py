@@ -35,7 +35,7 @@ from engine.write.decide.retention_rules import check_rule
 from engine.write.decide.staged_view import StagedView
 from engine.write.decide.tasks import inherited_relations
 from engine.write.decide.validation import Validator
-from memql.catalog.catalog import NAME, RULE_KIND, RUN_KIND, STATUSES, WORK_KINDS, Property, RelationKind
+from memql.catalog.catalog import ANSWER_KIND, NAME, RULE_KIND, RUN_KIND, STATUSES, WORK_KINDS, Property, RelationKind
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
 from memql.types.values import Value, check_printable, check_text
 
@@ -315,7 +315,10 @@ def find_editable_item(
     `if_version`. See `check_current` for `is_timed`."""
     place = context.place
     item = resolve_reference(view, reference, principal, context)
-    if item is None:
+    if item is None and reference.id and (shared := view.item(reference.id)) and view.is_granted(shared, principal):
+        message = f"`{shared.owner}` has shared `{shared.id}` with you for reading"
+        raise RefusedError(forbidden("READ_ONLY", message, place, "ask its owner to change it"))
+    if item is None or (item.kind == ANSWER_KIND and view.is_withheld(item, principal)):
         raise RefusedError(not_found("item", reference.text, place))
     if item.erased:
         raise RefusedError(conflict("ERASED", f"`{item.id}` was erased", place, "an erased item cannot be changed"))

@@ -10,6 +10,7 @@ from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.state import ItemState, RelationState
 from engine.write.decide.decision import DecisionView
+from engine.write.decide.grants import is_grant_to
 from engine.write.decide.staged_view import StagedView
 from memql.errors import Refusal, forbidden
 
@@ -22,7 +23,8 @@ def check_own_items(view: DecisionView, events: Sequence[Event], principal: Prin
     result.add_events(events)
     for event in events:
         for item in _find_changed_items(result, event):
-            if not principal.can_change(item.owner, item.domain):
+            is_declined = isinstance(event, ItemRetired) and is_grant_to(item, principal)
+            if not principal.can_change(item.owner, item.domain) and not is_declined:
                 message = f"the role `user` writes only private items of its own, and this {_describe(item, principal)}"
                 hint = "use the domain USER, or suggest the change with the mutation `propose`"
                 return forbidden("NOT_YOURS", message, "", hint)

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Literal
 
+from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired, Vector
 from engine.model.item_names import NameQuery, item_names, normalize_name
 from engine.model.key_scopes import scoped_key
@@ -122,6 +123,15 @@ class StagedView:
 
     def record(self, position: int) -> Record:
         return self._view.record(position)
+
+    def is_granted(self, version: ItemState, principal: Principal) -> bool:
+        return self._view.is_granted(version, principal)
+
+    def is_withheld(self, answer: ItemState, principal: Principal) -> bool:
+        return self._view.is_withheld(answer, principal)
+
+    def count_grants(self, owner: str) -> int:
+        return self._view.count_grants(owner)
 
     def stream_items(self, stream: int) -> list[int]:
         staged = (root for root, item in self._items.items() if item.kind in STREAM_KINDS and item.stream == stream)

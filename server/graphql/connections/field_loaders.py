@@ -16,7 +16,7 @@ from engine.read.lookup import find_items
 from engine.read.restatements import find_restatements
 from engine.read.work_progress import compute_progress
 from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
-from server.graphql.connections import answers, related
+from server.graphql.connections import answers, grants, related
 from server.graphql.connections.lineage import load_lineage
 from server.graphql.connections.profiles import load_profiles
 from server.graphql.connections.related import NO_STEPS
@@ -221,6 +221,9 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "replyTo": _replied_events,
     "restatements": _restatements,
     "retirement": _retirement,
+    "sharedBy": grants.load_shared_by,
+    "sharedItems": grants.load_shared_items,
+    "sharedStream": grants.load_shared_streams,
     "similar": related.similar,
     "sources": load_sources,
     "stream": _streams,

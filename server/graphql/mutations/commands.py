@@ -10,8 +10,9 @@ from typing import Any, get_origin
 import strawberry
 
 from engine.model.command_parsing import parse_command
-from engine.model.commands import Command, Curate, EraseItem, RecordEvents
+from engine.model.commands import Command, CreateGrant, Curate, EraseItem, RecordEvents
 from engine.model.record_format import Receipt as WriteReceipt
+from engine.query.grant_query import add_query_results
 from engine.read.read_options import ReadOptions
 from memql.errors import Refusal
 from server.graphql.connections.listing import vector_stores
@@ -86,6 +87,11 @@ def _create_command_mutation(entry: MutationEntry, command: type[Command]) -> An
 
 async def _run_command(context: Context, command: type[Command], input_: Any) -> WriteReceipt | Refusal:
     parsed_command = parse_command(command.__name__, to_plain_data(input_, command))
+    if isinstance(parsed_command, CreateGrant) and parsed_command.query is not None:
+        options = ReadOptions(session_position=context.session_position)
+        parsed_command = await context.run_on_tenant(
+            partial(add_query_results, command=parsed_command, principal=context.principal, options=options)
+        )
     if isinstance(parsed_command, Refusal):
         return parsed_command
     return await context.write(parsed_command, input_.idempotency_key)

@@ -1,5 +1,6 @@
 """The field `export`: everything that the caller may see as lines of JSON, part by part."""
 
+from dataclasses import replace
 from typing import Annotated, cast
 
 import strawberry
@@ -56,7 +57,7 @@ async def read_export(
         options = ReadOptions(
             as_of=cursor.position if cursor else None, valid_at=None, session_position=context.session_position
         )
-        with tenant.read_view(context.principal, options) as view:
+        with tenant.read_view(replace(context.principal, receives_grants=False), options) as view:
             if cursor and tenant.journal.has_erasure_since(cursor.position):
                 return conflict("ERASED", "content was erased during the export", "after", "start the export again")
             export = create_export(view, history=history, vectors=vectors)

@@ -20,6 +20,7 @@ from strawberry.utils.str_converters import to_snake_case
 from engine.model.catalog_commands import PropertyInput
 from engine.model.commands import (
     Command,
+    CreateGrant,
     Embedding,
     EventInput,
     GivenItem,
@@ -52,9 +53,10 @@ HIDDEN_FIELDS: Mapping[type[BaseModel], frozenset[str]] = {
     RecordEvents: frozenset({"domain"}),
     Embedding: frozenset({"passages"}),
     RememberFact: frozenset({"ends"}),
+    CreateGrant: frozenset({"query_results"}),
 }
 """Fields that aren't in GraphQL: the domain of a stream is part of the reference to it, only the server embeds
-passages, and clients end a fact by correcting it."""
+passages and runs queries, and clients end a fact by correcting it."""
 
 ENUM_FIELDS: Mapping[str, type[Enum]] = {
     "domain": Domain, "on_error": OnError, "on_existing_key": OnExistingKey, "status": Status, "type": PropertyType,
@@ -235,7 +237,7 @@ def _graphql_type(name: str, annotation: Any) -> Any:
     if name in ("position", "through"):
         return Position
     if core is str:
-        return strawberry.ID if name in ("id", "run") else str
+        return strawberry.ID if name in ("id", "item_ids", "run") else str
     if get_origin(core) is tuple:
         return list[_graphql_type(name, get_args(core)[0])]  # type: ignore[misc]
     if get_origin(core) is Mapping:

@@ -21,6 +21,7 @@ from engine.model.commands import (
     AddItem,
     AddTask,
     Command,
+    CreateGrant,
     Curate,
     DeriveInsight,
     EraseItem,
@@ -38,6 +39,7 @@ from engine.model.commands import (
     RetireRelation,
     ReviseItem,
     ReviseRelation,
+    RevokeGrant,
     SetGoal,
     SupersedeItem,
     Undo,
@@ -45,6 +47,7 @@ from engine.model.commands import (
 from server.auth.identity import Scope
 from server.graphql.policy.cost import Cost
 from server.graphql.types.answers import AgentAnswer
+from server.graphql.types.grants import AccessGrant
 from server.graphql.types.items import Entity, Fact, Goal, Insight, Memory, Proposal, Task
 from server.graphql.types.nodes import Event, Item, Relation, Stream
 
@@ -162,6 +165,34 @@ MUTATIONS: Sequence[MutationEntry] = (
         "Answers a question from what you may see, with the server's language model, and records the answer. Without "
         "a model, it fails with the code `NO_LANGUAGE_MODEL`.",
         cost=Cost(weight=1_000),
+    ),
+    MutationEntry(
+        "createGrant", CreateGrant,
+        "Lets a user, an agent or the organization read some of your private memories and facts. Those that match "
+        "`stream`, `labels` and `kinds` are shared, also later ones; or else those of `itemIds` and `query`.",
+        PayloadField("grant", AccessGrant | None, "The grant that was created."),
+        {
+            "include_sources": "Whether they also see the whole events from which the items come, and their streams.",
+            "item_ids": "The memories and facts to share, at most `limits.list_members`.",
+            "kinds": "Only items of these kinds: `Memory`, `Fact`. Alone, it shares all of them.",
+            "labels": "Only items that have one of these labels.",
+            "name": "What it is for. The recipient sees it.",
+            "organization": "Whether everybody in the tenant may read, instead of a `recipient`.",
+            "owner": "Whose items are shared. Default: yours.",
+            "parameters": "Values of the parameters of `query`, as a JSON object.",
+            "query": "A MemQL query that returns the items to share. It runs once, now, and is not stored. Items that "
+            "the grant can't share are left out.",
+            "recipient": "The user or agent that may read. Whoever acts for it may too.",
+            "stream": "Only items that come from this stream.",
+            "valid_to": "When it ends. Default: when it is revoked.",
+        },
+    ),
+    MutationEntry(
+        "revokeGrant", RevokeGrant,
+        "Ends a grant at once: its items, and the answers that were given them, are hidden from its recipients, also "
+        "in the past. Its `recipient` can revoke it too.",
+        PayloadField("grant", AccessGrant | None, "The grant that has ended."),
+        {"id": "ID of the grant."},
     ),
     MutationEntry(
         "correctItem", ReviseItem,

@@ -138,6 +138,11 @@ class Item(Node):
     )
     properties: JSON = computed_field("All properties by name. Times are ISO 8601 text.", read_properties)
 
+    shared_by: str | None = strawberry.field(
+        resolver=resolve_loaded,
+        description="Its owner, if you see it only by a grant, and so can't change it; else null.",
+        directives=[Cost(weight=0)],
+    )
     history: list["Item"] = strawberry.field(
         resolver=resolve_loaded,
         description="All versions that had been recorded at the position of this read, oldest first.",

@@ -144,6 +144,14 @@ HISTORY: Sequence[Step] = (
     ("bob", "burnt", "remember", {"text": "an office that is ashes", "domain": "ORGANIZATION"}),
     ("bob", "private-burnt", "erase", {"selection": {"ids": ["%private-burnt"]}}),
     ("bob", "burnt", "erase", {"selection": {"ids": ["%burnt"]}}),
+    # Bob shares one memory of a private source with Alice, and has shared all of them for a while.
+    ("admin", "label", "declareLabel", {"label": "Lent"}),
+    ("bob", "lent", "remember", {"text": "a lent tea recipe", "labels": ["Lent"], "links": [PRIVATE_SOURCE]}),
+    ("bob", "private-lent", "link", link("%lent", "SUPPORTS", "%private-recipe")),
+    ("bob", "grant", "createGrant", {"recipient": "alice", "labels": ["Lent"]}),
+    ("bob", "private-grant", "createGrant", {"recipient": "carol", "kinds": ["Memory", "Fact"]}),
+    ("bob", "revoked", "createGrant", {"organization": True, "kinds": ["Memory", "Fact"], "includeSources": True}),
+    ("bob", "revoked", "revokeGrant", {"id": "%revoked"}),
     # These statements change both visible and private memories and relations.
     ("bob", "stated", "memqlWrite",
      {"statement": "MATCH (m:Memory) WHERE m.owner = 'bob' CORRECT m SET m.confidence = 0.7"}),
@@ -157,7 +165,7 @@ HISTORY: Sequence[Step] = (
 _ID_PREFIXES = {"said": "evt", "ada": "ent", "zanzibar": "ent", "goal": "goal", "task": "task", "step": "task",
            "paper": "paper", "about": "rel", "supports": "rel", "needs": "rel", "hints": "rel", "doubts": "rel",
            "mentions": "rel", "cellar": "str", "fact": "fact", "proposal": "prop", "answer": "ans",
-           "reply": "ans"}  # fmt: skip
+           "reply": "ans", "grant": "grant"}  # fmt: skip
 """Prefixes of the IDs that stand for items that a tenant doesn't have."""
 
 RECEIPT_FIELDS = (
@@ -288,27 +296,24 @@ def _normalize(data: Any, names: Mapping[str, str], tenant: str) -> Any:
     return data
 
 
+async def create_keys(server: Any, client: TenantClient) -> None:
+    """Create keys for Alice in three roles and as a member of her team, for Bob, and for an administrator."""
+    key_specs = [(role, "alice", role.upper(), ["team"]) for role in ROLES]
+    key_specs += [("alice", "alice", "MEMBER", ["team"]), ("bob", "bob", "MEMBER", []), ("admin", "root", "ADMIN", [])]
+    document = "mutation ($input: CreateKeyInput!) { createKey(input: $input) { ... on KeyPayload { secret } } }"
+    for name, principal, role, owners in key_specs:
+        key_input = {"name": name, "principal": principal, "role": role, "owners": owners}
+        client.keys[name] = (await server.ask(document, client.tenant, input=key_input))["createKey"]["secret"]
+
+
 async def create_tenant_pair(server: Any, *, consolidate: bool = False) -> tuple[TenantClient, TenantClient]:
-    """Create both tenants with their history. Each has keys for Alice in three roles and as a member of her team, for
-    Bob, and for an administrator."""
+    """Create both tenants with their keys and their history."""
     clients = (
         TenantClient(server.http, server.tenants, PRIVATE_TENANT),
         TenantClient(server.http, server.tenants, PUBLIC_TENANT),
     )
     for client in clients:
         server.tenants.create(client.tenant)
-        key_specs = [(role, "alice", role.upper(), ["team"]) for role in ROLES]
-        key_specs += [
-            ("alice", "alice", "MEMBER", ["team"]),
-            ("bob", "bob", "MEMBER", []),
-            ("admin", "root", "ADMIN", []),
-        ]
-        for name, principal, role, owners in key_specs:
-            document = """
-                mutation ($input: CreateKeyInput!) { createKey(input: $input) { ... on KeyPayload { secret } } }
-            """
-            key_input = {"name": name, "principal": principal, "role": role, "owners": owners}
-            data = await server.ask(document, client.tenant, input=key_input)
-            client.keys[name] = data["createKey"]["secret"]
+        await create_keys(server, client)
         await client.apply_history(consolidate=consolidate)
     return clients

@@ -38,7 +38,7 @@ from tests.server.conftest import run_server
 
 CHANGE = "actor command reason"
 ITEM = f"""
-    __typename id kind version labels owner domain erased properties retiredAt
+    __typename id kind version labels owner sharedBy domain erased properties retiredAt
     provenance {{ {CHANGE} derivedFrom {{ id kind }} }} retirement {{ {CHANGE} }}
     history {{ id version properties }}
     sources {{ id content }}
@@ -67,6 +67,7 @@ KIND_FIELDS = {
     f"profile {{ {PROFILE} }}",
     "Fact": "predicate object subject { id name } objectEntity { id name }",
     "AgentAnswer": "outdated givenItems { label change item { id version } current { id } }",
+    "AccessGrant": "sharedStream { id } sharedItems { totalCount nodes { id properties } }",
     "Proposal": "command input decision results",
     "Stream": "name externalKey metadata eventCount firstEventAt lastEventAt",
 }
@@ -92,7 +93,7 @@ HISTORY_NAMES = (
     "mentions", "private-said", "private-recipe", "private-ada", "private-zanzibar", "private-goal", "private-task",
     "private-paper", "private-gone", "private-about", "private-supports", "plan", "step", "needs", "supports", "doubts",
     "theme", "private-step", "private-needs", "private-hints", "private-first", "burnt", "private-burnt",
-    "fact", "private-fact", "private-fact-of-all", "proposal", "private-proposal",
+    "fact", "private-fact", "private-fact-of-all", "proposal", "private-proposal", "lent", "private-grant",
 )  # fmt: skip
 
 
@@ -242,6 +243,10 @@ QUERIES: Mapping[str, Sequence[str]] = {
     "answers": [
         f"{{ answers({arguments}) {{ totalCount nodes {{ {ITEM} {KIND_FIELDS['AgentAnswer']} }} }} }}"
         for arguments in ("first: 9", "outdated: true", 'reliedOn: ["%office"]', 'reliedOn: ["%private-recipe"]')
+    ],
+    "grants": [
+        f"{{ grants({arguments}) {{ totalCount nodes {{ {ITEM} {KIND_FIELDS['AccessGrant']} }} }} }}"
+        for arguments in ("first: 50", "received: true")
     ],
     "fact": item_queries("fact", "fact", "private-fact", "private-fact-of-all"),
     "proposal": item_queries("proposal", "proposal", "private-proposal"),
@@ -453,6 +458,17 @@ MUTATIONS: Mapping[str, Inputs] = {
     ],
     "recordAnswer": [{"content": "tea [1]", "givenItems": given(id_)} for id_ in ("%private-recipe", "%office")],
     "rateAnswer": [{"id": id_, "feedback": "WRONG"} for id_ in ("%private-answer", "%answer", "%private-recipe")],
+    "createGrant": [
+        {"recipient": "carol", **selection}
+        for selection in (
+            {"itemIds": ["%private-recipe"]},
+            {"itemIds": ["%lent"]},
+            {"stream": {"key": "cellar", "owner": "bob"}},
+            {"kinds": ["Memory"], "owner": "bob"},
+            {"query": "MATCH (m:Memory) RETURN m"},
+        )
+    ],
+    "revokeGrant": [{"id": id_} for id_ in ("%private-grant", "%private-recipe", "%revoked")],
     "ask": [{"question": "the secret recipe?"}],
     "forgetItem": [{"id": "%private-recipe"}, {"id": "%private-gone"}],
     "link": [
@@ -717,7 +733,7 @@ async def test_consolidation_hides_private_events(open_server: Callable[..., Any
             document = f"{{ items(first: 99) {{ nodes {{ {ITEM} }} }} }}"
             nodes = client.normalize((await client.execute("reader", document))["data"]["items"]["nodes"])
             items_by_tenant.append(sorted(nodes, key=repr))
-    assert sum(node["kind"] == "Memory" for node in items_by_tenant[0]) == 6
+    assert sum(node["kind"] == "Memory" for node in items_by_tenant[0]) == 7
     assert items_by_tenant[0] == items_by_tenant[1]
 
 
@@ -725,11 +741,11 @@ async def test_consolidation_hides_private_events(open_server: Callable[..., Any
 async def test_visibility_depends_on_owner_and_domain(clients: tuple[TenantClient, TenantClient]) -> None:
     """Items of the organization are visible to everyone. Items of an agent or a user are visible to their owner, and to
     principals that act for the owner."""
-    document = "{ items(first: 100) { nodes { owner domain } } }"
+    document = "{ items(first: 100) { nodes { owner domain sharedBy } } }"
     visible = {}
     for caller in ("alice", "bob", "admin"):
         items = (await clients[0].execute(caller, document))["data"]["items"]["nodes"]
-        visible[caller] = {(item["owner"], item["domain"]) for item in items}
+        visible[caller] = {(item["owner"], item["domain"]) for item in items if not item["sharedBy"]}
     shared = {("bob", "ORGANIZATION")}
     assert visible["alice"] == shared | {("alice", "USER"), ("team", "AGENT")}
     assert visible["bob"] == shared | {("bob", "USER"), ("bob", "AGENT")}

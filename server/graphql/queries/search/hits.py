@@ -222,7 +222,7 @@ def rank_items(
         builder.unwrap(invalid_cursor(), None)
     if builder.refusal:
         return EMPTY_RANKING, 0
-    cache_key = (*context.read_scope, view.position, query_key)
+    cache_key = (*context.read_scope, view.position, view.scope.shared, query_key)
     ranking = context.rankings.get(cache_key) if after else None
     if ranking is None:
         given_vector = builder.unwrap(read_query_embedding(view, input_.embedding), None) if input_.embedding else None

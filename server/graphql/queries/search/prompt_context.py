@@ -67,7 +67,8 @@ class PromptContext:
     text: str = field(
         "The hits in the order in which things happened, under headings with day and stream, each with its number, "
         "such as `[1]`, and its author or else its role. Below a hit are the facts in it that are no longer true, or "
-        "that somebody has corrected. The `text` of `profile` comes before them. Empty if nothing was found."
+        "that somebody has corrected. A heading says who has shared its hits. "
+        "The `text` of `profile` comes before them. Empty if nothing was found."
     )
     profile: Profile | None = field(
         "The profile in the text, with the lines for which there was space; null if none was requested, or if no "
@@ -224,6 +225,7 @@ def _create_entries(
             speaker=_describe_speaker(state, sources.get(state.root, ())),
             notes=tuple(note.format(utc_offset(state)) for note in hit_notes),
             utc_offset=utc_offset(state),
+            shared_by=state.owner if view.is_granted(state) else "",
         )
         for state, text, hit_notes in zip(states, texts, own_notes, strict=True)
     ]

@@ -1,0 +1,53 @@
+"""How grants change what one principal sees: the part of a `Scope` that doesn't follow from owners and domains."""
+
+from dataclasses import dataclass, field, replace
+from functools import cached_property
+
+import numpy as np
+from numpy.typing import NDArray
+
+from memql.types.values import FOREVER
+
+
+def _create_empty() -> NDArray[np.int64]:
+    return np.empty(0, np.int64)
+
+
+@dataclass(frozen=True, eq=False)
+class SharedAccess:
+    """Versions by ascending dense id. It is the same object as long as they are the same, so caches use it as a key.
+
+    `granted` are the private versions of other owners that the principal may read: what the grants in force select, and
+    the grants that were ever made to it. `withheld` are answers that it would see, but that were given a version which
+    it may not read now. `owners` have grants in force, of which the first ends at `expires_at`. Nothing has changed
+    since the position `since_position` and the time `since_time`.
+    """
+
+    granted: NDArray[np.int64] = field(default_factory=_create_empty)
+    withheld: NDArray[np.int64] = field(default_factory=_create_empty)
+    owners: frozenset[str] = frozenset()
+    expires_at: int = FOREVER
+    since_position: int = 0
+    since_time: int = 0
+
+    @cached_property
+    def without_grants(self) -> "SharedAccess":
+        """The access of a read whose results will be changed or exported."""
+        return replace(self, granted=_create_empty(), owners=frozenset()) if len(self.granted) else self
+
+    def is_equivalent(self, other: "SharedAccess") -> bool:
+        has_same_versions = np.array_equal(self.granted, other.granted) and np.array_equal(
+            self.withheld, other.withheld
+        )
+        return has_same_versions and (self.owners, self.expires_at) == (other.owners, other.expires_at)
+
+
+NO_SHARED_ACCESS = SharedAccess()
+
+
+def isin_sorted(numbers: NDArray[np.int64], ascending: NDArray[np.int64]) -> NDArray[np.bool_]:
+    """Return which of the numbers are in an ascending array."""
+    if not len(ascending):
+        return np.zeros(np.shape(numbers), np.bool_)
+    is_included: NDArray[np.bool_] = ascending.take(np.searchsorted(ascending, numbers), mode="clip") == numbers
+    return is_included

@@ -1,0 +1,61 @@
+"""The documents of the text index that grants let a caller read. They count for its word statistics like its own."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+
+import numpy as np
+from tantivy import Occur, Query, Searcher
+
+from engine.projections.columns.shared_access import SharedAccess, isin_sorted
+from engine.projections.texts.documents import SCHEMA, DenseIds, audience_of, find_documents, read_field, select_values
+from engine.projections.texts.snapshot import CorpusSize, TextSnapshot, add_sizes
+from engine.projections.texts.text_traits import TextTraits
+
+_DOCUMENTS_PER_VALUE = 20
+"""Each value in a filter costs as much as this many documents that pass it, of which few have a word of the query."""
+_WORDS_PER_SEARCH = 24
+"""Bits of a score in single precision."""
+
+
+@dataclass(frozen=True, slots=True)
+class GrantedTexts:
+    """`filter` passes the documents of these versions, and may pass others of their owners: `filtered_count` in all."""
+
+    dense_ids: DenseIds
+    size: CorpusSize
+    filter: Query
+    filtered_count: int
+
+    def count_documents(self, searcher: Searcher, words: Iterable[str]) -> dict[str, int]:
+        """Return how many of the documents have each word. One search counts many words: each is a bit of the score."""
+        known_words = [word for word in words if searcher.doc_freq("words", word)]
+        counts: dict[str, int] = {}
+        for start in range(0, len(known_words), _WORDS_PER_SEARCH):
+            bits = {word: 1 << index for index, word in enumerate(known_words[start : start + _WORDS_PER_SEARCH])}
+            terms = [
+                Query.const_score_query(Query.term_query(SCHEMA, "words", word, "basic"), bit)
+                for word, bit in bits.items()
+            ]
+            has_any = Query.boolean_query([(Occur.Should, term) for term in terms])
+            query = Query.boolean_query([(Occur.Must, self.filter), (Occur.Must, has_any)])
+            hits = find_documents(searcher, query, self.filtered_count // 4)
+            is_granted = isin_sorted(read_field(searcher, "dense", [address for _, address in hits]), self.dense_ids)
+            scores = np.array([score for score, _ in hits], np.int64)[is_granted]
+            counts |= {word: int(np.count_nonzero(scores & bit)) for word, bit in bits.items()}
+        return counts
+
+
+def find_granted_texts(snapshot: TextSnapshot, traits: TextTraits, shared: SharedAccess) -> GrantedTexts | None:
+    """Return the granted documents that the index has; None if there are none."""
+    if not shared.owners:
+        return None
+    audiences = [audience for audience in map(audience_of, shared.owners) if audience in snapshot.sizes]
+    passage_counts = traits.passage_counts(shared.granted)
+    dense_ids = shared.granted[passage_counts > 0]
+    if not audiences or not len(dense_ids):
+        return None
+    size = CorpusSize(int(passage_counts.sum()), int(traits.word_counts(dense_ids).sum()))
+    owners_count = add_sizes(map(snapshot.sizes.__getitem__, audiences)).documents
+    if owners_count <= _DOCUMENTS_PER_VALUE * (len(dense_ids) - len(audiences)):
+        return GrantedTexts(dense_ids, size, select_values("audience", audiences), owners_count)
+    return GrantedTexts(dense_ids, size, select_values("dense", dense_ids.tolist()), size.documents)
