@@ -37,6 +37,7 @@ ROUTES = {
     "query in GraphQL": "/query?language=graphql", "items": "/items", "item": "/item/{item}", "graph": "/graph",
     "live": "/live", "changes": "/changes", "review": "/review", "audit": "/audit", "operate": "/operate",
     "answers": "/answers",
+    "sharing": "/sharing",
 }  # fmt: skip
 GRAPH = "/graph?show=items&size=5000"
 TRACE_CATEGORIES = ["toplevel", "devtools.timeline.frame", "disabled-by-default-devtools.timeline.frame"]

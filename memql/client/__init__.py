@@ -29,6 +29,7 @@ from .core.errors import (
 from .core.protocol import Retries
 from .core.runtime import StatementError
 from .database_sync import Database
+from .grants import Grant
 from .results import Added, Erased, Hit, Hits, Item, Profile
 from .table import LiveTable, Table
 from .user_sync import User
@@ -51,7 +52,8 @@ else:
 __all__ = [
     "Added", "Answer", "AnswerSource", "AsyncContext", "AsyncConversation", "AsyncDatabase", "AsyncUser",
     "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "Context", "Conversation", "Database",
-    "DisconnectedError", "Erased", "ForbiddenError", "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item",
-    "LimitExceededError", "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError",
-    "Retries", "ServerBusyError", "StatementError", "Table", "UnavailableError", "User",
+    "DisconnectedError", "Erased", "ForbiddenError", "Grant", "Hit", "Hits", "InvalidInputError",
+    "InvalidResponseError", "Item", "LimitExceededError", "LiveTable", "NotFoundError", "OperationError", "Problem",
+    "Profile", "ResponseTimeoutError", "Retries", "ServerBusyError", "StatementError", "Table", "UnavailableError",
+    "User",
 ]  # fmt: skip

@@ -9,7 +9,7 @@ from .core.protocol import Document, Resumption
 from .core.runtime import PROBLEMS
 
 _VERSION = "id kind version validFrom validTo recordedAt retiredAt properties"
-_ITEM = f"{_VERSION} ... on Event {{ stream {{ externalKey }} }}"
+_ITEM = f"{_VERSION} sharedBy ... on Event {{ stream {{ externalKey }} }}"
 _SOURCES = f"sources {{ {_ITEM} }}"
 _HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} {_SOURCES} facts {{ {_VERSION} }}"
 _PROFILE = f"text sections {{ title lines {{ fact {{ {_VERSION} }} }} }}"
@@ -17,6 +17,7 @@ _ANSWER = (
     "id content question validFrom feedback stream { externalKey } "
     f"givenItems(reliedOnOnly: true) {{ label change item {{ {_VERSION} }} }}"
 )
+_GRANT = "id owner recipient name validTo includesSources sharedItems(first: 0) { totalCount }"
 _PAGE = "pageInfo { hasNextPage endCursor }"
 _TABLE = "columns { name type } rows notices"
 _WAIT = "$waitForMemories: Boolean! = false"
@@ -41,8 +42,8 @@ def _list(field: str, selection: str) -> Document:
     )
 
 
-MEMORIES = _list("memories", f"{_VERSION} {_SOURCES}")
-FACTS = _list("facts", f"{_VERSION} {_SOURCES}")
+MEMORIES = _list("memories", f"{_VERSION} sharedBy {_SOURCES}")
+FACTS = _list("facts", f"{_VERSION} sharedBy {_SOURCES}")
 STREAMS = _list("streams", _VERSION)
 EVENTS = _query(
     "Events",
@@ -83,6 +84,11 @@ ANSWERS = _query(
     "answers(outdated: $outdated, reliedOn: $reliedOn, last: $last, before: $before) "
     f"{{ nodes {{ {_ANSWER} }} pageInfo {{ hasPreviousPage startCursor }} }}",
 )
+GRANTS = _query(
+    "Grants",
+    "$received: Boolean, $first: Int!, $after: String",
+    f"grants(received: $received, first: $first, after: $after) {{ nodes {{ {_GRANT} }} {_PAGE} }}",
+)
 PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
 QUERY = _query(
     "Query",
@@ -98,6 +104,8 @@ FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
 ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }")
 RECORD_ANSWER = _mutation("recordAnswer", "... on RecordAnswerPayload { ids }")
 RATE_ANSWER = _mutation("rateAnswer", "... on RateAnswerPayload { position }")
+CREATE_GRANT = _mutation("createGrant", f"... on CreateGrantPayload {{ grant {{ {_GRANT} }} }}")
+REVOKE_GRANT = _mutation("revokeGrant", "... on RevokeGrantPayload { position }")
 ASK = Document(
     "Ask",
     "mutation Ask($input: AskInput!) "

@@ -35,6 +35,8 @@ class Item:
     actor: str | None = field(default=None, repr=False)
     """Who wrote this version. Only `history` loads it, and the reason."""
     reason: str | None = field(default=None, repr=False)
+    shared_by: str | None = field(default=None, repr=False)
+    """Its owner, if that is somebody who has shared it with this user."""
 
     @classmethod
     def parse(cls, node: Mapping[str, Any]) -> Item:
@@ -53,6 +55,7 @@ class Item:
             tuple(map(cls.parse, node.get("sources", ()))),
             provenance.get("actor"),
             provenance.get("reason"),
+            node.get("sharedBy"),
         )
 
     @property
@@ -113,6 +116,10 @@ class Hit:
         text = edge["passage"]["text"] if edge["passage"] else item.text
         sources, facts = tuple(map(Item.parse, edge["sources"])), tuple(map(Item.parse, edge["facts"]))
         return cls(item.id, text, edge["score"], edge["relevance"], item, sources, facts)
+
+    @property
+    def shared_by(self) -> str | None:
+        return self.item.shared_by
 
     def __str__(self) -> str:
         return self.text

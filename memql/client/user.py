@@ -13,6 +13,7 @@ from .context import AsyncContext
 from .conversation import PAGE_SIZE, AsyncConversation
 from .core.errors import NotFoundError
 from .core.protocol import Document
+from .grants import Grant
 from .messages import Messages, to_payload
 from .queries import AsyncQueries
 from .results import Added, Erased, Hits, Item, Profile
@@ -21,6 +22,7 @@ from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_
 DEFAULT_CONVERSATION = "default"
 ANSWER_PAGE_SIZE = 20
 """Each answer comes with its sources."""
+GRANT_PAGE_SIZE = 50
 _NEWEST_FIRST = [{"field": "RECORDED_AT", "direction": "DESC"}]
 
 
@@ -256,6 +258,45 @@ class AsyncUser(AsyncQueries):
                 break
             variables["before"] = page["pageInfo"]["startCursor"]
         return answers
+
+    # Sharing
+
+    async def share(
+        self, recipient: str | None = None, *, organization: bool = False, conversation: str | None = None,
+        labels: Sequence[str] | None = None, kinds: Sequence[str] | None = None, ids: Sequence[str] | None = None,
+        query: str | None = None, parameters: Mapping[str, Any] | None = None, sources: bool = False,
+        expires: Lifetime | None = None, name: str | None = None,
+    ) -> Grant:  # fmt: skip
+        """Let another user, an agent or the `organization` read memories and facts: those of a conversation, with
+        labels or of kinds, also later ones; or those with `ids`, or that a MemQL query returns now. With `sources`,
+        they also see the messages from which these come.
+
+        >>> grant = ann.share("bob", conversation="house", expires=timedelta(days=7))
+        """
+        stream = None if conversation is None else {"key": conversation}
+        await self.memories(limit=1)  # This waits for the memories of what was just added.
+        fields = without_none(
+            recipient=recipient, organization=organization, stream=stream, labels=labels, kinds=kinds, itemIds=ids,
+            query=query, parameters=parameters, includeSources=sources, validTo=to_expiry(expires), name=name,
+        )  # fmt: skip
+        return Grant.parse(
+            (await self._connection.execute(operations.CREATE_GRANT, {"input": fields}))["result"]["grant"]
+        )
+
+    async def revoke(self, id: str) -> None:
+        """End a grant of this user, or one to them."""
+        await self._connection.execute(operations.REVOKE_GRANT, {"input": {"id": id}})
+
+    async def grants(self, *, received: bool | None = None) -> list[Grant]:
+        """Return the grants in force: those that the user has `received`, or else made, or by default both."""
+        grants: list[Grant] = []
+        variables = without_none(received=received, first=GRANT_PAGE_SIZE)
+        while True:
+            page = (await self._connection.execute(operations.GRANTS, variables))["result"]
+            grants += map(Grant.parse, page["nodes"])
+            if not page["pageInfo"]["hasNextPage"]:
+                return grants
+            variables["after"] = page["pageInfo"]["endCursor"]
 
     async def _list(self, document: Document, where: Where | None, limit: int | None, newest_first: bool) -> list[Item]:
         items: list[Item] = []

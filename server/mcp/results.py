@@ -89,7 +89,7 @@ def to_search_result(context: Mapping[str, Any]) -> CallToolResult:
     """Return a `PromptContext`, and the ID for each number in its text."""
     lines = _list_lines(context["profile"])
     hits = [
-        {"number": str(number), **hit["node"], "text": (hit["passage"] or {}).get("text", "")}
+        {"number": str(number), **shorten(hit["node"]), "text": (hit["passage"] or {}).get("text", "")}
         for number, hit in enumerate(context["hits"], 1)
     ]
     count, notes = context["omittedCount"], list(map(reword, context["notices"]))

@@ -42,12 +42,12 @@ facts are derived from it. Use `remember` for a conclusion of your own. Every it
 sentences that it came from, so quote them when it matters. After you have answered from the memory, call
 `record_answer`. People can see, correct and undo everything that you change."""
 
-_ITEM = "id kind validFrom validTo properties"
+_ITEM = "id kind sharedBy validFrom validTo properties"
 _LINES = "sections { lines { text fact { id kind } } }"
 _SEARCH = f"""
     query ($input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $profileOf: ItemReference) {{
         promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf) {{
-            text omittedCount notices hits {{ node {{ id kind }} passage {{ text }} }} profile {{ {_LINES} }}
+            text omittedCount notices hits {{ node {{ id kind sharedBy }} passage {{ text }} }} profile {{ {_LINES} }}
         }}
     }}
 """
@@ -56,7 +56,7 @@ _ENTITY_PROFILE = f"query ($id: ID, $key: String) {{ entity(id: $id, key: $key) 
 _RECENT = """
     query ($where: ItemFilter, $first: Int!) {
         items(where: $where, first: $first, orderBy: [{field: VALID_FROM, direction: DESC}]) {
-            nodes { id kind validFrom properties }
+            nodes { id kind sharedBy validFrom properties }
         }
     }
 """
@@ -380,7 +380,8 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
 def _summarize(node: Mapping[str, Any]) -> dict[str, Any]:
     texts = {name: str(value) for name in _RECENT_PROPERTIES if (value := node["properties"].get(name))}
     shortened = {name: text[:RECENT_CHARACTERS] + "…" * (len(text) > RECENT_CHARACTERS) for name, text in texts.items()}
-    return {"id": node["id"], "kind": node["kind"], "time": node["validFrom"], **shortened}
+    owner = {"sharedBy": node["sharedBy"]} if node["sharedBy"] else {}
+    return {"id": node["id"], "kind": node["kind"], "time": node["validFrom"], **owner, **shortened}
 
 
 def _to_proposal(mutation: str, input_: Mapping[str, Any]) -> dict[str, Any]:

@@ -1,8 +1,8 @@
 """Sharing in random worlds: no door shows a row, a count, a score or a message without a grant at that moment, whatever
 time it is asked about, and an erased user leaves nothing behind.
 
-The doors are the documents of `tests/server/auth`, which has some for every root field. MCP, the clients and the console
-use these fields.
+The doors are the documents of `tests/server/auth`, which has some for every root field. MCP, the clients and the
+console use these fields.
 """
 
 import asyncio
@@ -38,7 +38,7 @@ LIVE_MEMORIES = 'memqlLive query: """LIVE MATCH (m:Memory) RETURN m.id AS id, m.
 
 
 async def check_rows(world: SharingWorld, reader: Caller) -> None:
-    """The reader has exactly the versions of the model; at an earlier time, those of them that were recorded by then."""
+    """The reader has exactly the versions of the model; at an earlier time, those that were recorded by then."""
     versions = f"MATCH (m:{KINDS}) {{}} WITH HISTORY RETURN m.id, m.version"
     readable = world.find_readable(READER).keys()
     assert set(map(tuple, await rows(reader, versions.format("")))) == readable
@@ -49,9 +49,8 @@ async def check_rows(world: SharingWorld, reader: Caller) -> None:
 async def check_counts(world: SharingWorld, reader: Caller) -> None:
     readable = world.find_readable(READER)
     items = [item for item in world.items if item.is_current and (item.id, len(item.versions)) in readable]
-    counts = await reader.ask(
-        "{ Event: events { totalCount } Memory: memories { totalCount } Fact: facts { totalCount } AgentAnswer: answers { totalCount } }"
-    )
+    fields = {"Event": "events", "Memory": "memories", "Fact": "facts", "AgentAnswer": "answers"}
+    counts = await reader.ask("{" + " ".join(f"{kind}: {name} {{ totalCount }}" for kind, name in fields.items()) + "}")
     assert Counter({kind: page["totalCount"] for kind, page in counts.items()}) == Counter(item.kind for item in items)
     query = "MATCH (:Memory|Fact)-[r:DERIVED_FROM]->() RETURN count(r)"
     assert await rows(reader, query) == [[sum((each.id, 1) in readable for item in items for each in item.sources)]]

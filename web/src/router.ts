@@ -12,6 +12,7 @@ import { liveRoute } from "./pages/live/route";
 import { clusterRoute, operateRoute } from "./pages/operate/route";
 import { queryRoute } from "./pages/query/route";
 import { reviewRoute } from "./pages/review/route";
+import { sharingRoute } from "./pages/sharing/route";
 import { Failure } from "./shell/Failure";
 import { rootRoute } from "./shell/rootRoute";
 
@@ -27,6 +28,7 @@ const routeTree = rootRoute.addChildren([
   liveRoute,
   changesRoute,
   reviewRoute,
+  sharingRoute,
   importRoute,
   auditRoute,
   operateRoute,

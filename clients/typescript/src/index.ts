@@ -1,6 +1,11 @@
 /** The client of MemQL for any runtime with `fetch`. In Node.js, `open` is added. */
 
-export type { Answer, AnswerOptions, AnswerSource, Feedback } from "./answers.js";
+export type {
+  Answer,
+  AnswerOptions,
+  AnswerSource,
+  Feedback,
+} from "./answers.js";
 export { Conversation } from "./conversation.js";
 export type { AddOptions } from "./conversation.js";
 export * from "./core/errors.js";
@@ -8,6 +13,7 @@ export { StatementError } from "./core/runtime.js";
 export type { Json } from "./core/values.js";
 export { Database, connect } from "./database.js";
 export type { ConnectOptions } from "./database.js";
+export type { Grant, ShareOptions } from "./grants.js";
 export type { Messages } from "./messages.js";
 export type { LiveRows, Row } from "./queries.js";
 export type { Added, Context, Erased, Hit, Item, Profile } from "./results.js";

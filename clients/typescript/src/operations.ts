@@ -2,25 +2,38 @@
 
 import type { Operation } from "./core/protocol.js";
 
-const VERSION = "id kind version validFrom validTo recordedAt retiredAt properties";
-const ITEM = `${VERSION} ... on Event { stream { externalKey } }`;
+const VERSION =
+  "id kind version validFrom validTo recordedAt retiredAt properties";
+const ITEM = `${VERSION} sharedBy ... on Event { stream { externalKey } }`;
 const SOURCES = `sources { ${ITEM} }`;
 const HIT = `score relevance node { ${ITEM} } passage { text } ${SOURCES} facts { ${VERSION} }`;
 const PROFILE = `text sections { title lines { fact { ${VERSION} } } }`;
 const ANSWER = `id content question validFrom feedback stream { externalKey }
   givenItems(reliedOnOnly: true) { label change item { ${VERSION} } }`;
-const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
+const GRANT =
+  "id owner recipient name expiresAt: validTo includesSources sharedItems(first: 0) { totalCount }";
+const PROBLEMS =
+  "... on MemqlError { problems { code message place hint rendered } }";
 const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
 const WAIT = "$waitForMemories: Boolean! = false";
 
 function query(name: string, variables: string, fields: string): Operation {
-  return { name, text: `query ${name}(${variables}) { ${fields} }`, isRepeatable: true };
+  return {
+    name,
+    text: `query ${name}(${variables}) { ${fields} }`,
+    isRepeatable: true,
+  };
 }
 
 function mutation(field: string, selection: string): Operation {
   const name = field.replace(/^./, (letter) => letter.toUpperCase());
   const text = `mutation ${name}($input: ${name}Input!) { result: ${field}(input: $input) { ${selection} } }`;
-  return { name, text, keyPaths: [["input", "idempotencyKey"]], isRepeatable: true };
+  return {
+    name,
+    text,
+    keyPaths: [["input", "idempotencyKey"]],
+    isRepeatable: true,
+  };
 }
 
 function list(field: string, selection: string): Operation {
@@ -34,8 +47,8 @@ function list(field: string, selection: string): Operation {
 }
 
 export const operations = {
-  memories: list("memories", `${VERSION} ${SOURCES}`),
-  facts: list("facts", `${VERSION} ${SOURCES}`),
+  memories: list("memories", `${VERSION} sharedBy ${SOURCES}`),
+  facts: list("facts", `${VERSION} sharedBy ${SOURCES}`),
   streams: list("streams", VERSION),
   events: query(
     "Events",
@@ -79,19 +92,50 @@ export const operations = {
       nodes { ${ANSWER} } pageInfo { hasMore: hasPreviousPage cursor: startCursor }
     }`,
   ),
-  profile: query("Profile", WAIT, `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`),
+  profile: query(
+    "Profile",
+    WAIT,
+    `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`,
+  ),
   query: query(
     "Query",
     `$query: String!, $params: JSON, ${WAIT}`,
     `result: memql(query: $query, params: $params, waitForMemories: $waitForMemories) { ${TABLE} }`,
   ),
-  recordEvents: mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }"),
-  remember: mutation("remember", `... on RememberPayload { item: memory { ${VERSION} } }`),
-  correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
+  recordEvents: mutation(
+    "recordEvents",
+    "... on RecordEventsPayload { position ids unchangedIds }",
+  ),
+  remember: mutation(
+    "remember",
+    `... on RememberPayload { item: memory { ${VERSION} } }`,
+  ),
+  correct: mutation(
+    "correctItem",
+    `... on CorrectItemPayload { item { ${ITEM} } }`,
+  ),
   forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
-  erase: mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }"),
+  erase: mutation(
+    "erase",
+    "... on ErasePayload { ids purged remaining { isEmpty } }",
+  ),
   recordAnswer: mutation("recordAnswer", "... on RecordAnswerPayload { ids }"),
   rateAnswer: mutation("rateAnswer", "... on RateAnswerPayload { position }"),
+  createGrant: mutation(
+    "createGrant",
+    `... on CreateGrantPayload { grant { ${GRANT} } }`,
+  ),
+  revokeGrant: mutation(
+    "revokeGrant",
+    "... on RevokeGrantPayload { position }",
+  ),
+  grants: query(
+    "Grants",
+    "$received: Boolean, $first: Int!, $after: String",
+    `result: grants(received: $received, first: $first, after: $after) {
+      nodes { ${GRANT} } pageInfo { hasMore: hasNextPage cursor: endCursor }
+    }`,
+  ),
   ask: {
     name: "Ask",
     text: `mutation Ask($input: AskInput!) {

@@ -31,6 +31,8 @@ export interface Item {
   /** Who wrote this version. Only `history` loads it, and the reason. */
   readonly actor: string | null;
   readonly reason: string | null;
+  /** Its owner, if that is somebody who has shared it with this user. */
+  readonly sharedBy: string | null;
 }
 
 /** An item that a search has found. */
@@ -97,15 +99,22 @@ export interface Erased {
 
 type Times = "validFrom" | "validTo" | "recordedAt" | "retiredAt";
 
-export interface ItemJson extends Pick<Item, "id" | "kind" | "version" | "properties" | Times> {
+export interface ItemJson extends Pick<
+  Item,
+  "id" | "kind" | "version" | "properties" | Times
+> {
   readonly stream?: { readonly externalKey: string | null };
+  readonly sharedBy?: string | null;
   readonly sources?: readonly ItemJson[];
   readonly provenance?: Pick<Item, "actor" | "reason">;
 }
 
 export interface PageJson {
   readonly nodes: readonly ItemJson[];
-  readonly pageInfo: { readonly hasMore: boolean; readonly cursor: string | null };
+  readonly pageInfo: {
+    readonly hasMore: boolean;
+    readonly cursor: string | null;
+  };
 }
 
 export interface HitJson extends Pick<Hit, "score" | "relevance"> {
@@ -117,20 +126,32 @@ export interface HitJson extends Pick<Hit, "score" | "relevance"> {
 
 export interface ProfileJson {
   readonly text: string;
-  readonly sections: readonly { readonly lines: readonly { readonly fact: ItemJson }[] }[];
+  readonly sections: readonly {
+    readonly lines: readonly { readonly fact: ItemJson }[];
+  }[];
 }
 
-export interface ContextJson extends Omit<Context, "hits" | "profile" | "answered"> {
+export interface ContextJson extends Omit<
+  Context,
+  "hits" | "profile" | "answered"
+> {
   readonly givenItems: readonly object[];
   readonly hits: readonly HitJson[];
   readonly profile: ProfileJson | null;
 }
 
-export function parseItem({ stream, sources = [], provenance, ...item }: ItemJson): Item {
-  const read = (name: string) => (typeof item.properties[name] === "string" ? item.properties[name] : null);
+export function parseItem({
+  stream,
+  sources = [],
+  provenance,
+  ...item
+}: ItemJson): Item {
+  const read = (name: string) =>
+    typeof item.properties[name] === "string" ? item.properties[name] : null;
   return {
     ...item,
-    text: read("text") || read("content") || read("title") || read("name") || "",
+    text:
+      read("text") || read("content") || read("title") || read("name") || "",
     key: read("external_key"),
     author: read("author"),
     role: read("role"),
@@ -140,6 +161,7 @@ export function parseItem({ stream, sources = [], provenance, ...item }: ItemJso
     sources: sources.map(parseItem),
     actor: provenance?.actor ?? null,
     reason: provenance?.reason ?? null,
+    sharedBy: item.sharedBy ?? null,
   };
 }
 
@@ -151,7 +173,14 @@ function parsePayload(text: string | null): Json {
   }
 }
 
-export function parseHit({ score, relevance, node, passage, sources, facts }: HitJson): Hit {
+export function parseHit({
+  score,
+  relevance,
+  node,
+  passage,
+  sources,
+  facts,
+}: HitJson): Hit {
   const item = parseItem(node);
   const text = passage?.text ?? item.text;
   return {
@@ -166,7 +195,10 @@ export function parseHit({ score, relevance, node, passage, sources, facts }: Hi
 }
 
 export function parseProfile(profile: ProfileJson | null): Profile {
-  const facts = profile?.sections.flatMap(({ lines }) => lines.map(({ fact }) => parseItem(fact))) ?? [];
+  const facts =
+    profile?.sections.flatMap(({ lines }) =>
+      lines.map(({ fact }) => parseItem(fact)),
+    ) ?? [];
   return printAsText({ text: profile?.text ?? "", facts });
 }
 
@@ -186,5 +218,7 @@ export function parseContext(
 }
 
 function printAsText<T extends { readonly text: string }>(result: T): T {
-  return Object.defineProperty(result, "toString", { value: () => result.text });
+  return Object.defineProperty(result, "toString", {
+    value: () => result.text,
+  });
 }

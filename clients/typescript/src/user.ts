@@ -7,6 +7,8 @@ import { Conversation, PAGE_SIZE } from "./conversation.js";
 import type { AddOptions } from "./conversation.js";
 import { NotFoundError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
+import { parseGrant } from "./grants.js";
+import type { Grant, GrantJson, ShareOptions } from "./grants.js";
 import type { Messages } from "./messages.js";
 import { operations } from "./operations.js";
 import { Queries, withNotices } from "./queries.js";
@@ -33,7 +35,9 @@ export interface Embedding {
 }
 
 /** How much these count in a search, beside its words and meaning. Default: 0. */
-export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", number>>>;
+export type Weights = Readonly<
+  Partial<Record<"importance" | "recency" | "use", number>>
+>;
 
 export interface RememberOptions extends AddOptions {
   /** With the key of an earlier memory, it becomes the next version of that. */
@@ -87,8 +91,13 @@ export interface AnswerListOptions {
 
 /** Each answer comes with its sources. */
 const ANSWER_PAGE_SIZE = 20;
+const GRANT_PAGE_SIZE = 50;
 
-type ErasureJson = { ids: string[]; purged: boolean; remaining: { isEmpty: boolean } };
+type ErasureJson = {
+  ids: string[];
+  purged: boolean;
+  remaining: { isEmpty: boolean };
+};
 
 /** The memory of one user or agent. It shows their own items and the organization's, and changes only their own. */
 export class User extends Queries {
@@ -148,21 +157,32 @@ export class User extends Queries {
   }
 
   /** Forgets an item. No read finds it any more; it stays in the history, and can be undone. */
-  async forget(item: Reference, { reason }: { readonly reason?: string } = {}): Promise<void> {
-    await this.connection.execute(operations.forget, { input: { ...toReference(item), reason } });
+  async forget(
+    item: Reference,
+    { reason }: { readonly reason?: string } = {},
+  ): Promise<void> {
+    await this.connection.execute(operations.forget, {
+      input: { ...toReference(item), reason },
+    });
   }
 
   /**
    * Erases some items, or without an argument everything of this user, with their history and all that was derived from
    * them. This can't be undone.
    */
-  async erase(...items: [] | [ids: string | readonly string[]]): Promise<Erased> {
+  async erase(
+    ...items: [] | [ids: string | readonly string[]]
+  ): Promise<Erased> {
     // An ID that is undefined by mistake must not erase everything.
-    const selection = items.length === 0 ? { owner: this.id } : { ids: items.flat() };
+    const selection =
+      items.length === 0 ? { owner: this.id } : { ids: items.flat() };
     const erased = new Set<string>();
     for (;;) {
       // One request erases a limited number of items.
-      const receipt = await this.connection.execute<ErasureJson>(operations.erase, { input: { selection } });
+      const receipt = await this.connection.execute<ErasureJson>(
+        operations.erase,
+        { input: { selection } },
+      );
       const count = erased.size;
       for (const id of receipt.ids) erased.add(id);
       if (receipt.remaining.isEmpty || erased.size === count)
@@ -176,20 +196,34 @@ export class User extends Queries {
     { maxTokens = 1000, where, profile = true, weights }: ContextOptions = {},
   ): Promise<Context> {
     const input = { text: question, where: where && toFilter(where), weights };
-    const result = await this.readFiltered<ContextJson>(operations.context, { input, maxTokens, profile });
+    const result = await this.readFiltered<ContextJson>(operations.context, {
+      input,
+      maxTokens,
+      profile,
+    });
     return parseContext(result, (text, options = {}) =>
-      recordAnswer(this.connection, { text, question, givenItems: result.givenItems }, options),
+      recordAnswer(
+        this.connection,
+        { text, question, givenItems: result.givenItems },
+        options,
+      ),
     );
   }
 
   /** Returns the memories, insights, goals and tasks that match, the best first. `notices` say why there may be none. */
-  async search(text: string, options: SearchOptions = {}): Promise<Hit[] & { notices: string[] }> {
+  async search(
+    text: string,
+    options: SearchOptions = {},
+  ): Promise<Hit[] & { notices: string[] }> {
     const { where, limit = 10, ...fields } = options;
-    const variables = { input: { ...fields, text, where: where && toFilter(where) }, first: limit };
-    const result = await this.readFiltered<{ edges: HitJson[]; notices: string[] }>(
-      operations.search,
-      variables,
-    );
+    const variables = {
+      input: { ...fields, text, where: where && toFilter(where) },
+      first: limit,
+    };
+    const result = await this.readFiltered<{
+      edges: HitJson[];
+      notices: string[];
+    }>(operations.search, variables);
     return withNotices(result.edges.map(parseHit), result.notices);
   }
 
@@ -208,20 +242,31 @@ export class User extends Queries {
     return this.list(operations.facts, options);
   }
 
-  async conversations(options: Omit<ListOptions, "where"> = {}): Promise<Conversation[]> {
-    const streams = await this.list(operations.streams, { ...options, where: { owner: this.id } });
+  async conversations(
+    options: Omit<ListOptions, "where"> = {},
+  ): Promise<Conversation[]> {
+    const streams = await this.list(operations.streams, {
+      ...options,
+      where: { owner: this.id },
+    });
     return streams.map(({ key, text }) => this.conversation(key ?? text));
   }
 
   /** Returns the current version of an item; null if there is none, or it was forgotten. */
   async get(item: Reference): Promise<Item | null> {
-    const node = await this.connection.execute<ItemJson | null>(operations.item, toReference(item));
+    const node = await this.connection.execute<ItemJson | null>(
+      operations.item,
+      toReference(item),
+    );
     return node && !node.retiredAt ? parseItem(node) : null;
   }
 
   /** Returns all versions of an item, the oldest first, with who wrote each and why; none if there is no item. */
   async history(id: string): Promise<Item[]> {
-    const node = await this.connection.execute<{ history?: ItemJson[] } | null>(operations.history, { id });
+    const node = await this.connection.execute<{ history?: ItemJson[] } | null>(
+      operations.history,
+      { id },
+    );
     return node?.history?.map(parseItem) ?? [];
   }
 
@@ -231,10 +276,22 @@ export class User extends Queries {
     options: ContextOptions & { readonly conversation?: string } = {},
   ): Promise<Answer> {
     const { conversation, where, maxTokens = 1000, profile, weights } = options;
-    const stream = conversation === undefined ? undefined : { key: conversation };
-    const input = { question, stream, where: where && toFilter(where), maxTokens, profile, weights };
+    const stream =
+      conversation === undefined ? undefined : { key: conversation };
+    const input = {
+      question,
+      stream,
+      where: where && toFilter(where),
+      maxTokens,
+      profile,
+      weights,
+    };
     return parseAnswer(
-      (await this.connection.execute<{ answer: AnswerJson }>(operations.ask, { input })).answer,
+      (
+        await this.connection.execute<{ answer: AnswerJson }>(operations.ask, {
+          input,
+        })
+      ).answer,
     );
   }
 
@@ -244,8 +301,16 @@ export class User extends Queries {
     sources: readonly Item[],
     options: AnswerOptions & { readonly question?: string } = {},
   ): Promise<string> {
-    const givenItems = sources.map(({ id, version }, index) => ({ id, version, label: String(index + 1) }));
-    return recordAnswer(this.connection, { text, question: options.question, givenItems }, options);
+    const givenItems = sources.map(({ id, version }, index) => ({
+      id,
+      version,
+      label: String(index + 1),
+    }));
+    return recordAnswer(
+      this.connection,
+      { text, question: options.question, givenItems },
+      options,
+    );
   }
 
   /** Says whether an answer was helpful or wrong; null takes that back. It counts for what the answer cites. */
@@ -260,14 +325,21 @@ export class User extends Queries {
   }
 
   /** Returns the recorded answers, the newest first. */
-  async answers({ outdated, reliedOn, limit = Infinity }: AnswerListOptions = {}): Promise<Answer[]> {
+  async answers({
+    outdated,
+    reliedOn,
+    limit = Infinity,
+  }: AnswerListOptions = {}): Promise<Answer[]> {
     const answers: Answer[] = [];
     for (let before: string | null = null; answers.length < limit;) {
       const last = Math.min(ANSWER_PAGE_SIZE, limit - answers.length);
-      const page: Pick<PageJson, "pageInfo"> & { nodes: AnswerJson[] } = await this.connection.execute(
-        operations.answers,
-        { outdated, reliedOn, last, before },
-      );
+      const page: Pick<PageJson, "pageInfo"> & { nodes: AnswerJson[] } =
+        await this.connection.execute(operations.answers, {
+          outdated,
+          reliedOn,
+          last,
+          before,
+        });
       answers.push(...page.nodes.map(parseAnswer).reverse());
       if (!page.pageInfo.hasMore) break;
       before = page.pageInfo.cursor;
@@ -275,8 +347,62 @@ export class User extends Queries {
     return answers;
   }
 
+  /** Lets another user, an agent or the organization read some memories and facts of this user. */
+  async share({
+    conversation,
+    ids,
+    sources,
+    expires,
+    ...options
+  }: ShareOptions): Promise<Grant> {
+    await this.memories({ limit: 1 }); // This waits for the memories of what was just added.
+    const stream =
+      conversation === undefined ? undefined : { key: conversation };
+    const input = {
+      ...options,
+      stream,
+      itemIds: ids,
+      includeSources: sources,
+      validTo: toExpiry(expires),
+    };
+    return parseGrant(
+      (
+        await this.connection.execute<{ grant: GrantJson }>(
+          operations.createGrant,
+          { input },
+        )
+      ).grant,
+    );
+  }
+
+  /** Ends a grant of this user, or one to them. */
+  async revoke(id: string): Promise<void> {
+    await this.connection.execute(operations.revokeGrant, { input: { id } });
+  }
+
+  /** Returns the grants in force: those that the user has `received`, or else made, or by default both. */
+  async grants({ received }: { readonly received?: boolean } = {}): Promise<
+    Grant[]
+  > {
+    const grants: Grant[] = [];
+    for (let after: string | null = null; ;) {
+      const page: Pick<PageJson, "pageInfo"> & { nodes: GrantJson[] } =
+        await this.connection.execute(operations.grants, {
+          received,
+          first: GRANT_PAGE_SIZE,
+          after,
+        });
+      grants.push(...page.nodes.map(parseGrant));
+      if (!page.pageInfo.hasMore) return grants;
+      after = page.pageInfo.cursor;
+    }
+  }
+
   private async write(operation: Operation, input: object): Promise<Item> {
-    return parseItem((await this.connection.execute<{ item: ItemJson }>(operation, { input })).item);
+    return parseItem(
+      (await this.connection.execute<{ item: ItemJson }>(operation, { input }))
+        .item,
+    );
   }
 
   private async list(
@@ -284,7 +410,9 @@ export class User extends Queries {
     { where, limit = Infinity, newestFirst }: ListOptions,
   ): Promise<Item[]> {
     const items: Item[] = [];
-    const orderBy = newestFirst ? [{ field: "RECORDED_AT", direction: "DESC" }] : undefined;
+    const orderBy = newestFirst
+      ? [{ field: "RECORDED_AT", direction: "DESC" }]
+      : undefined;
     for (let after: string | null = null; items.length < limit;) {
       const first = Math.min(PAGE_SIZE, limit - items.length);
       const page: PageJson = await this.readFiltered(operation, {
@@ -300,18 +428,29 @@ export class User extends Queries {
     return items;
   }
 
-  private async readFiltered<T>(operation: Operation, variables: Variables): Promise<T> {
+  private async readFiltered<T>(
+    operation: Operation,
+    variables: Variables,
+  ): Promise<T> {
     try {
       return await this.connection.read(operation, variables);
     } catch (error) {
-      if (!(error instanceof NotFoundError && error.problems[0]?.place?.endsWith("where.stream")))
+      if (!(
+        error instanceof NotFoundError &&
+        error.problems[0]?.place?.endsWith("where.stream")
+      ))
         throw error;
       // The filter names a conversation that has not begun.
-      return this.connection.read(operation, addArguments(variables, { where: { id: { in: [] } } }));
+      return this.connection.read(
+        operation,
+        addArguments(variables, { where: { id: { in: [] } } }),
+      );
     }
   }
 }
 
 function toReference(item: Reference): object {
-  return typeof item === "string" ? { id: item } : { kind: "Memory", key: item.key };
+  return typeof item === "string"
+    ? { id: item }
+    : { kind: "Memory", key: item.key };
 }

@@ -142,7 +142,7 @@ MUTATIONS: Sequence[MutationEntry] = (
             "answered_at": "When it was answered. Default: now.",
             "author": "The agent that has answered.",
             "content": "What was answered. Citations such as `[2]` and `[P1]` refer to the labels of `givenItems`.",
-            "domain": "Who it is for. It can be `ORGANIZATION` only if all given items are.",
+            "domain": "Who it is for. It can be `ORGANIZATION` only if that may see all given items.",
             "given_items": "The items of its context, as `promptContext` returns them; at most "
             "`limits.relations_per_command`.",
             "input_tokens": "Tokens that were sent to the model.",

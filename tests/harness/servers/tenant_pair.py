@@ -146,7 +146,8 @@ HISTORY: Sequence[Step] = (
     ("bob", "burnt", "erase", {"selection": {"ids": ["%burnt"]}}),
     # Bob shares one memory of a private source with Alice, and has shared all of them for a while.
     ("admin", "label", "declareLabel", {"label": "Lent"}),
-    ("bob", "lent", "remember", {"text": "a lent tea recipe", "labels": ["Lent"], "links": [PRIVATE_SOURCE]}),
+    ("bob", "lent", "remember", {"text": "a lent tea recipe", "labels": ["Lent"]}),
+    ("bob", "private-source", "link", link("%lent", "DERIVED_FROM", "%private-said")),
     ("bob", "private-lent", "link", link("%lent", "SUPPORTS", "%private-recipe")),
     ("bob", "grant", "createGrant", {"recipient": "alice", "labels": ["Lent"]}),
     ("bob", "private-grant", "createGrant", {"recipient": "carol", "kinds": ["Memory", "Fact"]}),

@@ -16,7 +16,8 @@ from tests.server.graphql.test_answers import DAY, answer, list_answers, remembe
 pytestmark = needs_owner
 
 GRANTS = """query ($received: Boolean) { grants(received: $received) { nodes {
-    name owner recipient sharedBy sharedStream { name } sharedItems(first: 1) { totalCount nodes { properties } } } } }"""
+    name owner recipient sharedBy sharedStream { name }
+    sharedItems(first: 1) { totalCount nodes { properties } } } } }"""
 SEARCH = """query ($after: String) { search(input: {text: "boiler"}, first: 1, after: $after) {
     pageInfo { endCursor } nodes { sharedBy properties } } }"""
 
@@ -126,7 +127,7 @@ async def test_statements_create_and_revoke_grants(ann: Caller, bob: Caller) -> 
     for statement, expected in ((create, ["The boiler is loud."]), ("MATCH (g:AccessGrant) FORGET g", [])):
         assert (await ann.ask(document, s=statement))["memqlWrite"] == {"__typename": "MemqlResult"}
         assert await texts(bob) == expected
-    assert "`item_ids` is empty" in str(await bob.errors(document, s=create.replace("bob", "ann")))
+    assert "an empty selection" in str(await bob.errors(document, s=create.replace("bob", "ann")))
 
 
 async def test_history_from_before_the_grant_stays_private(admin: Caller, ann: Caller) -> None:
@@ -148,6 +149,7 @@ async def test_history_from_before_the_grant_stays_private(admin: Caller, ann: C
     ("fields", "code"),
     [
         ({}, "MISSING"),
+        ({"kinds": ["Memory"], "itemIds": []}, "EMPTY"),
         ({"kinds": ["Event"]}, "INVALID_VALUE"),
         ({"kinds": ["Memory"], "recipient": None}, "ONE_OF"),
         ({"kinds": ["Memory"], "organization": True}, "ONE_OF"),

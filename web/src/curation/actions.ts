@@ -16,7 +16,7 @@ export type Action =
 
 /** Return what a caller may do with an item, in the order of the menu. */
 export function availableActions(item: CuratedItemFragment, caller: Caller): Action[] {
-  if (!caller.scopes.includes("WRITE") || item.erased) return [];
+  if (!caller.scopes.includes("WRITE") || item.erased || item.sharedBy) return [];
   if (caller.role === "USER" && item.domain === "ORGANIZATION") return [];
   const isOwn = item.owner === caller.principal || caller.owners.includes(item.owner);
   const erase: Action[] = isOwn || caller.scopes.includes("ERASE") ? ["erase"] : [];
@@ -29,6 +29,7 @@ export function availableActions(item: CuratedItemFragment, caller: Caller): Act
       return ["correct", "forget", ...undo, ...erase];
     case "Proposal":
     case "AgentAnswer":
+    case "AccessGrant":
       return ["forget", ...undo, ...erase];
     case "ConsolidationRun":
       return ["undoRun", "forget", ...undo, ...erase];

@@ -20,6 +20,7 @@ export const KINDS: Readonly<Record<string, KindStyle>> = {
   Task: { plural: "Tasks", letter: "T", color: "--kind-task" },
   Proposal: { plural: "Proposals", letter: "P", color: "--kind-proposal" },
   AgentAnswer: { plural: "Answers", letter: "A", color: "--kind-other" },
+  AccessGrant: { plural: "Grants", letter: "H", color: "--kind-other" },
   SavedQuery: { plural: "Saved queries", letter: "Q", color: "--kind-other" },
   RetentionRule: { plural: "Retention rules", letter: "L", color: "--kind-other" },
   ConsolidationRun: { plural: "Consolidation runs", letter: "R", color: "--kind-other" },
@@ -51,6 +52,8 @@ export function itemText(item: ItemSummaryFragment): string {
     case "SavedQuery":
     case "RetentionRule":
       return item.name ?? item.id;
+    case "AccessGrant":
+      return item.name ?? `Grant to ${item.recipient ?? "the organization"}`;
     case "Stream":
       return item.name ?? item.externalKey ?? item.id;
     case "Goal":

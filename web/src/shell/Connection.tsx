@@ -31,11 +31,12 @@ function Ended({ reason }: { reason: string }) {
 /** Return whether the server came back from an interruption with another version of this page. */
 function useReplacement(isWaiting: boolean): boolean {
   const [isReplaced, setReplaced] = useState(false);
-  const wasConnected = useRef(false);
+  const mayHaveRestarted = useRef(false);
   useEffect(() => {
-    if (isWaiting) return;
-    if (wasConnected.current) void isOutdated().then(setReplaced);
-    wasConnected.current = true;
+    // The server may also stop after it has sent the page, before the first connection.
+    const timer = setTimeout(() => (mayHaveRestarted.current = true), isWaiting ? PATIENCE : 0);
+    if (!isWaiting && mayHaveRestarted.current) void isOutdated().then(setReplaced);
+    return () => clearTimeout(timer);
   }, [isWaiting]);
   return isReplaced;
 }

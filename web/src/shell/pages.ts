@@ -22,6 +22,7 @@ export const PAGES = [
   { to: "/live", title: "Live", key: "l", scope: "READ" },
   { to: "/changes", title: "Changes", key: "c", scope: "READ" },
   { to: "/review", title: "Review", key: "r", scope: "WRITE" },
+  { to: "/sharing", title: "Sharing", key: "s", scope: "READ" },
   { to: "/import", title: "Import", key: "m", scope: "WRITE" },
   { to: "/audit", title: "Audit", key: "u", scope: "AUDIT" },
   { to: "/operate", title: "Operate", key: "o", scope: "ADMIN" },

@@ -47,6 +47,7 @@ export function ItemRow({
       <ItemLink item={item} />
       <span className={styles.meta}>
         {children}
+        {item.sharedBy && <span>shared by {item.sharedBy}</span>}
         {author && <span>{author}</span>}
         {time && <Time value={time} />}
       </span>

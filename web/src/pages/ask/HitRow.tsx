@@ -71,6 +71,7 @@ function Origin({ hit: { node, sources } }: { hit: Hit }) {
           {author}
         </FilterLink>
       )}
+      {node.sharedBy && <strong>{text.sharedBy(node.sharedBy)}</strong>}
       <Time value={node.validFrom} />
       {node.validTo && (
         <span>

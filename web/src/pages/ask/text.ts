@@ -36,6 +36,7 @@ export const text = {
   filter: "Filter",
   any: "Any",
   removeFilter: (filter: string) => `${filter}, remove this filter`,
+  sharedBy: (owner: string) => `shared by ${owner}`,
   onlyAuthor: (author: string) => `Only from ${author}`,
   onlyStream: (stream: string) => `Only in ${stream}`,
   filters: {

@@ -9,6 +9,8 @@ const commands: Readonly<Record<string, string>> = {
   rememberEntity: "Named an entity",
   rememberItem: "Added an item",
   recordAnswer: "Answered",
+  createGrant: "Shared",
+  revokeGrant: "Revoked a grant",
   rateAnswer: "Rated an answer",
   correctItem: "Corrected",
   supersedeItem: "Replaced",

@@ -9,7 +9,15 @@ import styles from "./graph.module.css";
 import { fromList, graphSize, toList, type GraphSearch } from "./search";
 import { text } from "./text";
 
-const HIDDEN_KINDS = ["Event", "Stream", "SavedQuery", "RetentionRule", "ConsolidationRun", "AgentAnswer"];
+const HIDDEN_KINDS = [
+  "Event",
+  "Stream",
+  "SavedQuery",
+  "RetentionRule",
+  "ConsolidationRun",
+  "AgentAnswer",
+  "AccessGrant",
+];
 const DEFAULT_KINDS = Object.keys(KINDS).filter((kind) => !HIDDEN_KINDS.includes(kind));
 
 interface GraphFilterProps {

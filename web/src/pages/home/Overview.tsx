@@ -66,7 +66,7 @@ function Consolidation({ pendingEvents, problem }: { pendingEvents: number; prob
 }
 
 /** Kinds that say nothing about what the tenant knows. */
-const HIDDEN_KINDS = ["Proposal", "SavedQuery", "RetentionRule", "ConsolidationRun"];
+const HIDDEN_KINDS = ["Proposal", "SavedQuery", "RetentionRule", "ConsolidationRun", "AccessGrant"];
 
 /** How many items there are of each kind, as links to them. */
 function Counts({ groups }: { groups: HomeQuery["items"]["aggregate"]["groups"]["nodes"] }) {

@@ -35,6 +35,7 @@ export function Details({ item }: { item: ShownItemFragment }) {
           {text.forgottenHint}
         </p>
       )}
+      {item.sharedBy && <p className={styles.notice}>{text.sharedBy(item.sharedBy)}</p>}
       <Validity item={item} />
       <TimeBar item={item} />
       <dl className={styles.details}>

@@ -32,6 +32,9 @@ export function ItemView({ item }: { item: ShownItemFragment }) {
   const hasTitle = NAMED_KINDS.has(item.__typename) || (item.__typename === "Insight" && Boolean(item.title));
   const isAnswer = item.__typename === "AgentAnswer";
   const canAudit = useScope("AUDIT");
+  const isShareable =
+    ["Memory", "Fact"].includes(item.kind) && item.domain !== "ORGANIZATION" && !item.retiredAt;
+  const canShare = useScope("WRITE") && isShareable && !item.sharedBy;
   return (
     <Page
       title={hasTitle ? title : isAnswer ? text.answer : item.kind}
@@ -39,6 +42,11 @@ export function ItemView({ item }: { item: ShownItemFragment }) {
       actions={
         <>
           <ItemActions id={item.id} />
+          {canShare && (
+            <ButtonLink to="/sharing" search={{ item: item.id, owner: item.owner }}>
+              {text.share}
+            </ButtonLink>
+          )}
           <ButtonLink to="/graph" search={{ around: item.id }}>
             {text.graph}
           </ButtonLink>

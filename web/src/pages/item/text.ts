@@ -5,6 +5,8 @@ export const text = {
   now: "now",
   // Header
   forgotten: "Forgotten",
+  share: "Share…",
+  sharedBy: (owner: string) => `${owner} has shared this with you. Only its owner can change it.`,
   forgottenHint: "Reads, searches and agents no longer find it.",
   ended: "No longer true since",
   upcoming: "True only from",

@@ -6,7 +6,7 @@ import { formatBytes } from "../../domain/bytes";
 import { CodeText } from "../../ui/CodeText";
 import { Page, Section } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
-import { ConfirmButton } from "./ConfirmButton";
+import { ConfirmButton } from "../../ui/ConfirmButton";
 import styles from "./operate.module.css";
 import { Table } from "./Table";
 import { TenantNodes } from "./TenantNodes";

@@ -5,7 +5,7 @@ import { Keys, RevokeKey, RotateKey, type KeyDetailsFragment } from "../../api/o
 import { Checkbox, Select } from "../../ui/Field";
 import { Empty, Loaded } from "../../ui/States";
 import { Time } from "../../ui/Time";
-import { ConfirmButton } from "./ConfirmButton";
+import { ConfirmButton } from "../../ui/ConfirmButton";
 import { CreateKeyDialog } from "./CreateKeyDialog";
 import { keyEnd } from "./keyEnd";
 import styles from "./operate.module.css";

@@ -14,7 +14,7 @@ import { Button } from "../../ui/Button";
 import { Checkbox, TextField } from "../../ui/Field";
 import { Dialog } from "../../ui/Overlay";
 import { Empty, ErrorPanel, Loaded } from "../../ui/States";
-import { ConfirmButton } from "./ConfirmButton";
+import { ConfirmButton } from "../../ui/ConfirmButton";
 import styles from "./operate.module.css";
 import { Table } from "./Table";
 import { text } from "./text";

@@ -7,7 +7,7 @@ import { CodeText } from "../../ui/CodeText";
 import { Section } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
 import { Time } from "../../ui/Time";
-import { ConfirmButton } from "./ConfirmButton";
+import { ConfirmButton } from "../../ui/ConfirmButton";
 import styles from "./operate.module.css";
 import { Table } from "./Table";
 import { text } from "./text";

@@ -5,7 +5,7 @@ import { ClusterTenants, MoveTenant, type ClusterTenantsQuery } from "../../api/
 import { request, THIS_NODE } from "../../api/request";
 import { Select, TextField } from "../../ui/Field";
 import { Section } from "../../ui/Page";
-import { ConfirmButton } from "./ConfirmButton";
+import { ConfirmButton } from "../../ui/ConfirmButton";
 import styles from "./operate.module.css";
 import { Table } from "./Table";
 import { text } from "./text";

@@ -7,7 +7,6 @@ export const text = {
     tenants: "Tenants",
     settings: "Settings",
   },
-  cancel: "Cancel",
 
   version: "Version",
   position: "Journal position",

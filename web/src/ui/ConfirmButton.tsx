@@ -1,11 +1,10 @@
 import { useMutation } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
-import type { ApiError } from "../../api/errors";
-import { Button } from "../../ui/Button";
-import { Dialog } from "../../ui/Overlay";
-import { ErrorPanel } from "../../ui/States";
-import styles from "./operate.module.css";
-import { text } from "./text";
+import type { ApiError } from "../api/errors";
+import { Button } from "./Button";
+import { Dialog } from "./Overlay";
+import { ErrorPanel } from "./States";
+import styles from "./controls.module.css";
 
 interface ConfirmButtonProps {
   /** Text of the button, and of the one that confirms. */
@@ -42,8 +41,8 @@ export function ConfirmButton({
         <>
           {children}
           {action.error && <ErrorPanel error={action.error} />}
-          <div className={styles.buttons}>
-            <Button onPress={close}>{text.cancel}</Button>
+          <div className={styles.dialogButtons}>
+            <Button onPress={close}>Cancel</Button>
             <Button
               emphasis={isDangerous ? "danger" : "primary"}
               isDisabled={isDisabled}

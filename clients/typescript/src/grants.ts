@@ -1,0 +1,62 @@
+/** Grants: what a user shares, and what others share with them. */
+
+import type { DateTime, Json } from "./core/values.js";
+import type { Lifetime } from "./variables.js";
+
+/** What to share, and with whom. `conversation`, `labels` and `kinds` also select later items. */
+export interface ShareOptions {
+  /** A user or an agent. */
+  readonly recipient?: string;
+  /** Share with everybody instead. */
+  readonly organization?: boolean;
+  readonly conversation?: string;
+  readonly labels?: readonly string[];
+  /** `Memory`, `Fact` or both. */
+  readonly kinds?: readonly string[];
+  readonly ids?: readonly string[];
+  /** A MemQL query that returns items. It runs once, now. */
+  readonly query?: string;
+  readonly parameters?: Readonly<Record<string, Json>>;
+  /** Whether the recipient also sees the messages from which the items come. */
+  readonly sources?: boolean;
+  readonly expires?: Lifetime;
+  /** What it is for. The recipient sees it. */
+  readonly name?: string;
+}
+
+/** Lets somebody read some memories and facts of its owner. */
+export interface Grant {
+  readonly id: string;
+  readonly owner: string;
+  /** Null for the whole organization. */
+  readonly recipient: string | null;
+  readonly name: string | null;
+  /** Memories and facts that it shares now. */
+  readonly itemCount: number;
+  readonly expiresAt: DateTime | null;
+  readonly includesSources: boolean;
+}
+
+export interface GrantJson extends Omit<Grant, "itemCount"> {
+  readonly sharedItems: { readonly totalCount: number };
+}
+
+export function parseGrant({
+  id,
+  owner,
+  recipient,
+  name,
+  expiresAt,
+  includesSources,
+  sharedItems,
+}: GrantJson): Grant {
+  return {
+    id,
+    owner,
+    recipient,
+    name,
+    itemCount: sharedItems.totalCount,
+    expiresAt,
+    includesSources,
+  };
+}

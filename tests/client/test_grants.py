@@ -1,0 +1,27 @@
+"""Sharing with the Python client."""
+
+from datetime import timedelta
+
+import pytest
+
+from memql.client import ForbiddenError
+
+
+def test_conversation_is_shared_until_it_is_revoked(memql_db, ann):
+    bob = memql_db.user("bob")
+    ann.add("The boiler was serviced in March.", conversation="house")
+    ann.add("The boiler man is my secret love.", conversation="diary")
+    grant = ann.share("bob", conversation="house", name="House", expires=timedelta(days=1))
+    assert (grant.owner, grant.recipient, grant.item_count) == (ann.id, "bob", 1)
+    assert bob.grants(received=True) == ann.grants() == [grant]
+
+    (hit,) = bob.search("boiler")
+    assert (hit.text, hit.shared_by, hit.sources) == ("The boiler was serviced in March.", ann.id, ())
+    assert [item.shared_by for item in (*bob.memories(), ann.memories()[0])] == [ann.id, None]
+    with pytest.raises(ForbiddenError):
+        bob.forget(hit.id)
+    bob.context("boiler").answered("In March [1].")
+    assert len(bob.answers()) == 1
+
+    ann.revoke(grant.id)
+    assert bob.search("boiler") == bob.answers() == bob.grants() == []
