@@ -415,9 +415,9 @@ class CreateGrant(Command):
     recipient: str | None = None
     organization: bool = False
     stream: Reference | None = Field(None, strict=False)
-    labels: tuple[str, ...] = ()
-    kinds: tuple[str, ...] = ()
-    item_ids: tuple[str, ...] = ()
+    labels: tuple[str, ...] | None = None
+    kinds: tuple[str, ...] | None = None
+    item_ids: tuple[str, ...] | None = None
     query: str | None = None
     parameters: Values | None = None
     query_results: tuple[str, ...] | None = Field(None, exclude=True)

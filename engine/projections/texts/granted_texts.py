@@ -1,7 +1,7 @@
 """The documents of the text index that grants let a caller read. They count for its word statistics like its own."""
 
-from collections.abc import Iterable
-from dataclasses import dataclass
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
 
 import numpy as np
 from tantivy import Occur, Query, Searcher
@@ -15,6 +15,8 @@ _DOCUMENTS_PER_VALUE = 20
 """Each value in a filter costs as much as this many documents that pass it, of which few have a word of the query."""
 _WORDS_PER_SEARCH = 24
 """Bits of a score in single precision."""
+_MIN_CACHED_FREQUENCY = 100
+"""Documents of the index that have a word, from which its count is kept. Counting a rarer one costs little."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,33 +27,46 @@ class GrantedTexts:
     size: CorpusSize
     filter: Query
     filtered_count: int
+    _counts: dict[str, int] = field(default_factory=dict)
 
     def count_documents(self, searcher: Searcher, words: Iterable[str]) -> dict[str, int]:
-        """Return how many of the documents have each word. One search counts many words: each is a bit of the score."""
-        known_words = [word for word in words if searcher.doc_freq("words", word)]
+        """Return how many of the documents have each word."""
+        frequencies = {word: searcher.doc_freq("words", word) for word in words}
+        counts = self._search_words(
+            searcher, [word for word in frequencies if frequencies[word] and word not in self._counts]
+        )
+        self._counts.update(
+            {word: count for word, count in counts.items() if frequencies[word] >= _MIN_CACHED_FREQUENCY}
+        )
+        return {word: counts.get(word) or self._counts.get(word, 0) for word in frequencies}
+
+    def _search_words(self, searcher: Searcher, words: Sequence[str]) -> dict[str, int]:
+        """Count many words by one search, in which each is a bit of the score."""
         counts: dict[str, int] = {}
-        for start in range(0, len(known_words), _WORDS_PER_SEARCH):
-            bits = {word: 1 << index for index, word in enumerate(known_words[start : start + _WORDS_PER_SEARCH])}
+        for start in range(0, len(words), _WORDS_PER_SEARCH):
+            bits = {word: 1 << index for index, word in enumerate(words[start : start + _WORDS_PER_SEARCH])}
             terms = [
                 Query.const_score_query(Query.term_query(SCHEMA, "words", word, "basic"), bit)
                 for word, bit in bits.items()
             ]
             has_any = Query.boolean_query([(Occur.Should, term) for term in terms])
             query = Query.boolean_query([(Occur.Must, self.filter), (Occur.Must, has_any)])
-            hits = find_documents(searcher, query, self.filtered_count // 4)
+            hits = find_documents(searcher, query, _MIN_CACHED_FREQUENCY * len(bits))
             is_granted = isin_sorted(read_field(searcher, "dense", [address for _, address in hits]), self.dense_ids)
             scores = np.array([score for score, _ in hits], np.int64)[is_granted]
             counts |= {word: int(np.count_nonzero(scores & bit)) for word, bit in bits.items()}
         return counts
 
 
-def find_granted_texts(snapshot: TextSnapshot, traits: TextTraits, shared: SharedAccess) -> GrantedTexts | None:
-    """Return the granted documents that the index has; None if there are none."""
-    if not shared.owners:
-        return None
-    audiences = [audience for audience in map(audience_of, shared.owners) if audience in snapshot.sizes]
+def find_granted_texts(
+    snapshot: TextSnapshot, traits: TextTraits, shared: SharedAccess, earlier: GrantedTexts | None
+) -> GrantedTexts | None:
+    """Return the granted documents that the index has: `earlier` if they are the same, and None if there are none."""
     passage_counts = traits.passage_counts(shared.granted)
     dense_ids = shared.granted[passage_counts > 0]
+    if earlier and np.array_equal(earlier.dense_ids, dense_ids):
+        return earlier
+    audiences = [audience for audience in map(audience_of, shared.owners) if audience in snapshot.sizes]
     if not audiences or not len(dense_ids):
         return None
     size = CorpusSize(int(passage_counts.sum()), int(traits.word_counts(dense_ids).sum()))

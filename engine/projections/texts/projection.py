@@ -18,6 +18,7 @@ from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
 from typing import Any
+from weakref import WeakKeyDictionary
 
 import numpy as np
 import orjson
@@ -46,7 +47,7 @@ from engine.projections.texts.documents import (
     read_pages,
     select_values,
 )
-from engine.projections.texts.granted_texts import find_granted_texts
+from engine.projections.texts.granted_texts import GrantedTexts, find_granted_texts
 from engine.projections.texts.snapshot import AudienceSizes, CorpusSize, TextSnapshot, count_documents
 from engine.projections.texts.text_traits import TextTraits
 from engine.projections.texts.word_query import WordQuery
@@ -145,6 +146,7 @@ class TextIndex:
         self._writer: IndexWriter | None = None
         """The writer of the last commit, until the index is sealed."""
         self._traits = TextTraits()
+        self._granted_texts: WeakKeyDictionary[SharedAccess, GrantedTexts] = WeakKeyDictionary()
         self._catalog = Catalog()
         self._position = 0
         self._applied_position = 0
@@ -379,8 +381,14 @@ class TextIndex:
     def query(self, text: str, owners: Set[str] | None, shared: SharedAccess = NO_SHARED_ACCESS) -> WordQuery:
         """Return the query for the words of a text, for a caller who sees the organization's items, those of `owners`
         and those of `shared`; all items if `owners` is None."""
-        snapshot = self._snapshot
-        return WordQuery(snapshot, text, owners, find_granted_texts(snapshot, self._traits, shared))
+        snapshot, granted = self._snapshot, None
+        if shared.owners:
+            granted = find_granted_texts(snapshot, self._traits, shared, self._granted_texts.get(shared))
+            if (
+                granted and self._is_consistent and snapshot is self._snapshot
+            ):  # Otherwise the traits may be ahead of it.
+                self._granted_texts[shared] = granted
+        return WordQuery(snapshot, text, owners, granted)
 
     def question_shares(self, dense_ids: DenseIds) -> Scores:
         """Return how much of each version is questions, from 0 to 1; of a long text, how much of the passage that asks

@@ -32,18 +32,20 @@ def create_grant(view: DecisionView, command: CreateGrant, principal: Principal)
         stream = resolve_reference(view, command.stream, principal, ReferenceContext("stream", ("Stream",), owner))
         if stream is None:
             raise RefusedError(not_found("stream", command.stream.text, "stream"))
-    item_ids = [*dict.fromkeys([*command.item_ids, *_list_query_results(command)])]
+    item_ids = [*dict.fromkeys([*(command.item_ids or ()), *_list_query_results(command)])]
     validator = Validator(view.catalog, view.limits)
     validator.check_limit("list_members", len(item_ids), "query" if command.query else "item_ids")
     for name in ("name", "recipient"):
         validator.check_name(getattr(command, name), name)
     validator.raise_problems()
     values = {
-        "name": command.name, "recipient": command.recipient, "organization": command.organization,
-        "stream_id": stream and stream.id, "shared_labels": [*command.labels], "shared_kinds": [*command.kinds],
-        "item_ids": item_ids, "includes_sources": command.include_sources,
+        "name": command.name, "recipient": command.recipient, "organization": command.organization or None,
+        "stream_id": stream and stream.id, "shared_labels": command.labels, "shared_kinds": command.kinds,
+        "item_ids": item_ids or command.item_ids, "includes_sources": command.include_sources,
     }  # fmt: skip
-    properties = {name: value for name, value in values.items() if value}
+    properties = {
+        name: list(value) if isinstance(value, tuple) else value for name, value in values.items() if value is not None
+    }
     item = AddItem(
         kind=GRANT_KIND, owner=owner, valid_to=command.valid_to, properties=properties, reason=command.reason
     )
@@ -146,7 +148,7 @@ def _check_recipient(view: DecisionView, grant: Grant, properties: Mapping[str, 
 def _check_selection(view: DecisionView, grant: Grant, properties: Mapping[str, Value], principal: Principal) -> None:
     # An empty list selects nothing, and must not count as no condition.
     for name in (name for name in _SELECTORS if name in properties and not properties[name]):
-        raise RefusedError(invalid("EMPTY", f"`{name}` is empty", _PLACES.get(name, name), "name what to share"))
+        raise RefusedError(invalid("EMPTY", "an empty selection shares nothing", _PLACES.get(name, name), "omit it"))
     if not properties.keys() & _SELECTORS:
         hint = 'give a stream, labels, items or a query; `kinds: ["Memory", "Fact"]` shares everything'
         raise RefusedError(invalid("MISSING", "the grant selects nothing", "kinds", hint))
