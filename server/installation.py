@@ -13,6 +13,10 @@ EXTRAS: Mapping[str, Mapping[str, str]] = {
     "cluster": {"grpc": "grpcio", "google.protobuf": "protobuf"},
     "ladybug": {"ladybug": "ladybug"},
     "mcp": {"mcp": "mcp"},
+    "otel": {
+        "opentelemetry.sdk": "opentelemetry-sdk",
+        "opentelemetry.exporter.otlp.proto.http": "opentelemetry-exporter-otlp-proto-http",
+    },
 }
 """The optional parts of the package: the modules that each needs, and the packages that have them."""
 

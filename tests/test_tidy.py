@@ -35,6 +35,7 @@ IMPORTERS = {
     "openai": ("engine.openai_api",),
     "obstore": ("engine.backup",),
     "grpc": ("server.cluster",),
+    "opentelemetry": ("engine.tracing", "server.config.trace_export", "server.http.request_spans"),
     "lark": ("memql.syntax",),
     COMPUTED: ("engine.projections.graph",),
 }

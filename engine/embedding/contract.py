@@ -5,11 +5,13 @@ results; no vector is ever made up.
 """
 
 from collections.abc import Sequence
+from contextlib import AbstractContextManager
 from typing import Protocol
 
 import numpy as np
 from numpy.typing import NDArray
 
+from engine import tracing
 from engine.embedding.calibration import Calibration
 from memql.errors import Refusal
 
@@ -60,3 +62,8 @@ class Embedder(Protocol):
         """Return what the cosines of this model mean, or why that can't be measured now. The first call may embed
         texts."""
         ...
+
+
+def trace_embedding(model: str, text_count: int) -> AbstractContextManager[None]:
+    attributes = {"gen_ai.operation.name": "embeddings", "gen_ai.request.model": model}
+    return tracing.trace(f"embeddings {model}", {**attributes, "memql.texts": text_count})

@@ -27,6 +27,7 @@ from numpy.typing import NDArray
 
 from engine.embedding import minilm_onnx
 from engine.embedding.calibration import Calibration
+from engine.embedding.contract import trace_embedding
 from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY, WEIGHTS, PublishedModel
 from engine.text.passages import PASSAGE_TOKENS, estimate_tokens
 from memql.errors import Problem, Reason, Refusal, unavailable
@@ -116,8 +117,9 @@ class MiniLM:
         return estimate_tokens(texts) if isinstance(loaded, Refusal) else loaded.count_tokens(texts)
 
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
-        loaded = self._load()
-        return loaded if isinstance(loaded, Refusal) else loaded.embed(texts)
+        with trace_embedding(self.model, len(texts)):
+            loaded = self._load()
+            return loaded if isinstance(loaded, Refusal) else loaded.embed(texts)
 
     def embed_queries(self, texts: Sequence[str]) -> Vectors | Refusal:
         return self.embed(texts)

@@ -18,8 +18,10 @@ import orjson
 import structlog
 from numpy.typing import NDArray
 
+from engine import tracing
 from engine.clock import Clock
 from engine.embedding.calibration import REFERENCE, Calibration, measure_calibration
+from engine.embedding.contract import trace_embedding
 from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
 from memql.errors import Problem, Reason, Refusal
@@ -139,10 +141,12 @@ class RemoteEmbedder:
     def _embed(self, prefix: str, texts: Sequence[str]) -> Vectors | Refusal:
         rows: list[Vectors] = []
         for batch in self._batches([prefix + text for text in texts]):
-            result = self._client.retry(partial(self._embed_batch, batch))
-            parts = self._recover(batch, result) if isinstance(result, Failure) else [result]
-            if isinstance(parts, Failure):
-                return parts.refusal
+            with trace_embedding(self.model, len(batch)):
+                result = self._client.retry(partial(self._embed_batch, batch))
+                parts = self._recover(batch, result) if isinstance(result, Failure) else [result]
+                if isinstance(parts, Failure):
+                    tracing.mark_failure(parts.problem.code)
+                    return parts.refusal
             rows += parts
         return np.concatenate(rows) if rows else np.empty((0, self.width), np.float32)
 

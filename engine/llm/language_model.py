@@ -14,6 +14,7 @@ from typing import Any, Generic, NamedTuple, TypeVar
 import orjson
 from pydantic import BaseModel, ValidationError
 
+from engine import tracing
 from engine.clock import Clock
 from engine.llm.usage import DailyBudget, UsageBudget
 from engine.openai_api.client import ApiClient, ApiOptions
@@ -152,7 +153,8 @@ class LanguageModel:
     # One call
 
     def _call(self, prompt: Prompt[Reply], dialect: _Dialect, budget: UsageBudget) -> Reply | Failure:
-        completion = self._send(prompt, dialect, budget)
+        with tracing.trace(f"chat {self.name}", {"gen_ai.operation.name": "chat", "gen_ai.request.model": self.name}):
+            completion = self._send(prompt, dialect, budget)
         if isinstance(completion, Failure):
             is_too_long = prompt.can_be_split and completion.problem.code == "LLM_LATE"
             return replace(completion, can_retry=False) if is_too_long else completion
@@ -190,9 +192,14 @@ class LanguageModel:
             is_probe=is_probe,
         )
         if isinstance(result, Failure):
+            tracing.mark_failure(result.problem.code)
             budget.settle(reserved_tokens, estimate if result.is_billed else ModelUsage(int(result.is_sent)))
         else:
-            budget.settle(reserved_tokens, result.usage)
+            usage = result.usage
+            tracing.annotate(
+                {"gen_ai.usage.input_tokens": usage.input_tokens, "gen_ai.usage.output_tokens": usage.output_tokens}
+            )
+            budget.settle(reserved_tokens, usage)
         return result
 
 

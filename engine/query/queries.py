@@ -12,6 +12,7 @@ from typing import Any
 
 import numpy as np
 
+from engine import tracing
 from engine.clock import Clock
 from engine.model.commands import Principal
 from engine.model.record_format import Receipt, create_receipt
@@ -307,7 +308,8 @@ def execute(
         execution.add_notice(notice)
     if compiled.required_stores and (notice := future_events_notice(view)):
         execution.add_notice(notice)
-    rows = run_or_refuse(lambda: collect_rows(execution, compiled.plan, compiled.columns))
+    with tracing.trace("run plan"):
+        rows = run_or_refuse(lambda: collect_rows(execution, compiled.plan, compiled.columns))
     if isinstance(rows, Refusal):
         return rows
     text = ""

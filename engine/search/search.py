@@ -11,13 +11,14 @@ from collections.abc import Sequence
 from dataclasses import replace
 from functools import cached_property
 
+from engine import tracing
 from engine.projections.columns.visibility import Mask
 from engine.read.read_view import ReadView
 from engine.search.query_vectors import GivenVector, QueryVectors
 from engine.search.question_parser import Question, find_names, parse_question
 from engine.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
 from engine.search.scoring import SearchScorer
-from engine.search.signals import SearchSignal, question_of, question_signals, sort_signals
+from engine.search.signals import SIGNAL_NAMES, SearchSignal, question_of, question_signals, sort_signals
 from engine.search.store_calls import NEAR_CALL, PROPERTY_WORDS_CALL, describe_vector_search, describe_word_search
 from engine.text.analyzer import compose
 from engine.text.time_expressions import DAY, has_time_phrase
@@ -86,9 +87,11 @@ class SearchSession:
             self._view, keep, self._parse_question(question_text) if question_text is not None else None, max_candidates
         )
         for signal in sort_signals(signals):
-            if refusal := scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None):
-                return refusal
-        return scorer.rank_candidates(fusion, min_relevance)
+            with tracing.trace(f"search by {SIGNAL_NAMES[signal.method]}"):
+                if refusal := scorer.add_signal(signal, self.query_vectors if signal.method == "meaning" else None):
+                    return refusal
+        with tracing.trace("rank"):
+            return scorer.rank_candidates(fusion, min_relevance)
 
     def describe(self, signals: Sequence[SearchSignal], keep: Mask, fusion: Fusion = ZSUM) -> list[StoreCall]:
         """Return what `search` asks of the stores. A signal's query is None if it isn't known yet."""

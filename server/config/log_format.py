@@ -1,8 +1,7 @@
 """Configure logging: one format for our own log lines and those of libraries, on stderr, readable on a terminal or as
 JSON.
 
-Logs contain no text of users: it belongs in the journal, where it can be erased. Metrics and traces are not covered
-here.
+Logs contain no text of users: it belongs in the journal, where it can be erased.
 """
 
 import logging
@@ -34,7 +33,8 @@ class _LineLogger(structlog.WriteLogger):
 def configure_logging(log_format: Literal["auto", "console", "json"], level: str, stream: TextIO = sys.stderr) -> None:
     """Write the lines of all loggers of the process, structlog's and the standard library's, to `stream`.
 
-    The values in `structlog.contextvars` (`request_id`, `tenant`) are added to each line. May be called again.
+    The values in `structlog.contextvars` (`request_id`, `tenant`, `principal`, `operation`, `trace_id`) are added
+    to each line. May be called again.
     """
     on_terminal = stream.isatty()
     console = log_format == "console" or (log_format == "auto" and on_terminal)
@@ -54,7 +54,7 @@ def configure_logging(log_format: Literal["auto", "console", "json"], level: str
         renderers = [structlog.processors.format_exc_info, structlog.processors.JSONRenderer()]
 
     structlog.configure(
-        processors=[_drop_quiet_request, *shared_processors, *renderers],
+        processors=[*shared_processors, _drop_quiet_request, *renderers],
         logger_factory=partial(_LineLogger, stream),
         wrapper_class=structlog.make_filtering_bound_logger(level),
     )

@@ -33,6 +33,7 @@ from strawberry.types.execution import ExecutionContext as Execution
 from strawberry.types.execution import PreExecutionError
 from strawberry.types.graphql import OperationType
 
+from engine import tracing
 from memql.errors import Problem, Refusal
 from server.config.request_limits import RequestLimits
 from server.graphql.admission import AdmissionControl
@@ -50,6 +51,7 @@ from server.graphql.types.scalars import SCALARS
 log = structlog.get_logger(__name__)
 
 ALL_OPERATION_TYPES = frozenset(OperationType)
+_MAX_NAME_CHARACTERS = 100
 INTERNAL_ERROR = "internal error; the server's log has the details under the id of this request"
 
 
@@ -97,12 +99,16 @@ class Schema(strawberry.Schema):
     async def _run(self, execution: Execution, admission: AdmissionControl) -> ExecutionResult:
         """Run an operation that was admitted."""
         executor_class: Any = self.execution_context_class
-        with admission.executing():
+        type_, name = execution.operation_type.value, _name_operation(execution)
+        structlog.contextvars.bind_contextvars(operation=f"{type_} {name}")
+        attributes = {"graphql.operation.type": type_, "graphql.operation.name": name}
+        with tracing.trace(f"{type_} {name}", attributes), admission.executing():
             response = admission.mutation and await admission.mutation.execute(execution, executor_class)
             response = response or await self._run_document(execution)
             result = execution.result = ExecutionResult(response.data, response.errors)
             if result.errors:
                 self.process_errors(result.errors, execution)
+                tracing.mark_failure(str((result.errors[0].extensions or {}).get("code", "INTERNAL")))
         return result
 
     async def _run_document(self, execution: Execution) -> graphql.ExecutionResult:
@@ -123,6 +129,16 @@ class Schema(strawberry.Schema):
         for error in errors:
             if not _is_client_error(error):
                 log.error("a field failed", path=error.path, exc_info=error.original_error)
+
+
+def _name_operation(execution: Execution) -> str:
+    """Return the name of a valid operation, or else that of its first field."""
+    if name := execution.operation_name:
+        return name[:_MAX_NAME_CHARACTERS]
+    assert execution.graphql_document
+    operation = graphql.get_operation_ast(execution.graphql_document)
+    first = operation.selection_set.selections[0] if operation else None
+    return first.name.value if isinstance(first, graphql.FieldNode) else "anonymous"
 
 
 def make_schema(limits: RequestLimits) -> Schema:

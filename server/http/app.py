@@ -10,9 +10,9 @@ import os
 import re
 import resource
 import sys
-from collections.abc import AsyncIterator, Collection
+from collections.abc import AsyncIterator, Collection, Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import asynccontextmanager, suppress
+from contextlib import AbstractContextManager, asynccontextmanager, contextmanager, nullcontext, suppress
 
 import structlog
 from starlette.applications import Starlette
@@ -24,6 +24,7 @@ from starlette.routing import Route, WebSocketRoute
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
 from starlette.websockets import WebSocket
 
+from engine import tracing
 from engine.clock import Clock, create_ulid
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
@@ -47,6 +48,7 @@ from server.http.graphql_http import Endpoint
 from server.http.health import livez, readyz
 from server.http.mcp_http import McpEndpoint
 from server.http.metrics import MetricsEndpoint, RequestStatistics
+from server.http.request_spans import TRACED_PATHS, trace_request
 from server.http.responses import error_response
 from server.http.session import SessionEndpoint
 from server.processes.server_process import ServerProcess
@@ -129,6 +131,7 @@ def make_app(
     )
     app.state.tenants, app.state.settings, app.state.authenticate = tenants, settings, authenticator
     app.state.streams, app.state.metrics = endpoint.streams, metrics
+    app.state.tracer = None
     app.state.console = None if in_process else Console(settings.console, clock)
     origins = split_list(settings.auth.origins)
     if origins:
@@ -138,7 +141,7 @@ def make_app(
             CORSMiddleware, allow_origins=origins, allow_methods=["GET", "POST"],
             allow_headers=[
                 "authorization", "content-type", "x-request-id", TENANT_HEADER, PRINCIPAL_HEADER, STALENESS_HEADER,
-                "mcp-protocol-version", "mcp-method", "mcp-name",
+                "mcp-protocol-version", "mcp-method", "mcp-name", "traceparent", "tracestate",
             ],
             expose_headers=["x-request-id", "retry-after"],
         )  # fmt: skip
@@ -201,7 +204,7 @@ class RequestMiddleware:
                 message["headers"] = [*message.get("headers", ()), (b"x-request-id", request_id.encode())]
             await send(message)
 
-        with structlog.contextvars.bound_contextvars(request_id=request_id):
+        with _bind_request(request_id, connection.headers.get(TENANT_HEADER)), self._trace(connection):
             try:
                 await self._select_app(connection)(scope, receive, send_response)
             except Exception as error:
@@ -214,17 +217,28 @@ class RequestMiddleware:
                     with suppress(RuntimeError):
                         await send_response({"type": "websocket.close", "code": 1011, "reason": INTERNAL_ERROR})
             if getattr(connection.state, "is_passed_on", False):
+                tracing.annotate({"memql.passed_on": True})
                 return  # Another process responds, and logs it.
             seconds, is_websocket = self._clock.monotonic() - started_at, scope["type"] == "websocket"
             self._statistics.add(scope["path"], status, seconds, is_websocket=is_websocket)
+            tracing.annotate({"http.response.status_code": status})
+            if status >= 500:
+                tracing.mark_failure(str(status))
             log.info(
                 "request",
                 method=scope.get("method", "WEBSOCKET"),
                 path=scope["path"],
                 status=status,
                 ms=round(seconds * 1000, 1),
-                tenant=connection.headers.get(TENANT_HEADER),
             )
+
+    def _trace(self, connection: HTTPConnection) -> AbstractContextManager[None]:
+        tracer = getattr(connection.app.state, "tracer", None)
+        if tracer is None or connection.scope["type"] != "http":
+            return nullcontext()
+        path = connection.scope["path"]
+        route = path if path in TRACED_PATHS else path.removeprefix(self._base_path)
+        return trace_request(tracer, connection, route) if route in TRACED_PATHS else nullcontext()
 
     def _select_app(self, connection: HTTPConnection) -> ASGIApp:
         problem = self._refusal(connection)
@@ -240,6 +254,16 @@ class RequestMiddleware:
         if not is_origin_allowed(connection.headers, self._origins):
             return 403, "WRONG_ORIGIN", "requests from pages of this origin are not allowed: see `auth.origins`"
         return None
+
+
+@contextmanager
+def _bind_request(request_id: str, tenant: str | None) -> Iterator[None]:
+    """Add the id of a request to the lines of the log during the block, and what becomes known about it meanwhile."""
+    structlog.contextvars.bind_contextvars(request_id=request_id, tenant=tenant)
+    try:
+        yield
+    finally:
+        structlog.contextvars.unbind_contextvars("request_id", "tenant", "principal", "operation", "trace_id")
 
 
 def _refusing_app(response: Response) -> ASGIApp:

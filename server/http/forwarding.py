@@ -26,6 +26,7 @@ from server.graphql.execution.documents import DocumentRegistry, resolve_documen
 from server.graphql.subscriptions.operation_stream import Caller, Operation, OwnerLostError, StreamMessage
 from server.graphql.tenant_access import TenantAccess
 from server.http.graphql_sse import EVENT_STREAM, MOVING, POSITION
+from server.http.request_spans import create_trace_headers
 from server.http.responses import InvalidRequestError, error_response
 
 if TYPE_CHECKING:
@@ -147,7 +148,8 @@ class RequestForwarder:
         """Send a request to the node that has the tenant, and repeat it if another one has it meanwhile. Return the
         response, completely unless it is an event stream; None if this node has the tenant. Raises `TimeoutError` if
         there is no owner, and `OwnerLostError` if a request that may write could have been executed."""
-        request = request._replace(headers={**request.headers, TENANT_HEADER: tenant, NODE_HEADER: "owner"})
+        headers = {**request.headers, **create_trace_headers(), TENANT_HEADER: tenant, NODE_HEADER: "owner"}
+        request = request._replace(headers=headers)
         deadline, delay, problem = self._clock.monotonic() + _MAX_SECONDS, _MIN_RETRY_SECONDS, ""
         while owner is not None:
             if owner:

@@ -14,6 +14,7 @@ from functools import partial
 from typing import Any
 
 import orjson
+import structlog
 from cross_web import HTTPException
 from starlette.requests import ClientDisconnect, Request
 from starlette.responses import Response
@@ -27,6 +28,7 @@ from strawberry.types import ExecutionResult
 from strawberry.types.execution import PreExecutionError
 from strawberry.types.graphql import OperationType
 
+from engine import tracing
 from engine.cancellation import Cancellation, current_cancellation
 from memql.errors import Problem, Reason, Refusal
 from server.auth.credential_expiry import CredentialMonitor, EndReason
@@ -178,7 +180,11 @@ class Endpoint(GraphQL[Context, None]):
         Refuses a tenant that the caller may not access.
         """
         tenant = requested or identity.tenant or self._default_tenant
-        return tenant if identity.tenant in (None, tenant) else _WRONG_TENANT
+        structlog.contextvars.bind_contextvars(principal=identity.principal.id, tenant=tenant)
+        if identity.tenant not in (None, tenant):
+            return _WRONG_TENANT
+        tracing.annotate({"memql.tenant": tenant})
+        return tenant
 
     async def _is_trusted_query(self, request: Request) -> bool:
         document = self.schema.documents.find_trusted((await self._parse_operation(request)).document or "")

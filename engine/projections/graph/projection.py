@@ -18,6 +18,7 @@ import orjson
 import pyarrow as pa
 import structlog
 
+from engine import tracing
 from engine.environment import GraphEngine
 from engine.journal.store_seal import StoreSeal
 from engine.limits import Limits
@@ -303,7 +304,9 @@ class GraphStore:
         _require_read_statement(statement, parameters)
         if not self._file.is_open:
             self._open_idle_file()
-        return self._file.read(statement, parameters, deadline_ms, convert, waits=False)
+        # The statement has no values: they are its parameters.
+        with tracing.trace("match in graph store", {"memql.store": self.name, "db.query.text": statement}):
+            return self._file.read(statement, parameters, deadline_ms, convert, waits=False)
 
     def _open_idle_file(self) -> None:
         """Open the file, unless there is none or another thread is changing the store."""
