@@ -1,6 +1,7 @@
 """Remember in the directory of a tenant when and where it was backed up, so that its administrators can see it.
 
-The file `backups.json` has the last backup to each place. Restoring doesn't need it: the places describe themselves.
+The file `backups.json` has the last backup to each place; the one in the data directory has those of all tenants, with
+the position 0. Restoring doesn't need it: the places describe themselves.
 """
 
 import os

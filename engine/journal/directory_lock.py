@@ -40,7 +40,9 @@ class DirectoryLock:
 
     @classmethod
     def acquire(cls, directory: Path, command: str, url: str = "") -> Self | DirectoryInUse:
-        create_directory(directory)
+        if not directory.exists():
+            create_directory(directory)
+            directory.chmod(0o700)  # It will have the content of all tenants.
         handle = os.open(directory / "lock", os.O_RDWR | os.O_CREAT, 0o600)
         try:
             fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)

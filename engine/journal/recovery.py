@@ -30,6 +30,7 @@ from engine.journal.journal import (
     read_last_record,
     write_empty_journal,
 )
+from engine.journal.rollback import discard_erased_rollback_copy, keep_rollback_copy
 from engine.journal.salvage import (
     JOURNAL_FILE,
     REPAIR_MARKER,
@@ -106,13 +107,22 @@ def open_journal(directory: Path, clock: Clock, uid: bytes | None = None) -> tup
             path.unlink(missing_ok=True)
             write_empty_journal(path, uid or clock.entropy(16))
         elif not index_state:
+            if _read_schema_version(path) < SCHEMA_VERSION:
+                keep_rollback_copy(directory)
             rebuild_journal(directory, accept_loss=False)
-        return _open_files(directory)
+        journal, index = _open_files(directory)
+        discard_erased_rollback_copy(directory, journal)
+        return journal, index
     except JOURNAL_READ_ERRORS as error:
         expected_position = _read_expected_position(directory)[0]
         if is_disk_full(error):
             return JournalDamage("DISK_FULL", "there is no space to open the journal", 0, expected_position)
         return JournalDamage("JOURNAL_UNREADABLE", "the journal file is damaged", 0, expected_position)
+
+
+def _read_schema_version(path: Path) -> int:
+    with closing(connect_read_only(path)) as db:
+        return int(db.execute("PRAGMA user_version").fetchone()[0])
 
 
 def rebuild_index(directory: Path) -> JournalDamage | None:

@@ -2,12 +2,13 @@
 
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from pathlib import Path
 from typing import Self, TypeVar
 
 import structlog
 
+from engine import tracing
 from engine.cancellation import current_cancellation, run_in_thread
 from engine.clock import Clock
 from engine.durable_files import create_directory, sync_directories
@@ -19,6 +20,7 @@ from engine.journal.journal import JOURNAL_READ_ERRORS, JournalError
 from engine.journal.record_log import NOT_OWNER, RecordLog
 from engine.journal.record_source import RecordSource
 from engine.journal.recovery import EVIDENCE, JournalDamage, open_journal, rebuild_index
+from engine.journal.rollback import discard_erased_rollback_copy
 from engine.journal.salvage import REPAIR_MARKER
 from engine.lifecycle.lifecycle_workers import LifecycleWorkers
 from engine.live.live_queries import LiveQueries
@@ -57,6 +59,10 @@ from memql.errors import Refusal, unavailable
 T = TypeVar("T")
 
 log = structlog.get_logger(__name__)
+
+
+def _trace_commit(command: Command) -> AbstractContextManager[None]:
+    return tracing.trace("commit", {"memql.command": type(command).__name__})
 
 
 class Tenant:
@@ -160,6 +166,8 @@ class Tenant:
         self._lifecycle.notify(records)
         self.record_feed.publish(records)
         self.readiness.on_commit(records)
+        if records[0].erases_content:
+            discard_erased_rollback_copy(self.directory, self.journal)
 
     def _ids(self, roots: Sequence[int]) -> list[str]:
         with self.journal.read_connection() as db:
@@ -182,7 +190,8 @@ class Tenant:
         if isinstance(full_command, Refusal):
             return full_command
         try:
-            return self.committer.write(CommandRequest(full_command, principal, key))
+            with _trace_commit(command):
+                return self.committer.write(CommandRequest(full_command, principal, key))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
 
@@ -224,6 +233,7 @@ class Tenant:
         is_purged = all(worker.wait_until_purged(position, seconds) for worker in workers)
         is_purged = is_purged and self.committer.truncate_log()
         try:
+            discard_erased_rollback_copy(self.directory, self.journal)
             sync_directories(self.directory)  # The stores don't sync the deletion of their files.
         except OSError:
             is_purged = False
@@ -265,7 +275,8 @@ class Tenant:
         if isinstance(full_command, Refusal):
             return full_command
         try:
-            return await self._commit_thread.write(CommandRequest(full_command, principal, key))
+            with _trace_commit(command):
+                return await self._commit_thread.write(CommandRequest(full_command, principal, key))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
 
@@ -285,11 +296,12 @@ class Tenant:
         the journal is damaged, or if another process may have written meanwhile."""
         try:
             as_of = options.as_of if options.as_of_time is None else self.position_at(options.as_of_time)
-            store_positions = self.readiness.wait(options, as_of, principal)
+            with tracing.trace("wait for stores") if options.stores else nullcontext():
+                store_positions = self.readiness.wait(options, as_of, principal)
             position = min([self.columns.position, *store_positions]) if as_of is None else as_of
             now = self.clock.now() if options.now is None else options.now
             valid_at = now if options.valid_at == "now" else options.valid_at
-            with self.journal.read_connection() as db, self._guard_reads():
+            with tracing.trace("read"), self.journal.read_connection() as db, self._guard_reads():
                 index = ItemIndex(db, self._names)
                 shared = self.grants.find_access(principal, self.clock.now(), index)  # Never by the time of the read.
                 yield self._create_view(self.columns.scope(position, principal, valid_at, shared), index)

@@ -34,7 +34,7 @@ from engine.write.decide.decision import Decision
 from engine.write.exclusive_commands import EXCLUSIVE_COMMANDS
 from engine.write.pending_command import PendingCommand, deliver_results, refuse_all
 from memql.catalog.catalog import Catalog
-from memql.errors import Refusal, over_limit, unavailable
+from memql.errors import Reason, Refusal, over_limit, unavailable
 
 log = structlog.get_logger(__name__)
 
@@ -84,6 +84,8 @@ class Committer:
         self._on_commit = on_commit
         self.item_cache: VersionCache[ItemState] = VersionCache(columns, self._limits.item_memory)
         """Items that were read or written lately, for reads and for the next commands."""
+        self.failure_count = 0
+        """Commands that were not written through no fault of their own, such as on a full disk."""
         self._queue: deque[PendingCommand] = deque()
         self._commit_lock = threading.Lock()
         self._turn = threading.Condition()
@@ -171,7 +173,9 @@ class Committer:
                         self._commit_alone(pending)
             # Set results only now: other threads look for them meanwhile, and must not see one that is not yet durable.
             for pending in group:
-                pending.result = pending.provisional_result
+                result = pending.result = pending.provisional_result
+                is_unavailable = isinstance(result, Refusal) and result.reason is Reason.UNAVAILABLE
+                self.failure_count += bool(pending.error) or (is_unavailable and result is not NOT_OWNER)
         return group
 
     def _commit_alone(self, pending: PendingCommand) -> None:

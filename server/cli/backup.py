@@ -13,14 +13,18 @@ if TYPE_CHECKING:
     from server.config.settings import Settings
 
 Place = Annotated[
-    str, typer.Argument(metavar="PLACE", help="A directory, or a bucket such as s3://bucket/folder, gs:// or az://.")
+    str | None,
+    typer.Argument(
+        metavar="[PLACE]",
+        help="A directory, or a bucket such as s3://bucket/folder, gs:// or az://. Default: the setting backup.target.",
+    ),
 ]
 SERVER_FOLDER = "server"
 """The folder of a backup with what belongs to no single tenant: the names of the tenants, and the API keys."""
 
 
 def backup(
-    options: DataOptions, place: Place, tenant: TenantFilter = None, output_format: FormatOption = "table"
+    options: DataOptions, place: Place = None, tenant: TenantFilter = None, output_format: FormatOption = "table"
 ) -> None:
     """Back up all tenants and the API keys. A server may be running.
 
@@ -43,7 +47,7 @@ def backup(
 
     directories, clock, rows = find_tenants(options.settings, tenant), SystemClock(), []
     try:
-        storage = open_storage(place)
+        storage, started_at = open_storage(choose_place(place, options.settings)), clock.now()
         with storage.lock():
             for name, directory in directories.items():
                 with show_progress(f"backing up {name}") as on_progress:
@@ -59,7 +63,15 @@ def backup(
     print_rows(rows, output_format)
     if len(rows) < len(directories):
         raise typer.Exit(ExitCode.PARTLY if rows else ExitCode.FAILED)
+    if tenant is None:
+        log_backup(options.settings.data, BackupEntry(str(storage), 0, started_at))
     print_note("The settings and admin.key are not part of the backup.")
+
+
+def choose_place(place: str | None, settings: "Settings") -> str:
+    if not (place or settings.backup.target):
+        raise typer.BadParameter("name a directory or a bucket, or set backup.target", param_hint="PLACE")
+    return place or settings.backup.target
 
 
 def _back_up_server(settings: "Settings", storage: "BackupStorage") -> None:

@@ -1,13 +1,13 @@
 """The command `memql restore`: restore tenants from a backup."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from server.cli.backup import SERVER_FOLDER, Place
+from server.cli.backup import SERVER_FOLDER, Place, choose_place
 from server.cli.data_directory import show_progress
 from server.cli.options import DataOptions, ExitCode, exit_with_problems, parse_as_of, run_client
 from server.cli.output import FormatOption, print_note, print_rows
@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 def restore(
     options: DataOptions,
-    place: Place,
+    place: Place = None,
     tenant: Annotated[
         str | None, typer.Option(metavar="NAME", help="Only this tenant. Default: all that existed at the last backup.")
     ] = None,
@@ -36,6 +36,10 @@ def restore(
     replace: Annotated[
         bool, typer.Option("--replace", help="Replace tenants that have data. What they have is deleted.")
     ] = False,
+    rehearse: Annotated[
+        bool,
+        typer.Option("--rehearse", help="Restore to a temporary directory, read the result, and delete it again."),
+    ] = False,
     output_format: FormatOption = "table",
 ) -> None:
     """Restore tenants from a backup. A server may be running.
@@ -47,6 +51,8 @@ def restore(
     Exit codes: 0 done · 1 refused or failed · 4 some tenants were not restored.
 
     [bold]memql restore /mnt/backup/memql[/bold]
+
+    [bold]memql restore /mnt/backup/memql --rehearse[/bold]
 
     [bold]memql restore /mnt/backup/memql --tenant team --to team-in-may --as-of 2026-05-31[/bold]
     """
@@ -60,14 +66,16 @@ def restore(
 
     if to and not tenant:
         raise typer.BadParameter("name the tenant to restore with --tenant", param_hint="--to")
+    if rehearse and (to or replace):
+        raise typer.BadParameter("it changes no tenant, so leave out --to and --replace", param_hint="--rehearse")
     end = _parse_end(as_of, is_single=tenant is not None)
     try:
-        storage = open_storage(place)
+        storage = open_storage(choose_place(place, options.settings))
         _, server = read_document(storage, SERVER_FOLDER) or (0, {"tenants": [], "keys": {}})
         sources = [RestoreSource(storage, name, **end) for name in ([tenant] if tenant else server["tenants"])]
         if not sources:
             exit_with_problems([f"there is no backup in {storage}"])
-        if tenant is None and restore_key_files(options.settings.data, server["keys"]):
+        if tenant is None and not rehearse and restore_key_files(options.settings.data, server["keys"]):
             print_note("The API keys are those of the last backup. Revoke again what was revoked since then.")
 
         async def restore_all(client: "Client") -> "list[dict[str, Any]] | Refusal":
@@ -93,12 +101,42 @@ def restore(
                     rows.append(result)
             return rows
 
-        rows = run_client(options.loaded_settings, "restore", restore_all)
+        if rehearse:
+            rows = _rehearse(options.settings, sources, server["keys"])
+        else:
+            rows = run_client(options.loaded_settings, "restore", restore_all)
     except RefusedError as error:
         exit_with_problems(error.refusal.problems)
     print_rows(rows, output_format)
     if len(rows) < len(sources):
         raise typer.Exit(ExitCode.PARTLY if rows else ExitCode.FAILED)
+
+
+def _rehearse(settings: "Settings", sources: "Sequence[RestoreSource]", keys: dict[str, str]) -> list[dict[str, Any]]:
+    """Rehearse the restore of the keys, and of one tenant after the other. Return a row for each that succeeds."""
+    import tempfile
+
+    from engine.clock import SystemClock
+    from engine.environment import Environment
+    from engine.refusals import RefusedError
+    from engine.tenant.restore_rehearsal import rehearse_restore
+    from server.auth.key_backup import restore_key_files
+    from server.config.log_format import configure_logging
+
+    configure_logging(settings.log_format, "warning")
+    with tempfile.TemporaryDirectory(prefix="memql-rehearsal-") as folder:
+        restore_key_files(Path(folder), keys)
+    environment, rows = Environment(SystemClock(), settings.limits, engine=settings.graph_engine), []
+    for source in sources:
+        try:
+            with show_progress(f"rehearsing {source.tenant}") as on_progress:
+                rehearsal = rehearse_restore(source, environment, on_progress)
+        except RefusedError as error:
+            typer.echo(f"memql: {error.refusal}", err=True)
+        else:
+            counts = {"items": rehearsal.item_count, "seconds": round(rehearsal.seconds, 1)}
+            rows.append(describe_journal(source.tenant, rehearsal.journal) | counts)
+    return rows
 
 
 def _parse_end(as_of: str | None, *, is_single: bool) -> dict[str, int]:

@@ -355,6 +355,7 @@ class Membership:
             "nodes": dict(self.urls),
             "leader": self.leader,
             "owned_shards": self.owned_shards,
+            "unowned_shards": self._keys.shard_count - len(self.owners),
             "has_lease": self.has_lease,
             "longest_renewal_interval": round(self.longest_interval, 3),
         }

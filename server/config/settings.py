@@ -32,6 +32,7 @@ from pydantic_settings import (
 from engine.limits import Limits
 from memql.errors import Problem, Reason, Refusal, suggest_name
 from server.config.auth_settings import Auth, Tls
+from server.config.backup_settings import BackupSettings
 from server.config.cluster_settings import ClusterSettings
 from server.config.import_limits import ImportLimits
 from server.config.llm_settings import LanguageModelSettings
@@ -164,6 +165,8 @@ class Settings(BaseSettings):
     """Location of the embedder, and limits on a remote one."""
     llm: LanguageModelSettings = LanguageModelSettings()
     """The language model that finds facts, and limits on its use."""
+    backup: BackupSettings = BackupSettings()
+    """The backups that the server makes by itself."""
     cluster: ClusterSettings = ClusterSettings()
     """The cluster to which this server belongs."""
     limits: Limits = Limits()

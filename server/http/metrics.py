@@ -4,6 +4,7 @@ Counting a request takes a microsecond. Everything else is read when the metrics
 """
 
 import asyncio
+import shutil
 from bisect import bisect_left
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator, Mapping
@@ -16,6 +17,7 @@ from starlette.responses import Response
 
 from engine.worker import WorkerPhase
 from memql.errors import Refusal
+from server.backup_schedule import find_unprotected_seconds
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.graphql.tenant_access import TenantAccess
 from server.http.responses import refusal_response
@@ -75,6 +77,7 @@ class MetricsEndpoint:
         yield from ProcessCollector(registry=CollectorRegistry()).collect()
         yield from self._collect_requests()
         yield from self._collect_tenants()
+        yield from self._collect_storage()
         yield from self._collect_cluster()
 
     def _collect_requests(self) -> "Iterator[Metric]":
@@ -94,11 +97,14 @@ class MetricsEndpoint:
         yield GaugeMetricFamily("memql_websockets", "Open WebSockets.", len(self._streams.connections))
 
     def _collect_tenants(self) -> "Iterator[Metric]":
-        from prometheus_client.core import GaugeMetricFamily
+        from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily
 
         registry = self._tenants.registry
         records = GaugeMetricFamily("memql_journal_position", "Position of the last record.", labels=["tenant"])
         waiting = GaugeMetricFamily("memql_waiting_writes", "Writes that wait for a commit.", labels=["tenant"])
+        failures = CounterMetricFamily(
+            "memql_write_failures", "Writes that failed by the server's fault.", labels=["tenant"]
+        )
         labels = ["tenant", "worker"]
         lag = GaugeMetricFamily("memql_worker_lag_records", "Records that a store or worker is behind.", labels=labels)
         failed = GaugeMetricFamily("memql_worker_failed", "1 if a store or worker has failed.", labels=labels)
@@ -109,13 +115,32 @@ class MetricsEndpoint:
             try:
                 records.add_metric([name], tenant.position)
                 waiting.add_metric([name], tenant.committer.pending_count)
+                failures.add_metric([name], tenant.committer.failure_count)
                 for status in tenant.statuses():
                     lag.add_metric([name, status.name], status.target - status.position)
                     failed.add_metric([name, status.name], status.phase is WorkerPhase.FAILED)
             finally:
                 registry.release(name)
         yield GaugeMetricFamily("memql_open_tenants", "Open tenants.", len(names))
-        yield from (records, waiting, lag, failed)
+        yield GaugeMetricFamily(
+            "memql_failed_tenants", "Tenants that can't be opened.", len(self._tenants.open_failures)
+        )
+        yield from (records, waiting, failures, lag, failed)
+
+    def _collect_storage(self) -> "Iterator[Metric]":
+        from prometheus_client.core import GaugeMetricFamily
+
+        registry, backup = self._tenants.registry, self._tenants.settings.settings.backup
+        data = registry.data_directory
+        total, _, free = shutil.disk_usage(data if data.exists() else data.anchor or ".")
+        yield GaugeMetricFamily("memql_disk_free_bytes", "Free space on the disk of the data directory.", free)
+        yield GaugeMetricFamily("memql_disk_total_bytes", "Size of that disk.", total)
+        age, interval = (
+            find_unprotected_seconds(data, registry.clock),
+            60 * backup.interval_minutes * bool(backup.target),
+        )
+        yield GaugeMetricFamily("memql_backup_age_seconds", "Time since the last backup of all tenants.", age)
+        yield GaugeMetricFamily("memql_backup_interval_seconds", "Time between two backups; 0 without any.", interval)
 
     def _collect_cluster(self) -> "Iterator[Metric]":
         from prometheus_client.core import GaugeMetricFamily
@@ -126,6 +151,7 @@ class MetricsEndpoint:
         for name, description, value in (
             ("nodes", "Running nodes, as this one sees them.", len(status["nodes"])),
             ("owned_shards", "Shards that this node owns.", status["owned_shards"]),
+            ("unowned_shards", "Shards without an owner, as this node sees them.", status["unowned_shards"]),
             ("open_copies", "Tenants of other nodes that this one reads from its copies.", status["open_copies"]),
             ("has_lease", "1 if this node has a lease in etcd.", status["has_lease"]),
             ("longest_renewal_seconds", "Longest time between two renewals.", status["longest_renewal_interval"]),

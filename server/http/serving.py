@@ -6,15 +6,19 @@ import gc
 import socket
 import threading
 from collections.abc import Callable
+from contextlib import ExitStack
 from typing import TYPE_CHECKING, TypeAlias
 
 import structlog
 import uvicorn
 
 from engine.clock import SystemClock
+from server import __version__
+from server.backup_schedule import BackupSchedule
 from server.config.embedder_choice import create_embedder, warm_up
 from server.config.listener import trusted_proxy_networks
 from server.config.settings import LoadedSettings
+from server.config.trace_export import create_tracer_provider, find_exporter, find_tracing_problem
 from server.graphql.schema import Schema
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.http.app import make_app_from_settings
@@ -43,11 +47,14 @@ class Server(uvicorn.Server):
         streams: OperationStreams,
         on_started: Callable[[RunningCheck], None],
         peers: "ClusterNode | ServerProcess | None",
+        background: ExitStack | None = None,
     ) -> None:
+        """`background` is closed at the end of the shutdown: after SIGTERM, uvicorn then ends the process."""
         super().__init__(config)
         self._streams = streams
         self._peers = peers
         self._on_started = on_started
+        self._background = background or ExitStack()
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
         await super().startup(sockets)
@@ -63,6 +70,7 @@ class Server(uvicorn.Server):
         # uvicorn would close WebSockets before their subscribers receive the last messages.
         await self._streams.close(DRAIN_SECONDS)
         await super().shutdown(sockets)
+        await asyncio.to_thread(self._background.close)
 
     def _create_protocol(self) -> HttpProtocol:
         """Create the protocol of a connection that another process has accepted."""
@@ -92,6 +100,15 @@ def serve(
     settings, clock = process.settings if process else loaded_settings.settings, SystemClock()
     embedder = create_embedder(settings, clock)
     app = make_app_from_settings(settings, clock, embedder, schema=schema, peers=peers)
+    background = ExitStack()
+    if problem := find_tracing_problem():
+        structlog.get_logger(__name__).warning("no traces are sent", problem=str(problem))
+    elif find_exporter():
+        provider = create_tracer_provider()
+        background.callback(provider.shutdown)
+        app.state.tracer = provider.get_tracer("memql", __version__)
+    if settings.backup.target and (process is None or process.number == 0):
+        background.callback(BackupSchedule(settings, clock).close)
     if process:
         process.state = app.state
     elif node:
@@ -124,7 +141,7 @@ def serve(
         timeout_graceful_shutdown=SHUTDOWN_SECONDS,
     )
     try:
-        Server(config, app.state.streams, on_listening, peers).run(sockets=[listener])
+        Server(config, app.state.streams, on_listening, peers, background).run(sockets=[listener])
     finally:
         if node:
             node.close()

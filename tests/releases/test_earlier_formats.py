@@ -24,3 +24,17 @@ async def test_tenant_in_an_earlier_format_returns_the_same_rows(folder, has_sto
         for example in read_json(folder / "rows.json"):
             result = (await caller.ask(DOCUMENT, None, query=example["query"]))["memql"]
             assert result == {"__typename": "MemqlResult", "rows": example["rows"]}, example["query"]
+
+
+async def test_journal_from_before_the_migration_is_kept_until_an_erasure(data, open_server):
+    unpack(FOLDER / "earlier_formats" / "record-3-journal-3" / "tenant.tar.xz", data / "tenants", lambda name: True)
+    tenant = data / "tenants" / "default"
+    journal = (tenant / "journal.db").read_bytes()
+    async with open_server() as caller:
+        (id_,) = (await caller.do("remember", text="tea"))["ids"]
+    async with open_server() as caller:
+        await caller.ask("{ position }")
+        assert (tenant / "rollback" / "journal.db").read_bytes() == journal != (tenant / "journal.db").read_bytes()
+        assert verify_journal(tenant / "rollback").is_intact
+        await caller.do("erase", selection={"ids": [id_]})
+        assert not (tenant / "rollback").exists()

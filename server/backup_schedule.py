@@ -1,0 +1,121 @@
+"""Back up the data directory of a running server at intervals, and tell how old its last backup is.
+
+Each backup is a run of `memql backup` in a process of its own. In this one it would slow requests down, and closing a
+journal's file would release the locks that SQLite holds on it.
+"""
+
+import os
+import subprocess
+import sys
+import threading
+from pathlib import Path
+
+import structlog
+
+from engine.backup.backup_log import read_backup_log
+from engine.backup.storage import StorageError, open_storage
+from engine.clock import Clock
+from memql.errors import Problem
+from server.auth.credential_database import SECRET_FILE
+from server.config.settings import Settings
+from server.processes import tied_process
+
+log = structlog.get_logger("memql")
+
+_RETRY_SECONDS = 300
+"""Longest wait after a backup has failed."""
+_MAX_PROBLEM_CHARACTERS = 1_000
+
+
+def find_backup_problems(settings: Settings) -> list[Problem]:
+    """Return why a server with these settings could not make its backups."""
+    target = settings.backup.target
+    if not target:
+        return []
+    if settings.cluster.etcd:
+        message, hint = "a node of a cluster has only some tenants", "remove it, and copy `cluster.archive` instead"
+        return [Problem("SETTING_INVALID", message, "backup.target", hint)]
+    if "://" not in target:
+        path = Path(target).expanduser()
+        if not path.is_absolute() or path.resolve().is_relative_to(settings.data.resolve()):
+            message = f"`{target}` is not an absolute path outside of the data directory"
+            return [Problem("SETTING_INVALID", message, "backup.target", "choose one on another disk, or a bucket")]
+    try:
+        open_storage(target)
+    except StorageError as error:
+        return list(error.refusal.problems)
+    return []
+
+
+def find_backup_age(data: Path, clock: Clock) -> float | None:
+    """Return the seconds since the last backup of all tenants, to any place; None if there was none."""
+    backups = read_backup_log(data)
+    return (clock.now() - backups[0].created_at) / 1e6 if backups else None
+
+
+def find_unprotected_seconds(data: Path, clock: Clock) -> float:
+    """Return the age of the last backup. Without one it is that of the data directory, so that an alert also fires if
+    the first backup never succeeds."""
+    age = find_backup_age(data, clock)
+    if age is None and has_tenants(data) and (data / SECRET_FILE).exists():
+        age = clock.now() / 1e6 - (data / SECRET_FILE).stat().st_mtime
+    return age or 0.0
+
+
+def has_tenants(data: Path) -> bool:
+    return any((data / "tenants").glob("*"))
+
+
+class BackupSchedule:
+    """A thread that makes the backups of settings with a target. A restart of the server doesn't postpone them."""
+
+    def __init__(self, settings: Settings, clock: Clock) -> None:
+        self._data, self._target, self._clock = settings.data, settings.backup.target, clock
+        self._interval = settings.backup.interval_minutes * 60
+        self._is_closing = threading.Event()
+        self._lock = threading.Lock()
+        self._process: subprocess.Popen[str] | None = None
+        self._thread = threading.Thread(target=self._run, name="backup", daemon=True)
+        self._thread.start()
+
+    def close(self) -> None:
+        """End a running backup. The target then has the previous one, and the next continues."""
+        with self._lock:
+            self._is_closing.set()
+            if self._process:
+                self._process.kill()
+        self._thread.join()
+
+    def _run(self) -> None:
+        place = str(open_storage(self._target))
+        last = next((entry.created_at for entry in read_backup_log(self._data) if entry.place == place), 0)
+        delay = min(self._interval - (self._clock.now() - last) / 1e6, self._interval)
+        while not self._is_closing.wait(max(delay, 0)):
+            is_done = has_tenants(self._data) and self._back_up()
+            delay = self._interval if is_done else min(self._interval, _RETRY_SECONDS)
+
+    def _back_up(self) -> bool:
+        """Run one backup, and return whether it has all tenants."""
+        # -P keeps a folder `server` in the working directory from being imported.
+        command = [sys.executable, "-P", "-m", "server.cli", "backup", "--data", str(self._data), "--", self._target]
+        tied_command = [sys.executable, "-P", tied_process.__file__, str(os.getpid()), *command]
+        paths = [str(Path(__file__).parents[1]), *filter(None, [os.environ.get("PYTHONPATH")])]
+        environment = {**os.environ, "PYTHONPATH": os.pathsep.join(paths)}
+        started_at = self._clock.monotonic()
+        try:
+            with self._lock:
+                if self._is_closing.is_set():
+                    return False
+                self._process = process = subprocess.Popen(
+                    tied_command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
+                    text=True, env=environment, start_new_session=True,
+                )  # fmt: skip
+        except OSError as error:
+            log.error("backup failed", problem=str(error))
+            return False
+        _, errors = process.communicate()
+        if process.returncode == 0:
+            log.info("backup made", seconds=round(self._clock.monotonic() - started_at, 1))
+        elif not self._is_closing.is_set():
+            log.error("backup failed", problem=errors.strip()[-_MAX_PROBLEM_CHARACTERS:], code=process.returncode)
+        return process.returncode == 0
