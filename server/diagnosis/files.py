@@ -1,0 +1,127 @@
+"""Check the data directory: its disk, its permissions, its journals and its backups."""
+
+import os
+import shlex
+import shutil
+import stat
+from collections.abc import Iterator
+from contextlib import suppress
+from pathlib import Path
+
+from engine.clock import SystemClock
+from engine.journal.journal import JOURNAL_READ_ERRORS
+from engine.journal.recovery import JournalDamage, inspect_journal
+from engine.journal.rollback import ROLLBACK
+from engine.tenant.tenant_source import TENANT_NAME
+from server.auth.credential_database import KEYS_FILE, SECRET_FILE
+from server.backup_schedule import find_backup_age, has_tenants
+from server.config.auth_settings import ADMIN_KEY
+from server.config.settings import Settings
+from server.diagnosis.finding import Finding
+
+_GIGABYTE = 10**9
+_MIN_FREE_BYTES, _MIN_FREE_SHARE = _GIGABYTE // 2, 0.1
+_NETWORK_FILE_SYSTEMS = frozenset({"nfs", "nfs4", "cifs", "smb3", "9p", "fuse.sshfs", "fuse.s3fs", "fuse.gcsfuse"})
+_MAX_MANUAL_BACKUP_HOURS = 24 * 7
+
+
+def check_disk(settings: Settings) -> Iterator[Finding]:
+    folder = _find_existing_folder(settings.data)
+    total, _, free = shutil.disk_usage(folder)
+    message = f"{free / _GIGABYTE:,.1f} of {total / _GIGABYTE:,.1f} GB are free"
+    remedy = "free some space: writes fail on a full disk, and an erasure copies stores"
+    if free < _MIN_FREE_BYTES:
+        yield Finding("problem", message, remedy)
+    else:
+        yield Finding("warning", message, remedy) if free < _MIN_FREE_SHARE * total else Finding("ok", message)
+    file_system = _find_file_system(folder)
+    if file_system in _NETWORK_FILE_SYSTEMS:
+        message = f"the data directory is on a network file system ({file_system}), where SQLite's locks are unreliable"
+        yield Finding("problem", message, "move it to a local disk or a block volume")
+    elif file_system in ("tmpfs", "ramfs"):
+        yield Finding("warning", "the data directory is in memory, and lost at a restart", "choose another with --data")
+
+
+def _find_existing_folder(path: Path) -> Path:
+    return next(each for each in (path.absolute(), *path.absolute().parents) if each.exists())
+
+
+def _find_file_system(folder: Path) -> str | None:
+    """Return the type of a folder's file system; None on other systems than Linux."""
+    with suppress(OSError):
+        mounts = (line.split() for line in Path("/proc/self/mounts").read_text().splitlines())
+        types = {Path(place.replace("\\040", " ")): type_ for _, place, type_, *_ in mounts}
+        return next((types[each] for each in (folder.resolve(), *folder.resolve().parents) if each in types), None)
+    return None
+
+
+def check_permissions(settings: Settings) -> Iterator[Finding]:
+    data, folder = settings.data, _find_existing_folder(settings.data)
+    findings = []
+    if not folder.is_dir() or not os.access(folder, os.W_OK | os.X_OK):
+        remedy = "run MemQL as the owner of that directory, or choose another with --data"
+        findings.append(Finding("problem", f"{folder} is no directory that this user can write to", remedy))
+    elif data.exists():
+        if data.stat().st_mode & stat.S_IXOTH and _is_open_to_others(data / "tenants"):
+            message = "other users of this machine can read the tenants"
+            findings.append(Finding("problem", message, f"chmod 700 {shlex.quote(str(data))}"))
+        findings += [
+            Finding("problem", f"others than its owner can read {path.name}", f"chmod 600 {shlex.quote(str(path))}")
+            for path in (data / name for name in (ADMIN_KEY, KEYS_FILE, SECRET_FILE))
+            if path.exists() and path.stat().st_mode & (stat.S_IRGRP | stat.S_IROTH)
+        ]
+    if os.geteuid() == 0:
+        findings.append(Finding("warning", "this runs as root", "run the server, and this check, as a user of its own"))
+    yield from findings or [Finding("ok", f"only its owner can read {data}")]
+
+
+def _is_open_to_others(folder: Path) -> bool:
+    return folder.is_dir() and all(
+        bool(each.stat().st_mode & stat.S_IXOTH) for each in (folder, next(folder.iterdir(), folder))
+    )
+
+
+def check_tenants(settings: Settings) -> Iterator[Finding]:
+    directories = sorted(path for path in settings.data.glob("tenants/*") if TENANT_NAME.match(path.name))
+    intact_count = 0
+    for directory in directories:
+        name = directory.name
+        try:
+            inspection = inspect_journal(directory)
+        except JOURNAL_READ_ERRORS:
+            yield Finding("problem", f"the journal of `{name}` can't be read", f"memql verify --tenant {name}")
+            continue
+        if isinstance(inspection, JournalDamage):
+            problem = inspection.to_refusal(name).problems[0]
+            yield Finding("problem", problem.message, problem.hint)
+        else:
+            intact_count += 1
+        if (copy := directory / ROLLBACK).exists():
+            yield Finding(
+                "warning", f"`{name}` has its files from before a migration", f"if all is well, delete {copy}"
+            )
+    if not directories:
+        yield Finding("ok", f"{settings.data} has none yet")
+    elif intact_count:
+        yield Finding("ok", f"the newest records of {intact_count:,} of {len(directories):,} tenants are intact")
+
+
+def check_backups(settings: Settings) -> Iterator[Finding]:
+    backup, age = settings.backup, find_backup_age(settings.data, SystemClock())
+    if settings.cluster.etcd:
+        return
+    if age is None and not backup.target:
+        yield Finding("warning", "there is no backup", "set `backup.target` to another disk or a bucket")
+    elif age is None:
+        message = f"there is no backup in {backup.target} yet"
+        yield (
+            Finding("warning", message, "run `memql backup`") if has_tenants(settings.data) else Finding("ok", message)
+        )
+    else:
+        message = f"the last backup was {age / 3600:,.1f} hours ago"
+        if backup.target and age > 3 * backup.interval_minutes * 60:
+            yield Finding("problem", message, "run `memql backup`, which says why it fails")
+        elif not backup.target and age > _MAX_MANUAL_BACKUP_HOURS * 3600:
+            yield Finding("warning", message, "set `backup.target`, so that the server makes them")
+        else:
+            yield Finding("ok", message)
