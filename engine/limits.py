@@ -178,6 +178,15 @@ class Limits(BaseModel):
     """With whom the role `user` can share: nobody, single users and agents, or also the whole organization. What is
     shared reaches the prompts of its recipients."""
 
+    # Analytics
+    analytics_intervals: int = Field(1_000, ge=1)
+    """Hours, days, weeks or months in the period of `analytics`: more than a chart can show."""
+    search_count_days: int = Field(400, ge=0, le=36_500)
+    """Days for which the numbers of searches are kept: enough to compare with the year before. 0 counts none."""
+    search_count_rows: int = Field(200_000, ge=1)
+    """Counts of searches that a tenant keeps, the newest ones: one for each principal and quarter of an hour in which
+    it searched. They take about 15 MB, and `analytics` may add up all of them."""
+
     # Tenants: number
     open_tenants: int = Field(64, ge=1)
     """Tenants open at the same time. The least recently used one is closed to open another."""

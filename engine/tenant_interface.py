@@ -16,6 +16,7 @@ from engine.projections.columns.statistics import StatisticsCollector
 from engine.projections.columns.visibility import Columns
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
+from engine.read.search_counts import SearchCounts
 from engine.read.slow_queries import SlowQueryLog
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser
@@ -40,6 +41,7 @@ class TenantInterface(Protocol):
     grants: Grants
     statistics: StatisticsCollector
     slow_queries: SlowQueryLog
+    search_counts: SearchCounts
 
     @property
     def position(self) -> int: ...
@@ -54,6 +56,8 @@ class TenantInterface(Protocol):
     def read_view(self, principal: Principal, options: ReadOptions = LATEST) -> AbstractContextManager[ReadView]: ...
 
     def count_use(self, ids: Iterable[str]) -> None: ...
+
+    def count_search(self, principal: str, *, is_empty: bool) -> None: ...
 
     def preview(self, command: Command, principal: Principal) -> Decision | Refusal: ...
 

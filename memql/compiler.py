@@ -78,6 +78,10 @@ class CompiledQuery:
         return {}
 
     @cached_property
+    def has_search(self) -> bool:
+        return any(isinstance(operator, operators.Search) for operator in traversal.walk_operators(self.plan))
+
+    @cached_property
     def required_stores(self) -> tuple[Store, ...]:
         """The stores that must have reached the position of the read: those that are searched. The graph engine only
         proposes candidates, so it may be ahead or behind."""

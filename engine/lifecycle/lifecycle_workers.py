@@ -11,6 +11,7 @@ from engine.lifecycle.retention.worker import RetentionWorker
 from engine.lifecycle.vector_worker import VectorWorker
 from engine.lifecycle.worker import ConsolidationWorker
 from engine.model.record_format import Record
+from engine.read.search_counts import SearchCount
 from engine.refusals import RefusedError
 from engine.tenant_interface import TenantInterface
 from engine.worker import WorkerStatus
@@ -59,6 +60,14 @@ class LifecycleWorkers:
         """Count that a search has returned these items."""
         if self._usage:
             self._usage.add(ids)
+
+    def count_search(self, principal: str, *, is_empty: bool) -> None:
+        if self._usage:
+            self._usage.add_search(principal, is_empty=is_empty)
+
+    def count_reported_searches(self, counts: Iterable[SearchCount]) -> None:
+        if self._usage:
+            self._usage.add_reported_searches(counts)
 
     def take_use_counts(self) -> Mapping[str, int]:
         """Return how often searches have returned each item, instead of recording that."""

@@ -153,6 +153,8 @@ def _read_result(
             # A live query runs for each change, whether or not somebody looks at it.
             items = collect_items(result.rows)
             tenant.count_use(item.id for item in items if request.principal.can_change(item.owner, item.domain))
+            if compiled.has_search:
+                tenant.count_search(request.principal.id, is_empty=not result.rows)
         yield query_view, result
 
 

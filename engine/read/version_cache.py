@@ -36,6 +36,8 @@ class VersionCache(Generic[V]):
         self._recent_bytes = 0
         self._erasure_count = columns.erasure_count
         self._lock = threading.Lock()
+        self.hit_count = self.miss_count = 0
+        """Versions that were requested. They are counted without the lock, so a few may be missing."""
 
     def __len__(self) -> int:
         return len(self._recent.keys() | self._older.keys())
@@ -60,6 +62,8 @@ class VersionCache(Generic[V]):
             if version is None or (has_ended and version.died == NEVER):  # It was cached before it ended.
                 missing.append(number)
             versions.append(version)
+        self.hit_count += len(versions) - len(missing)
+        self.miss_count += len(missing)
         loaded = load(missing) if missing else {}
         if len(loaded) < len(set(missing)):
             raise JournalError("the index lacks versions that its columns have")

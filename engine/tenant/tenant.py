@@ -2,7 +2,7 @@
 
 import asyncio
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager, nullcontext
+from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import Self, TypeVar
 
@@ -39,6 +39,8 @@ from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.worker import ProjectionWorker
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
+from engine.read.request_times import RequestTimes
+from engine.read.search_counts import SearchCount, SearchCounts
 from engine.read.slow_queries import SlowQueryLog
 from engine.read.version_cache import VersionCache, cache_new_items
 from engine.refusals import RefusedError
@@ -92,6 +94,8 @@ class Tenant:
         self.property_text_index = PropertyTextIndex(self.limits)
         self.graph_layouts = LayoutCache(self.limits.graph_layouts)
         self.slow_queries = SlowQueryLog(self.limits, self.clock)
+        self.search_counts = SearchCounts(directory, self.columns, self.limits, self.clock)
+        self.request_times = RequestTimes(self.clock)
         self._record_source = RecordSource(journal, self.limits)
         self.record_feed = Feed(journal.position, self._record_source)
         self.live_queries = LiveQueries(self, self.record_feed)
@@ -116,7 +120,7 @@ class Tenant:
         if log.is_follower:
             self._lifecycle.pause()
         else:
-            self._lifecycle.resume()
+            self.start_writing()
 
     @classmethod
     def open(
@@ -149,6 +153,9 @@ class Tenant:
 
     def start_writing(self) -> None:
         """Start the background work that writes. Call this when the log has become that of this process."""
+        with suppress(RefusedError):  # It is in the log, and the tenant works without these counts.
+            self.search_counts.apply_missed_erasures()
+            self.search_counts.flush()
         self._lifecycle.resume()
 
     def _on_commit(self, records: Sequence[Record]) -> None:
@@ -191,9 +198,20 @@ class Tenant:
             return full_command
         try:
             with _trace_commit(command):
-                return self.committer.write(CommandRequest(full_command, principal, key))
+                result = self.committer.write(CommandRequest(full_command, principal, key))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
+        return self._erase_searches(command, result) if isinstance(command, EraseItem) else result
+
+    def _erase_searches(self, command: EraseItem, result: Receipt | Refusal) -> Receipt | Refusal:
+        """Complete an erasure by owner with the counts of their searches, also if they have no items."""
+        is_permitted = isinstance(result, Receipt) or result.problems[0].code == "NOTHING_SELECTED"
+        try:
+            if command.owner and is_permitted:
+                self.search_counts.erase(command.owner)
+        except RefusedError as error:
+            return error.refusal
+        return result
 
     def preview(self, command: Command, principal: Principal) -> Decision | Refusal:
         """Return what the command would do now. Writes and embeds nothing."""
@@ -276,9 +294,12 @@ class Tenant:
             return full_command
         try:
             with _trace_commit(command):
-                return await self._commit_thread.write(CommandRequest(full_command, principal, key))
+                result = await self._commit_thread.write(CommandRequest(full_command, principal, key))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
+        if isinstance(command, EraseItem) and command.owner:
+            return await asyncio.to_thread(self._erase_searches, command, result)
+        return result
 
     def _report_damage(self, error: Exception) -> Refusal:
         """Mark the journal as damaged, so that its index is rebuilt when the tenant is next opened."""
@@ -331,6 +352,14 @@ class Tenant:
     def count_use(self, ids: Iterable[str]) -> None:
         """Count that a search has returned these items."""
         self._lifecycle.count_use(ids)
+
+    def count_search(self, principal: str, *, is_empty: bool) -> None:
+        """Count a search of a principal, for analytics."""
+        self._lifecycle.count_search(principal, is_empty=is_empty)
+
+    def count_reported_searches(self, counts: Iterable[SearchCount]) -> None:
+        """Add the searches that a copy has counted."""
+        self._lifecycle.count_reported_searches(counts)
 
     def take_use_counts(self) -> Mapping[str, int]:
         """Return these counts of a copy, for the process that can record them."""
@@ -415,6 +444,9 @@ class Tenant:
         self.end_subscriptions()
         self._lifecycle.close()
         self._commit_thread.close()
+        if self.columns.erasure_count and not self.log.is_follower:
+            with suppress(RefusedError):  # So that the next start does not take them for missed erasures.
+                self.search_counts.flush()
         self._column_writer.close()
         for worker in self._workers.values():
             worker.close()

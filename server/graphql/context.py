@@ -5,6 +5,7 @@ time are applied by the tenant's read views.
 """
 
 import asyncio
+import time
 from collections.abc import Callable, Coroutine, Iterable
 from contextlib import nullcontext
 from dataclasses import replace
@@ -77,6 +78,7 @@ class Context:
         just now, or the copy of this one does not suffice. From then on it is refused here, even if the tenant comes
         back: its later mutations would be carried out twice."""
         self._has_effects = self._is_writer = False
+        self._started_at = time.perf_counter()
         self._tenant = copy
         self._open_lock = asyncio.Lock()
         self._tasks: list[asyncio.Future[Any]] = []
@@ -167,6 +169,17 @@ class Context:
         tenant = await self._get_tenant()
         if isinstance(tenant, Tenant):
             tenant.count_use(item.id for item in items if self.principal.can_change(item.owner, item.domain))
+
+    async def count_search(self, *, is_empty: bool) -> None:
+        """Count a search of the caller, for analytics."""
+        tenant = await self._get_tenant()
+        if isinstance(tenant, Tenant):
+            tenant.count_search(self.principal.id, is_empty=is_empty)
+
+    def count_request(self) -> None:
+        """Count the operation with its time so far, if it has used its tenant and is not repeated elsewhere."""
+        if self._tenant and not self.is_misplaced:
+            self._tenant.request_times.add((time.perf_counter() - self._started_at) * 1e3)
 
     async def wait_for_memories(self, options: ReadOptions, *, for_write: bool = False) -> ReadOptions | Refusal:
         """Wait until the memories that a read includes exist. Return the options for reading them.

@@ -164,6 +164,7 @@ class Endpoint(GraphQL[Context, None]):
                 current_cancellation().cancel()
                 raise
             finally:
+                context.count_request()
                 await context.close()
             if not context.is_misplaced or addressee == "local":
                 self._add_quota_headers(response, identity)

@@ -168,6 +168,20 @@ def test_owner_learns_what_searches_of_copies_find(pair: Pair) -> None:
     assert pair.tenant.take_use_counts() == {pair.first_id: 2}
 
 
+def test_owner_learns_the_numbers_of_searches_of_copies(pair: Pair) -> None:
+    """Except those of a principal that was erased while they were on their way."""
+    copy = pair.open_copy()
+    for principal, is_empty in (("ann b", False), ("ann b", True), ("bob", False)):
+        copy.count_search(principal, is_empty=is_empty)
+    UsageReports(pair.other.tenants, pair.other.registry).run()
+    pair.tenant.search_counts.erase("bob")
+    UsageReports(pair.owner.tenants, pair.owner.registry).run()
+    assert copy.search_counts.take() == []
+    assert pair.tenant.take_use_counts() == {}
+    totals = pair.tenant.search_counts.read(None, 0, 2**62)
+    assert (totals.by_principal, sum(empty for _, _, empty in totals.by_time)) == ({"ann b": 2}, 1)
+
+
 def test_copies_ask_together_for_new_records(pair: Pair, clock: SkippingClock, monkeypatch: pytest.MonkeyPatch) -> None:
     """In a way that does not make etcd read all records of their logs."""
     for name in ("t2", "t3"):

@@ -2,10 +2,12 @@
 
 The counts of searches are kept in memory and recorded now and then, since a record for each search would cost more than
 the search. After a crash, the last ones are missing. Answers are in the journal, so none of them is missed.
+The numbers of searches by principal are written at the same moments, to a file of their own.
 """
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
+from contextlib import suppress
 from itertools import islice
 
 import structlog
@@ -14,6 +16,7 @@ from engine.lifecycle.batch import WORKER
 from engine.lifecycle.retention.learning import find_unlearned_answers, plan_learning, plan_search_counts
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
+from engine.read.search_counts import SearchCount
 from engine.refusals import RefusedError, unwrap
 from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
@@ -33,6 +36,7 @@ class UsageWorker(Worker):
         self._last_used_at = 0
         self._has_answers = False
         """Whether there may be answers or feedback to learn from."""
+        self._has_searches = False
 
     def notify(self, records: Sequence[Record]) -> None:
         if any(isinstance(event, ItemRecorded) and event.kind == ANSWER_KIND for r in records for event in r.events):
@@ -40,6 +44,7 @@ class UsageWorker(Worker):
 
     def wake(self) -> None:
         """Start if answers were left when the tenant was closed, or if that can't be read now."""
+        self._note_searches()  # Those of a copy that has become the owner.
         try:
             with self._tenant.read_view(WORKER) as view:
                 is_needed = bool(find_unlearned_answers(view))
@@ -62,6 +67,21 @@ class UsageWorker(Worker):
             if self._counts:
                 super().wake()
 
+    def add_search(self, principal: str, *, is_empty: bool) -> None:
+        """Count a search of a principal, now."""
+        self._tenant.search_counts.add(principal, is_empty=is_empty)
+        self._note_searches()
+
+    def add_reported_searches(self, counts: Iterable[SearchCount]) -> None:
+        self._tenant.search_counts.add_reported(counts)
+        self._note_searches()
+
+    def _note_searches(self) -> None:
+        with self._condition:
+            if self._tenant.search_counts.has_pending and not (self._has_searches and self._thread):
+                self._has_searches = True
+                super().wake()
+
     def take_counts(self) -> Mapping[str, int]:
         """Return the counts that are not recorded yet, and forget them."""
         with self._condition:
@@ -74,10 +94,16 @@ class UsageWorker(Worker):
         is_closing = False
         while not is_closing:
             with self._condition:
-                self._condition.wait_for(lambda: self._is_closing or self._counts or self._has_answers)
+                self._condition.wait_for(
+                    lambda: self._is_closing or self._counts or self._has_answers or self._has_searches
+                )
                 self._condition.wait_for(self._is_due, self._gather_seconds)
                 is_closing, used_at = self._is_closing, self._last_used_at
                 counts, has_answers, self._has_answers = self.take_counts(), self._has_answers, False
+                has_searches, self._has_searches = self._has_searches, False
+            if has_searches:
+                with suppress(RefusedError):  # It is in the log.
+                    self._tenant.search_counts.flush()
             try:
                 self._record_searches(counts, used_at)
                 if has_answers:

@@ -40,6 +40,8 @@ class PropertyColumns:
         self._too_large: set[str] = set()
         self._erased_count = len(columns.erased_dense_ids)
         self._lock = threading.Lock()
+        self.hit_count = self.miss_count = 0
+        """Requests for a column that was in memory, perhaps without the newest versions, and for one that was not."""
 
     def get_column(
         self, name: str, count: int, rows: int, index: ItemIndex, check: Callable[[], None], *, is_read: bool = True
@@ -50,6 +52,8 @@ class PropertyColumns:
         with self._lock:
             self._discard_if_erased()
             column = self._cache.get(name)
+            self.hit_count += is_read and column is not None
+            self.miss_count += is_read and column is None
             missing = count - (column.next_dense if column else 1)
             if column is not None and missing <= 0:
                 return column

@@ -67,6 +67,8 @@ class SearchSubscription:
                 options = replace(options, at_least=max(options.at_least, results.position))
             results = await stream.read(search_all, options, needs=("texts", "vectors"))
             results.notices += notices
+            if input_.as_of is None:
+                await stream.count_search(is_empty=not results.total_count)
             yield SearchResults(results=results, complete=True)
         except (RefusalError, RefusedError) as error:
             yield error_of(error.refusal)

@@ -10,6 +10,7 @@ from typing import Annotated, Any
 
 import numpy as np
 import strawberry
+from graphql import FieldNode
 from numpy.typing import NDArray
 from strawberry import Private
 
@@ -160,7 +161,15 @@ async def search_items(info: ResolverInfo, input_: Search, first: First = 10, af
     result.notices += notices
     if input_.as_of is None and after is None:
         await info.context.count_use(edge.node.state for edge in result.edges)
+        if not _only_waits(info):
+            await info.context.count_search(is_empty=not result.total_count)
     return result
+
+
+def _only_waits(info: ResolverInfo) -> bool:
+    """Return whether only `position` is requested, as by an import that waits until its memories can be found."""
+    selections = (node.selection_set.selections for node in info._raw_info.field_nodes if node.selection_set)
+    return all(isinstance(node, FieldNode) and node.name.value == "position" for each in selections for node in each)
 
 
 async def prepare_read(

@@ -175,6 +175,7 @@ async def create_prompt_context(
     result.notices += notices
     if input_.as_of is None:
         await context.count_use(edge.node.state for edge in result.hits)
+        await context.count_search(is_empty=not (result.hits or result.omitted_count))
     return result
 
 
