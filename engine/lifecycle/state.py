@@ -163,8 +163,14 @@ class ConsolidationState:
 
 def count_pending_events(scope: Scope) -> int:
     """Return the number of visible events that are not consolidated yet."""
+    return len(find_pending_events(scope))
+
+
+def find_pending_events(scope: Scope) -> Numbers:
+    """Return the dense ids of these events."""
     events = np.flatnonzero(scope.visible_of_kinds("Event"))
-    return int((events > _stream_progress(scope)[scope.columns.column("stream")[events]]).sum())
+    pending: Numbers = events[events > _stream_progress(scope)[scope.columns.column("stream")[events]]]
+    return pending
 
 
 def _read_versions(scope: Scope, kind: str, version: int) -> tuple[Numbers, int]:

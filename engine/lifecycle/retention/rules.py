@@ -41,9 +41,13 @@ def read_rules(view: ReadView) -> list[RetentionRule]:
     return [_parse_rule(item) for item in view.items(view.scope.visible_of_kinds(RULE_KIND).nonzero()[0].tolist())]
 
 
+def rule_principal(owner: str, *, all_owners: bool) -> Principal:
+    """Return the principal that applies a rule of this owner."""
+    return Principal(RETENTION_ID, frozenset({owner}), admin=all_owners, receives_grants=False)
+
+
 def _parse_rule(item: ItemState) -> RetentionRule:
-    is_for_all = bool(item.properties.get("all_owners"))
-    principal = Principal(RETENTION_ID, frozenset({item.owner}), admin=is_for_all, receives_grants=False)
+    principal = rule_principal(item.owner, all_owners=bool(item.properties.get("all_owners")))
     name = item.properties.get("name") or item.id
     return RetentionRule(item.id, str(name), str(item.properties.get("query", "")), principal)
 
@@ -51,14 +55,22 @@ def _parse_rule(item: ItemState) -> RetentionRule:
 def find_items(tenant: TenantInterface, rule: RetentionRule) -> tuple[Sequence[ItemState], int]:
     """Return the first items that the rule would forget now, and the position at which they were read. Raise
     `RefusedError` if its query fails."""
+    items, position, _ = find_first_items(tenant, rule)
+    return items, position
+
+
+def find_first_items(tenant: TenantInterface, rule: RetentionRule) -> tuple[Sequence[ItemState], int, bool]:
+    """Return what `find_items` does, and whether these are certainly all items. Rows may repeat an item, so a short
+    list does not show that."""
     compiled = unwrap(compile_cached(rule.query, tenant.catalog))
     max_rows = ir.Constant(tenant.limits.retention_items, type=INTEGER)
     compiled = replace(compiled, plan=operators.Page(compiled.plan, None, max_rows))
     options = ReadOptions(stores=compiled.required_stores, at_least=tenant.position)
     with tenant.read_view(rule.principal, options) as view:
         result = unwrap(execute(view, compiled, {}, clock=tenant.clock))
-        current = (item for item in collect_items(result.rows) if not item.retired and not item.erased)
-        return list(current)[: tenant.limits.retention_items], view.position
+        current = [item for item in collect_items(result.rows) if not item.retired and not item.erased]
+        limit = tenant.limits.retention_items
+        return current[:limit], view.position, len(result.rows) < limit and len(current) <= limit
 
 
 def apply_rule(tenant: TenantInterface, rule: RetentionRule) -> Iterator[int]:

@@ -309,6 +309,15 @@ class VectorIndex:
                 dense_ids = dense_ids[dense_ids > space.last_dense]
         return dense_ids
 
+    def count_by_model(self, mask: Mask) -> dict[str, int]:
+        """Return how many of the versions in the mask have a vector of each model."""
+        has_vector: dict[str, Mask] = {}
+        for (name, _), space in self._spaces.items():
+            dense_ids = space.dense_ids
+            own_mask = has_vector.setdefault(name.removesuffix(ADDED), np.zeros(len(mask), np.bool_))
+            own_mask[dense_ids[dense_ids < len(mask)]] = True
+        return {model: int(np.count_nonzero(own_mask & mask)) for model, own_mask in has_vector.items()}
+
     def _combined_spaces(self, model: str, width: int) -> list[Space]:
         """Return the spaces that have vectors of a model and width: none, one or two. No version is in both."""
         spaces = self._spaces

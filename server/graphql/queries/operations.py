@@ -23,6 +23,7 @@ from server.config.embedder_choice import embedder_status
 from server.config.setting_descriptions import setting_descriptions
 from server.config.settings import LoadedSettings, setting_fields, setting_value, variable_name
 from server.graphql.context import Context, ResolverInfo
+from server.graphql.queries.analytics.performance import Performance, measure_performance
 from server.graphql.tenant_access import TenantAccess
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field
@@ -93,6 +94,7 @@ class Operations:
     position: Position = field("Position of the last journal record.")
     workers: list[WorkerProgress] = field("The stores, and consolidation if it is on.")
     pending_events: int = field("Number of events that have not been consolidated yet.")
+    performance: Performance = field("Latency, throughput, cache hits and the lag of consolidation.")
     slow_queries: list[SlowQuery] = field(
         "The last `limits.slow_queries` slow queries of this tenant, newest first. They are forgotten when the "
         "tenant is closed, and when something is erased."
@@ -166,12 +168,13 @@ async def read_operations(info: ResolverInfo) -> Any:
 
     def work(tenant: Tenant) -> Operations | Refusal:
         with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
-            pending_events = count_pending_events(view.scope)
+            pending_events, performance = count_pending_events(view.scope), measure_performance(tenant, view)
         return Operations(
             version=__version__,
             position=Position(tenant.position),
             workers=[_worker_progress(status) for status in tenant.statuses()],
             pending_events=pending_events,
+            performance=performance,
             slow_queries=[_slow_query(query) for query in tenant.slow_queries.newest_first()],
             subscriptions=[
                 RunningSubscriptions(principal=strawberry.ID(principal), name=name, count=count)

@@ -18,6 +18,8 @@ from server.graphql.policy.cost import Cost
 from server.graphql.queries import keys as principals
 from server.graphql.queries import memql_describe as descriptions
 from server.graphql.queries import memql_editor as assist
+from server.graphql.queries.analytics.figures import ANALYTICS
+from server.graphql.queries.analytics.types import Analytics
 from server.graphql.queries.answers import read_answers
 from server.graphql.queries.arguments import (
     AsOfArgument,
@@ -45,6 +47,7 @@ from server.graphql.queries.operations import (
     read_operations,
     resolve_consolidation,
 )
+from server.graphql.queries.previews import retention
 from server.graphql.queries.previews.erasure import DEFAULT_EFFECTS, ErasurePreview, read_preview
 from server.graphql.queries.previews.undo import UndoPreview, read_undo_preview
 from server.graphql.queries.previews.writes import WritePreview, read_write_preview
@@ -404,6 +407,9 @@ class Query:
         description="The next part of an export of everything that you may see, as `memql export` writes it.",
         directives=[Cost(weight=1_000)],
     )
+    analytics: Analytics = ANALYTICS
+    retention_templates: list[retention.RetentionTemplate] = retention.RETENTION_TEMPLATES
+    retention_preview: retention.RetentionPreview = retention.RETENTION_PREVIEW
     me: principals.Me = principals.ME
     keys: list[principals.ApiKey] = principals.KEYS
     tenants: list[TenantSummary] = TENANTS

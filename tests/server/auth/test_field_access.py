@@ -179,6 +179,12 @@ DIFF = "addedCount changedCount removedCount rows { difference before after }"
 ITEM_DIFF = "totalCount counts { difference kind count } nodes { difference before { id } after { id } }"
 GRAPH = """nodeTotal relationTotal themes { id label } nodes { id kind label category degree theme x y }
     relations { relationId factId label kind source target weight }"""
+COUNTS = """start events memories facts searches emptySearches answers helpfulAnswers wrongAnswers modelCalls
+    inputTokens outputTokens"""
+ANALYTICS = f"""from to totals {{ {COUNTS} }} series {{ {COUNTS} }} streams {{ events stream {{ id name }} }}
+    users {{ principal events memories facts answers searches }} authors {{ author events }}
+    memoryUse {{ memories neverUsedCount mostUsed {{ id }} neverUsed {{ id }} }}
+    embeddings {{ memories model embedded models {{ model memories }} }}"""
 MISTAKES = ("MATCH (m:Memory) FORGET m", "MATCH (n:Nothing) RETURN n")
 
 QUERIES: Mapping[str, Sequence[str]] = {
@@ -395,6 +401,20 @@ QUERIES: Mapping[str, Sequence[str]] = {
     ],
     "catalog": ["{ catalog { version open labels kinds { name properties { name type } } relations { name } } }"],
     "position": ["{ position }"],
+    "analytics": [
+        f"{{ analytics({arguments}) {{ {ANALYTICS} }} }}"
+        for arguments in ("interval: MONTH, first: 50", "interval: MONTH, by: RECORDED_AT, first: 1")
+    ],
+    "retentionTemplates": ["{ retentionTemplates { name query parameters { name default } } }"],
+    "retentionPreview": [
+        f"{{ retentionPreview(rule: {{{rule}}}, first: 50) {{ query itemCount isCountExact items {{ {ITEM} }} }} }}"
+        for rule in (
+            'template: "inactive", days: 1',
+            'query: "MATCH (m:Memory) RETURN m"',
+            'query: "MATCH (e:Event) RETURN e"',
+            'query: "MATCH (m:Memory) RETURN m", allOwners: true',
+        )
+    ],
     "export": [f"{{ export(history: {history}, vectors: true) {{ lines }} }}" for history in ("true", "false")],
     "consolidation": ["{ consolidation { pendingEvents problem } }"],
     "me": ["{ me { principal kind owners tenant role scopes expiresAt } }"],
@@ -683,6 +703,7 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
         "memqlWord",
         "memqlFormat",
         "catalog",
+        "retentionTemplates",
         "position",
         "me",
         "profile",

@@ -1,0 +1,101 @@
+"""Ready retention rules: by age, by importance and by activation. Each makes the query of an ordinary rule."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+
+import numpy as np
+
+from engine.refusals import RefusedError
+from memql.errors import invalid, suggest_name
+
+_MAX_DAYS = 36_500
+
+
+@dataclass(frozen=True, slots=True)
+class TemplateParameter:
+    name: str
+    description: str
+    default: float
+    minimum: float
+    maximum: float
+
+
+@dataclass(frozen=True, slots=True)
+class RetentionTemplate:
+    """A rule with parameters. `condition` is about the memory `m`, and has their names in braces."""
+
+    name: str
+    title: str
+    description: str
+    parameters: tuple[TemplateParameter, ...]
+    condition: str
+
+    def create_pattern(self, values: Mapping[str, float]) -> str:
+        """Return the query without its RETURN. Raise `RefusedError` if a value is out of range or has no parameter."""
+        parameters = {parameter.name: parameter for parameter in self.parameters}
+        for name, value in values.items():
+            if (parameter := parameters.get(name)) is None:
+                raise RefusedError(invalid("INVALID_VALUE", f"`{self.name}` has no `{name}`", name, "leave it out"))
+            if not parameter.minimum <= value <= parameter.maximum:
+                message = f"`{name}` of `{self.name}` is from {parameter.minimum:g} to {parameter.maximum:g}"
+                raise RefusedError(invalid("INVALID_VALUE", message, name, f"the default is {parameter.default:g}"))
+        literals = {
+            name: np.format_float_positional(float(values.get(name, parameter.default)), trim="-")
+            for name, parameter in parameters.items()
+        }
+        return f"MATCH (m:Memory) WHERE {self.condition.format(**literals)}"
+
+    def create_query(self, values: Mapping[str, float]) -> str:
+        """Return the query of the rule, with the defaults for missing values.
+
+        >>> find_template("old").create_query({"days": 30})
+        'MATCH (m:Memory) WHERE m.valid_from < datetime() - duration({days: 30}) RETURN m'
+        """
+        return f"{self.create_pattern(values)} RETURN m"
+
+
+def _days(description: str, default: int) -> TemplateParameter:
+    return TemplateParameter("days", description, default, 1, _MAX_DAYS)
+
+
+_CUTOFF = "datetime() - duration({{days: {days}}})"
+_AGE = "Days since it was said or became true."
+
+TEMPLATES = (
+    RetentionTemplate(
+        "old",
+        "Old memories",
+        "Forget memories above an age, however important or used they are.",
+        (_days(_AGE, 365),),
+        f"m.valid_from < {_CUTOFF}",
+    ),
+    RetentionTemplate(
+        "unimportant",
+        "Unimportant memories",
+        "Forget memories of low importance above an age. Those without an importance stay.",
+        (_days(_AGE, 90), TemplateParameter("threshold", "Importance below which it is forgotten.", 0.3, 0, 1)),
+        f"m.importance < {{threshold}} AND m.valid_from < {_CUTOFF}",
+    ),
+    RetentionTemplate(
+        "inactive",
+        "Inactive memories",
+        "Forget memories that searches and answers have hardly used lately, or never.",
+        (
+            # Not the age of what it says: a memory that was just imported has had no chance to be used.
+            _days("Days since it was recorded or corrected. A new memory has no activation yet.", 90),
+            TemplateParameter(
+                "threshold", "Activation below which it is forgotten. A search adds 0.1, a citation 1.", 0.05, 0, 100
+            ),
+        ),
+        f"m.activation < {{threshold}} AND m.recorded_at < {_CUTOFF}",
+    ),
+)
+
+
+def find_template(name: str) -> RetentionTemplate:
+    """Return the ready rule with that name. Raise `RefusedError` if there is none."""
+    templates = {template.name: template for template in TEMPLATES}
+    if name not in templates:
+        hint = suggest_name(name, templates) or f"one of {', '.join(templates)}"
+        raise RefusedError(invalid("INVALID_VALUE", f"there is no ready rule `{name[:80]}`", "template", hint))
+    return templates[name]

@@ -1,0 +1,76 @@
+"""Ready retention rules, and the preview of a rule that is not added yet."""
+
+from collections.abc import Callable
+from typing import Any
+
+from engine.model.commands import Principal
+from tests.harness.fake_clock import ManualClock
+from tests.server.conftest import Caller, needs_owner
+from tests.server.graphql.test_answers import ANN, DAY, answer, remember, wait_for_usage
+from tests.server.graphql.test_retention import ADD, APPLY
+
+PREVIEW = """query ($rule: RetentionPreviewInput!) { retentionPreview(rule: $rule, first: 2) {
+    query itemCount isCountExact items { id } } }"""
+LONG_AGO = "2020-01-01T00:00:00Z"
+
+
+async def preview(caller: Caller, **rule: Any) -> dict[str, Any]:
+    result = (await caller.ask(PREVIEW, rule=rule))["retentionPreview"]
+    return result | {"items": [item["id"] for item in result["items"]]}
+
+
+@needs_owner
+async def test_each_ready_rule_forgets_what_its_preview_shows(open_server: Callable[..., Any]) -> None:
+    clock = ManualClock()
+    async with open_server(consolidate=True, clock=clock, limits={"usage_gather_ms": 0}) as caller:
+        (trivial,) = await remember(caller, "It rained", importance=0.1, validFrom=LONG_AGO)
+        (cited,) = await remember(caller, "Ada drinks tea", validFrom=LONG_AGO)
+        clock.time += DAY
+        assert (await preview(caller, template="inactive"))["itemCount"] == 0  # They had no time to be used.
+        await answer(caller, "Tea [1].", cited)
+        await wait_for_usage(caller, cited, citeCount=1)
+        clock.time += 100 * DAY
+        await remember(caller, "It rains", importance=0.1)
+        clock.time += DAY
+        templates = (await caller.ask("{ retentionTemplates { name query } }"))["retentionTemplates"]
+        previews = {each["name"]: await preview(caller, template=each["name"]) for each in templates}
+        assert [each["query"] for each in templates] == [each["query"] for each in previews.values()]
+        items = {name: each["items"] for name, each in previews.items()}
+        assert items == {"old": [trivial, cited], "unimportant": [trivial], "inactive": [trivial]}
+        assert (await preview(caller, template="inactive", threshold=0.5))["itemCount"] == 2
+        assert (await preview(caller, template="unimportant", threshold=1e-9, days=1))["itemCount"] == 0
+        assert (await caller.ask(APPLY, input={}))["answer"]["results"] == []
+        await caller.ask(ADD, input={"kind": "RetentionRule", "properties": {"query": previews["inactive"]["query"]}})
+        assert (await caller.ask(APPLY, input={}))["answer"]["results"][0]["itemCount"] == 1
+        assert (await preview(caller, template="old"))["items"] == [cited]
+
+
+async def test_preview_counts_beyond_one_record_and_only_for_the_owner(open_server: Callable[..., Any]) -> None:
+    async with open_server(limits={"retention_items": 2}) as caller:
+        await remember(caller, "a", "b", "c", validFrom=LONG_AGO)
+        await remember(caller, "of Bob", owner="bob", validFrom=LONG_AGO)
+        ready = await preview(caller, template="old")
+        assert (ready["itemCount"], ready["isCountExact"]) == (3, True)
+        own = await preview(caller, query=ready["query"])
+        assert (own["itemCount"], own["isCountExact"]) == (2, False)
+        repeated = await preview(caller, query="MATCH (m:Memory) UNWIND [1, 2] AS n RETURN m")
+        assert (repeated["itemCount"], repeated["isCountExact"]) == (1, False)
+        assert (await preview(caller, template="old", allOwners=True))["itemCount"] == 4
+
+
+async def test_preview_refuses_what_could_not_be_added(caller: Caller) -> None:
+    bob = caller.acting_as(Principal("bob"))
+    for client, rule, code, place in (
+        (caller, {"template": "olde"}, "INVALID_VALUE", "template"),
+        (caller, {"template": "old", "threshold": 0.5}, "INVALID_VALUE", "threshold"),
+        (caller, {"template": "inactive", "days": 0}, "INVALID_VALUE", "days"),
+        (caller, {"template": "unimportant", "threshold": 2}, "INVALID_VALUE", "threshold"),
+        (caller, {}, "ONE_OF", "rule"),
+        (caller, {"query": "MATCH (m) RETURN m", "days": 3}, "ONE_OF", "rule"),
+        (caller, {"query": "MATCH (m:Memory) FORGET m"}, "INVALID_RULE", "query"),
+        (caller.acting_as(ANN), {"template": "old"}, "FORBIDDEN", "kind"),
+        (bob, {"template": "old", "allOwners": True}, "FORBIDDEN", "properties.all_owners"),
+    ):
+        (error,) = await client.errors(PREVIEW, rule=rule)
+        problem = error["extensions"]["problems"][0]
+        assert (problem["code"], problem["place"]) == (code, place)
