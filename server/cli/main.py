@@ -71,6 +71,8 @@ COMMANDS: tuple[tuple[str, str, Command], ...] = (
     (MEMORY, "undo", undo.undo),
     (MEMORY, "erase", erase.erase),
     (MEMORY, "insights update", insights.update_insights),
+    (MEMORY, "retention templates", retention.list_templates),
+    (MEMORY, "retention preview", retention.preview_rule),
     (MEMORY, "retention add", retention.add_rule),
     (MEMORY, "retention list", retention.list_rules),
     (MEMORY, "retention apply", retention.apply_rules),

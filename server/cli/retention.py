@@ -1,11 +1,13 @@
 """The commands `memql retention`: rules that say what the memory forgets by itself."""
 
+import math
+from collections.abc import Mapping
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
 from server.cli.options import ConnectionOptions
-from server.cli.output import FormatOption, format_time, print_note, print_rows
+from server.cli.output import FormatOption, format_time, print_json, print_note, print_rows
 
 if TYPE_CHECKING:
     from memql.errors import Refusal
@@ -18,30 +20,125 @@ RULES_QUERY = """
 """
 RULE_PAYLOAD = "... on RememberItemPayload { item { id } }"
 RESULT_PAYLOAD = "... on ApplyRetentionRulesPayload { isDone results { id name itemCount problem } }"
+TEMPLATES_QUERY = "{ retentionTemplates { name description query parameters { name default } } }"
+PREVIEW_QUERY = """
+    query ($rule: RetentionPreviewInput!, $first: Int!) {
+        retentionPreview(rule: $rule, first: $first) {
+            query itemCount isCountExact items { id kind owner validFrom properties }
+        }
+    }
+"""
+_TEXT_PROPERTIES = ("text", "content", "title", "name")
 
 RuleName = Annotated[str, typer.Argument(metavar="NAME", help="Name or ID of the rule.")]
+RuleQuery = Annotated[
+    str | None, typer.Argument(metavar="QUERY", help="A MemQL query that returns the items to forget.")
+]
+Template = Annotated[
+    str | None, typer.Option("--template", help="A ready rule in place of QUERY; see memql retention templates.")
+]
+Days = Annotated[int | None, typer.Option("--days", help="The minimum age in days, for a ready rule.")]
+Threshold = Annotated[float | None, typer.Option("--threshold", help="The importance or activation, for a ready rule.")]
+AllOwners = Annotated[
+    bool, typer.Option("--all-owners", help="Apply it to the items of all owners. Only administrators can do this.")
+]
+
+
+def list_templates(connection: ConnectionOptions, output_format: FormatOption = "table") -> None:
+    """List the ready rules, with the defaults of their options.
+
+    [bold]memql retention templates[/bold]
+    """
+    templates = connection.run("retention templates", lambda client: client.execute(TEMPLATES_QUERY))
+    rows = [
+        {
+            "template": template["name"],
+            "defaults": " ".join(f"--{each['name']} {each['default']:g}" for each in template["parameters"]),
+            "description": template["description"],
+        }
+        for template in templates["retentionTemplates"]
+    ]
+    print_rows(rows, output_format)
+    print_note("to see what one would forget: memql retention preview --template NAME")
+
+
+def preview_rule(
+    connection: ConnectionOptions, query: RuleQuery = None, template: Template = None, days: Days = None,
+    threshold: Threshold = None, all_owners: AllOwners = False,
+    first: Annotated[int, typer.Option("--first", min=0, help="Maximum number of items to list.")] = 10,
+    output_format: FormatOption = "table",
+) -> None:  # fmt: skip
+    """Show what a rule would forget now. Nothing is added or forgotten.
+
+    [bold]memql retention preview --template inactive --days 180[/bold]
+    """
+    rule = _to_rule(query, template, days, threshold, all_owners)
+    response = connection.run("retention preview", lambda client: client.execute(PREVIEW_QUERY, rule=rule, first=first))
+    preview = response["retentionPreview"]
+    if output_format == "json":
+        print_json(preview)
+        return
+    rows = [
+        {
+            "kind": item["kind"], "when": format_time(item["validFrom"]), "owner": item["owner"],
+            "text": next(filter(None, map(item["properties"].get, _TEXT_PROPERTIES)), None), "id": item["id"],
+        }
+        for item in preview["items"]
+    ]  # fmt: skip
+    print_rows(rows, output_format, ("kind", "when", "owner", "text", "id"))
+    _print_preview(preview)
 
 
 def add_rule(
     connection: ConnectionOptions,
     name: Annotated[str, typer.Argument(metavar="NAME", help="Name of the rule, for people.")],
-    query: Annotated[str, typer.Argument(metavar="QUERY", help="A MemQL query that returns the items to forget.")],
-    all_owners: Annotated[
-        bool, typer.Option("--all-owners", help="Apply it to the items of all owners. Only administrators can do this.")
-    ] = False,
-) -> None:
+    query: RuleQuery = None, template: Template = None, days: Days = None, threshold: Threshold = None,
+    all_owners: AllOwners = False,
+) -> None:  # fmt: skip
     """Add a rule: the server forgets what its query returns, once an hour.
 
     Forgotten items keep their history, and [bold]memql undo[/bold] brings them back. See first what the rule would
-    forget: [bold]memql query QUERY[/bold].
+    forget: [bold]memql retention preview[/bold].
+
+    [bold]memql retention add idle --template inactive --days 180[/bold]
 
     [bold]memql retention add unused "MATCH (m:Memory) WHERE coalesce(m.accessed_at, m.recorded_at) < datetime() -
     duration({months: 6}) RETURN m"[/bold]
     """
-    properties = {"name": name, "query": query} | ({"all_owners": True} if all_owners else {})
-    input_ = {"kind": "RetentionRule", "properties": properties}
-    payload = connection.run("retention add", lambda client: client.mutate("rememberItem", RULE_PAYLOAD, input_))
+    rule = _to_rule(query, template, days, threshold, all_owners)
+
+    async def run(client: "Client") -> "dict[str, Any] | Refusal":
+        properties: dict[str, Any] = {"name": name, "query": query} | ({"all_owners": True} if all_owners else {})
+        if template is not None:
+            response = await client.execute(PREVIEW_QUERY, rule=rule, first=0)
+            if not isinstance(response, dict):
+                return response
+            _print_preview(response["retentionPreview"])
+            properties["query"] = response["retentionPreview"]["query"]
+        return await client.mutate("rememberItem", RULE_PAYLOAD, {"kind": "RetentionRule", "properties": properties})
+
+    payload = connection.run("retention add", run)
     print_note(f"added {payload['item']['id']}; to apply it now: memql retention apply")
+
+
+def _to_rule(
+    query: str | None, template: str | None, days: int | None, threshold: float | None, all_owners: bool
+) -> dict[str, Any]:
+    """Return the `RetentionPreviewInput` for these arguments."""
+    if (query is None) == (template is None):
+        raise typer.BadParameter("give either QUERY or --template; memql retention templates lists the ready rules")
+    if template is None and (days, threshold) != (None, None):
+        raise typer.BadParameter("--days and --threshold belong to --template; a query has its own values")
+    if threshold is not None and not math.isfinite(threshold):  # JSON would have null in its place.
+        raise typer.BadParameter("a finite number is expected", param_hint="--threshold")
+    return {"query": query, "template": template, "days": days, "threshold": threshold, "allOwners": all_owners}
+
+
+def _print_preview(preview: Mapping[str, Any]) -> None:
+    count = preview["itemCount"]
+    items = f"{'' if preview['isCountExact'] else 'at least '}{count:,} item{'' if count == 1 else 's'}"
+    print_note(preview["query"])
+    print_note(f"would forget {items} now" + (", with what was derived from them alone" if count else ""))
 
 
 def list_rules(connection: ConnectionOptions, output_format: FormatOption = "table") -> None:
@@ -60,7 +157,7 @@ def list_rules(connection: ConnectionOptions, output_format: FormatOption = "tab
     if rows:
         print_rows(rows, output_format, ("name", "owner", "since", "query", "id"))
     else:
-        print_note("there are no rules, so nothing is forgotten by itself; see memql retention add --help")
+        print_note("there are no rules, so nothing is forgotten by itself; see memql retention templates")
 
 
 def apply_rules(

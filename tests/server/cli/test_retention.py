@@ -25,3 +25,18 @@ def test_rule_is_added_applied_and_removed(memql: CommandLine) -> None:
     assert memql.run("retention", "remove", "slate", *OPTIONS).exit_code == ExitCode.OK
     assert memql.run("retention", "list", *OPTIONS).stdout == ""
     assert memql.run("retention", "remove", "slate", *OPTIONS).exit_code == ExitCode.FAILED
+
+
+def test_ready_rule_is_previewed_and_added(memql: CommandLine) -> None:
+    line = {"content": "The shed gets a tin roof.", "stream": "s", "occurredAt": "2020-01-01T10:00:00Z"}
+    assert memql.run("import", memql.write_file("talk.jsonl", line), "--wait", *OPTIONS).exit_code == ExitCode.OK
+    assert "--days 90 --threshold 0.05" in memql.run("retention", "templates", *OPTIONS).stdout
+    preview = memql.run("retention", "preview", "--template", "old", "--days", "30", *OPTIONS)
+    assert "tin roof" in preview.stdout
+    assert "would forget 1 item now" in preview.stderr
+    for arguments in ((), ("--template", "old", "--threshold", "nan"), ("--template", "olde")):
+        assert memql.run("retention", "add", "rule", *arguments, *OPTIONS).exit_code != ExitCode.OK
+    assert memql.run("retention", "add", "rule", "--template", "old", "--days", "30", *OPTIONS).exit_code == ExitCode.OK
+    (rule,) = json.loads(memql.run("retention", "list", "--format", "json", *OPTIONS).stdout)
+    assert "{days: 30}" in rule["query"]
+    assert rule["query"] in preview.stderr
