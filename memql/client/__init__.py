@@ -6,6 +6,7 @@ It needs only httpx, and nothing else of this package, so that it can be install
 
 from typing import TYPE_CHECKING
 
+from .analytics import ActiveUser, ActivityCounts, Analytics
 from .answers import Answer, AnswerSource
 from .context_sync import Context
 from .conversation_sync import Conversation
@@ -31,6 +32,7 @@ from .core.runtime import StatementError
 from .database_sync import Database
 from .grants import Grant
 from .results import Added, Erased, Hit, Hits, Item, Profile
+from .retention import RetentionPreview, RetentionTemplate
 from .table import LiveTable, Table
 from .user_sync import User
 
@@ -50,10 +52,10 @@ else:
 
 
 __all__ = [
-    "Added", "Answer", "AnswerSource", "AsyncContext", "AsyncConversation", "AsyncDatabase", "AsyncUser",
-    "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "Context", "Conversation", "Database",
-    "DisconnectedError", "Erased", "ForbiddenError", "Grant", "Hit", "Hits", "InvalidInputError",
-    "InvalidResponseError", "Item", "LimitExceededError", "LiveTable", "NotFoundError", "OperationError", "Problem",
-    "Profile", "ResponseTimeoutError", "Retries", "ServerBusyError", "StatementError", "Table", "UnavailableError",
-    "User",
+    "ActiveUser", "ActivityCounts", "Added", "Analytics", "Answer", "AnswerSource", "AsyncContext", "AsyncConversation",
+    "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "Context",
+    "Conversation", "Database", "DisconnectedError", "Erased", "ForbiddenError", "Grant", "Hit", "Hits",
+    "InvalidInputError", "InvalidResponseError", "Item", "LimitExceededError", "LiveTable", "NotFoundError",
+    "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview", "RetentionTemplate", "Retries",
+    "ServerBusyError", "StatementError", "Table", "UnavailableError", "User",
 ]  # fmt: skip

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import math
 import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from pathlib import Path
@@ -9,10 +10,13 @@ from typing import Self
 
 import httpx
 
+from . import operations
 from .connection import AsyncConnection
 from .core.protocol import Retries
 from .local_server import PRIVATE_SETTINGS, LocalServer, to_options
 from .queries import AsyncQueries
+from .results import Item
+from .retention import RetentionPreview, RetentionTemplate
 from .user import AsyncUser
 
 
@@ -65,6 +69,42 @@ class AsyncDatabase(AsyncQueries):
         if not id or id != id.strip() or not id.isprintable():
             raise ValueError(f"{id!r} can't be the ID of a user: use printable characters, without spaces at the ends")
         return AsyncUser(self._connection, id, name)
+
+    async def retention_templates(self) -> list[RetentionTemplate]:
+        """Return the ready retention rules: by age, by importance and by activation."""
+        data = await self._connection.execute(operations.RETENTION_TEMPLATES, {})
+        return [RetentionTemplate.parse(template) for template in data["result"]]
+
+    async def preview_retention(
+        self,
+        template: str | None = None,
+        *,
+        days: int | None = None,
+        threshold: float | None = None,
+        query: str | None = None,
+        all_owners: bool = False,
+        limit: int = 10,
+    ) -> RetentionPreview:
+        """Return what a ready rule, or a MemQL `query`, would forget now. Nothing is added or forgotten.
+
+        >>> db.preview_retention("inactive", days=180, all_owners=True).count
+
+        Without `all_owners`, which needs an administrator, a rule leaves the private items of users alone.
+        """
+        if threshold is not None and not math.isfinite(threshold):
+            raise ValueError(f"`threshold` is a finite number, not {threshold}")
+        rule = {"template": template, "days": days, "threshold": threshold, "query": query, "allOwners": all_owners}
+        data = await self._connection.execute(operations.RETENTION_PREVIEW, {"rule": rule, "first": limit})
+        return RetentionPreview.parse(data["result"], all_owners=all_owners)
+
+    async def add_retention_rule(self, name: str, preview: RetentionPreview) -> Item:
+        """Add the rule of a preview: from now on, the server forgets what it returns, by default once an hour.
+
+        >>> db.add_retention_rule("idle", db.preview_retention("inactive", days=180))
+        """
+        properties = {"name": name, "query": preview.query, "all_owners": preview.all_owners}
+        variables = {"input": {"kind": "RetentionRule", "properties": properties}}
+        return Item.parse((await self._connection.execute(operations.REMEMBER_ITEM, variables))["result"]["item"])
 
     @property
     def url(self) -> str:

@@ -96,9 +96,19 @@ QUERY = _query(
     "memql(query: $query, params: $params, waitForMemories: $waitForMemories) "
     f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}",
 )
+RETENTION_TEMPLATES = Document(
+    "RetentionTemplates",
+    "query RetentionTemplates { result: retentionTemplates { name description query parameters { name default } } }",
+)
+RETENTION_PREVIEW = _query(
+    "RetentionPreview",
+    "$rule: RetentionPreviewInput!, $first: Int!",
+    f"retentionPreview(rule: $rule, first: $first) {{ query itemCount isCountExact items {{ {_ITEM} }} }}",
+)
 
 RECORD_EVENTS = _mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }")
 REMEMBER = _mutation("remember", f"... on RememberPayload {{ memory {{ {_VERSION} }} }}")
+REMEMBER_ITEM = _mutation("rememberItem", f"... on RememberItemPayload {{ item {{ {_VERSION} }} }}")
 CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
 FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
 ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }")

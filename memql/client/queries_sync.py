@@ -6,9 +6,11 @@ from __future__ import annotations
 import re
 from collections.abc import Generator, Mapping
 from contextlib import closing
-from typing import Any
+from datetime import date, datetime, timedelta
+from typing import Any, Literal
 
 from . import operations
+from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection_sync import Connection
 from .core.protocol import Document
 from .core.runtime import raise_problems, to_json
@@ -49,6 +51,30 @@ class Queries:
             for data in messages:
                 table = table.apply(raise_problems(data["result"]))
                 yield table
+
+    def analytics(
+        self,
+        *,
+        start: datetime | date | None = None,
+        end: datetime | date | None = None,
+        interval: Interval | None = None,
+        utc_offset: timedelta | None = None,
+        by: Literal["valid_from", "recorded_at"] = "valid_from",
+        limit: int = 10,
+    ) -> Analytics:
+        """Return figures for the time from `start` until before `end`; by default for everything up to today.
+
+        >>> db.analytics(start=date(2026, 9, 1), interval="week").totals.empty_searches
+
+        Days begin at `utc_offset`, by default that of this machine. Items count `by` when they happened, or when they
+        were recorded. `limit` is the length of the rankings.
+        """
+        zone = find_zone(utc_offset)
+        variables = {
+            "from": to_time(start, zone), "to": to_time(end, zone), "interval": interval and interval.upper(),
+            "utcOffset": int(zone.utcoffset(None).total_seconds()), "by": by.upper(), "first": limit,
+        }  # fmt: skip
+        return Analytics.parse(self._connection.read(ANALYTICS, variables), zone)
 
     def graphql(self, text: str, variables: Mapping[str, Any] | None = None) -> dict[str, Any]:
         """Run a GraphQL query or mutation, and return its data. A mutation is not repeated if its response is lost.

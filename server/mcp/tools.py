@@ -14,6 +14,7 @@ from memql.errors import Reason, Refusal
 from server import __version__
 from server.auth.identity import Scope
 from server.graphql_calls import ERROR_FIELDS, build_mutation, parse_refusal
+from server.mcp import analytics
 from server.mcp.hints import describe_refusal, reword
 from server.mcp.results import (
     AnswerResult,
@@ -102,6 +103,7 @@ SYNONYMS = {
     "recent": {"count": "limit", "first": "limit", "after": "since", **_STREAM_SYNONYMS},
     "show": {"name": "item", **_ITEM_SYNONYMS},
     "query": {"query": "memql", "cypher": "memql", "statement": "memql", "params": "parameters"},
+    "analytics": {"from": "since", "start": "since", "to": "until", "end": "until"},
     "record_events": {"messages": "events", **_STREAM_SYNONYMS},
     "remember": dict.fromkeys(("content", "memory", "fact"), "text"),
     "remember_task": dict.fromkeys(("text", "task"), "title"),
@@ -269,6 +271,8 @@ def create_mcp_server(execute: Executor) -> MCPServer[Any]:
         names = [column["name"] for column in answer["columns"]]
         rows = [dict(zip(names, row, strict=True)) for row in answer["rows"]]
         return to_result_with_json({"rows": rows, "notes": answer["notices"]})
+
+    server.tool(annotations=reads)(analytics.create_tool(request))
 
     @server.tool(annotations=adds)
     async def record_events(

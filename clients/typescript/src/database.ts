@@ -2,7 +2,11 @@
 
 import { Connection } from "./connection.js";
 import type { ConnectionOptions } from "./connection.js";
+import { operations } from "./operations.js";
 import { Queries } from "./queries.js";
+import { parseItem } from "./results.js";
+import type { Item, ItemJson } from "./results.js";
+import type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
 import { User } from "./user.js";
 
 export interface ConnectOptions extends Omit<ConnectionOptions, "token"> {
@@ -41,6 +45,32 @@ export class Database extends Queries {
       throw new TypeError(`${JSON.stringify(id)} can't be the ID of a user: use printable characters`);
     }
     return new User(this.connection, id, name);
+  }
+
+  /** Returns the ready retention rules: by age, by importance and by activation. */
+  retentionTemplates(): Promise<RetentionTemplate[]> {
+    return this.connection.execute(operations.retentionTemplates, {});
+  }
+
+  /** Returns what a rule would forget now, with the first `limit` items. Nothing is added or forgotten. */
+  async previewRetention(
+    rule: RetentionRule,
+    { limit = 10 }: { readonly limit?: number } = {},
+  ): Promise<RetentionPreview> {
+    // JSON would have null in their place, which means the default.
+    if (Object.values(rule).some((value) => typeof value === "number" && !Number.isFinite(value))) {
+      throw new TypeError("`days` and `threshold` are finite numbers");
+    }
+    type Result = Omit<RetentionPreview, "items" | "allOwners"> & { items: ItemJson[] };
+    const result = await this.connection.execute<Result>(operations.retentionPreview, { rule, first: limit });
+    return { ...result, allOwners: rule.allOwners ?? false, items: result.items.map(parseItem) };
+  }
+
+  /** Adds the rule of a preview: from now on, the server forgets what it returns, by default once an hour. */
+  async addRetentionRule(name: string, { query, allOwners }: RetentionPreview): Promise<Item> {
+    const input = { kind: "RetentionRule", properties: { name, query, all_owners: allOwners } };
+    const { item } = await this.connection.execute<{ item: ItemJson }>(operations.rememberItem, { input });
+    return parseItem(item);
   }
 
   /** The address of the server, and of its web console. */

@@ -1,11 +1,7 @@
 /** The client of MemQL for any runtime with `fetch`. In Node.js, `open` is added. */
 
-export type {
-  Answer,
-  AnswerOptions,
-  AnswerSource,
-  Feedback,
-} from "./answers.js";
+export type { ActiveUser, ActivityCounts, Analytics, AnalyticsOptions, UsedMemory } from "./analytics.js";
+export type { Answer, AnswerOptions, AnswerSource, Feedback } from "./answers.js";
 export { Conversation } from "./conversation.js";
 export type { AddOptions } from "./conversation.js";
 export * from "./core/errors.js";
@@ -17,5 +13,6 @@ export type { Grant, ShareOptions } from "./grants.js";
 export type { Messages } from "./messages.js";
 export type { LiveRows, Row } from "./queries.js";
 export type { Added, Context, Erased, Hit, Item, Profile } from "./results.js";
+export type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
 export { User } from "./user.js";
 export type { Lifetime, Where } from "./variables.js";

@@ -2,8 +2,7 @@
 
 import type { Operation } from "./core/protocol.js";
 
-const VERSION =
-  "id kind version validFrom validTo recordedAt retiredAt properties";
+const VERSION = "id kind version validFrom validTo recordedAt retiredAt properties";
 const ITEM = `${VERSION} sharedBy ... on Event { stream { externalKey } }`;
 const SOURCES = `sources { ${ITEM} }`;
 const HIT = `score relevance node { ${ITEM} } passage { text } ${SOURCES} facts { ${VERSION} }`;
@@ -12,8 +11,7 @@ const ANSWER = `id content question validFrom feedback stream { externalKey }
   givenItems(reliedOnOnly: true) { label change item { ${VERSION} } }`;
 const GRANT =
   "id owner recipient name expiresAt: validTo includesSources sharedItems(first: 0) { totalCount }";
-const PROBLEMS =
-  "... on MemqlError { problems { code message place hint rendered } }";
+const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
 const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
 const WAIT = "$waitForMemories: Boolean! = false";
 
@@ -92,43 +90,36 @@ export const operations = {
       nodes { ${ANSWER} } pageInfo { hasMore: hasPreviousPage cursor: startCursor }
     }`,
   ),
-  profile: query(
-    "Profile",
-    WAIT,
-    `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`,
-  ),
+  profile: query("Profile", WAIT, `result: profile(waitForMemories: $waitForMemories) { ${PROFILE} }`),
   query: query(
     "Query",
     `$query: String!, $params: JSON, ${WAIT}`,
     `result: memql(query: $query, params: $params, waitForMemories: $waitForMemories) { ${TABLE} }`,
   ),
-  recordEvents: mutation(
-    "recordEvents",
-    "... on RecordEventsPayload { position ids unchangedIds }",
+  retentionTemplates: {
+    name: "RetentionTemplates",
+    text: `query RetentionTemplates {
+      result: retentionTemplates { name description query parameters { name default } }
+    }`,
+    isRepeatable: true,
+  },
+  retentionPreview: query(
+    "RetentionPreview",
+    "$rule: RetentionPreviewInput!, $first: Int!",
+    `result: retentionPreview(rule: $rule, first: $first) {
+      query count: itemCount isCountExact items { ${ITEM} }
+    }`,
   ),
-  remember: mutation(
-    "remember",
-    `... on RememberPayload { item: memory { ${VERSION} } }`,
-  ),
-  correct: mutation(
-    "correctItem",
-    `... on CorrectItemPayload { item { ${ITEM} } }`,
-  ),
+  recordEvents: mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }"),
+  remember: mutation("remember", `... on RememberPayload { item: memory { ${VERSION} } }`),
+  rememberItem: mutation("rememberItem", `... on RememberItemPayload { item { ${VERSION} } }`),
+  correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
   forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
-  erase: mutation(
-    "erase",
-    "... on ErasePayload { ids purged remaining { isEmpty } }",
-  ),
+  erase: mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }"),
   recordAnswer: mutation("recordAnswer", "... on RecordAnswerPayload { ids }"),
   rateAnswer: mutation("rateAnswer", "... on RateAnswerPayload { position }"),
-  createGrant: mutation(
-    "createGrant",
-    `... on CreateGrantPayload { grant { ${GRANT} } }`,
-  ),
-  revokeGrant: mutation(
-    "revokeGrant",
-    "... on RevokeGrantPayload { position }",
-  ),
+  createGrant: mutation("createGrant", `... on CreateGrantPayload { grant { ${GRANT} } }`),
+  revokeGrant: mutation("revokeGrant", "... on RevokeGrantPayload { position }"),
   grants: query(
     "Grants",
     "$received: Boolean, $first: Int!, $after: String",

@@ -1,5 +1,7 @@
 /** Statements in MemQL and operations in GraphQL, with the rights of a key or of one of its users. */
 
+import { readAnalytics } from "./analytics.js";
+import type { Analytics, AnalyticsOptions } from "./analytics.js";
 import type { Connection } from "./connection.js";
 import type { Problem } from "./core/errors.js";
 import { StatementError } from "./core/runtime.js";
@@ -66,6 +68,11 @@ export class Queries {
         removed: select(before, (key) => !rows.has(key)),
       };
     }
+  }
+
+  /** Returns figures for a period, by default for everything up to today: items, searches and answers over time. */
+  analytics(options: AnalyticsOptions = {}): Promise<Analytics> {
+    return readAnalytics(this.connection, options);
   }
 
   /** Runs a GraphQL query or mutation, and returns its data. A mutation is not repeated if its response is lost. */

@@ -370,3 +370,27 @@ for (const [name, run] of Object.entries({ generateText, streamText })) {
     );
   });
 }
+
+test("analytics count what was just added and searched", async () => {
+  const kim = db.user("kim-analytics", { name: "Kim" });
+  await kim.add("I am allergic to peanuts.", { conversation: "c1" });
+  await kim.search("zeppelin", { where: { author: "nobody" } });
+  const figures = await kim.analytics({ interval: "day", utcOffset: 19800, by: "recordedAt" });
+  assert.deepEqual([figures.totals.memories, figures.totals.emptySearches, figures.interval], [1, 1, "day"]);
+  assert.match(figures.series[0].start, /T18:30:00/);
+  assert.equal(figures.conversations[0].stream.key, "c1");
+  await assert.rejects(kim.analytics({ utcOffset: 1 }), InvalidInputError);
+});
+
+test("a ready retention rule is previewed and added", async () => {
+  const old = "REMEMBER (:Memory {text: 'It rained'}) VALID datetime('1950-01-01T00:00:00Z')";
+  await db.user("kim-retention").execute(old);
+  const names = (await db.retentionTemplates()).map(({ name }) => name);
+  assert.deepEqual(names, ["old", "unimportant", "inactive"]);
+  const preview = await db.previewRetention({ template: "old", days: 25000, allOwners: true });
+  assert.deepEqual([preview.count, texts(preview.items)], [1, ["It rained"]]);
+  const { properties } = await db.addRetentionRule("old", preview);
+  assert.deepEqual([properties.query, properties.all_owners], [preview.query, true]);
+  await assert.rejects(db.previewRetention({ template: "olde" }), InvalidInputError);
+  await assert.rejects(db.previewRetention({ template: "old", days: NaN }), TypeError);
+});

@@ -94,6 +94,11 @@ async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None
         shown = await first.call("show", item=answer)
         assert (shown["feedback"], shown["givenItems"][0]["item"]["id"]) == ("helpful", line_id)
 
+        figures = (await first.client.call_tool("analytics", {"interval": "month"})).structured_content
+        assert [figures["totals"][name] for name in ("events", "searches", "emptySearches", "answers")] == [1, 2, 1, 1]
+        assert (figures["series"][0]["events"], figures["authors"]) == (1, [{"author": "Ada", "events": 1}])
+        assert "multiple of 900" in await first.call_and_fail("analytics", utc_offset=2)
+
         await first.call("remember_task", title="buy tea", due="2031-05-02T09:00:00Z")
         query = "MATCH (t:Task) WHERE t.title = $title RETURN t.status"
         assert (await first.call("query", memql=query, parameters={"title": "buy tea"}))["rows"] == [

@@ -50,7 +50,7 @@ def test_client_and_middleware(application):
         output = run(
             application, "node", "--test-reporter=tap", "client.test.mjs", DATA=str(db.path), CHAT=json.dumps(chat)
         )
-    assert "# pass 12\n" in output
+    assert "# pass 14\n" in output
 
 
 def test_program_of_the_manual_has_types_and_runs(application):

@@ -1,0 +1,32 @@
+/** Ready retention rules, and what a rule would forget. */
+
+import type { Item } from "./results.js";
+
+/** A ready rule. `query` is what it runs with the defaults of its parameters. */
+export interface RetentionTemplate {
+  readonly name: string;
+  readonly description: string;
+  readonly parameters: readonly { readonly name: "days" | "threshold"; readonly default: number }[];
+  readonly query: string;
+}
+
+/** A ready rule with its values, or a MemQL query that returns the items to forget. */
+export type RetentionRule = (
+  | { readonly template: string; readonly days?: number; readonly threshold?: number }
+  | { readonly query: string }
+) & {
+  /** Without this, which needs an administrator, a rule leaves the private items of users alone. */
+  readonly allOwners?: boolean;
+};
+
+/** What a rule would forget now. `addRetentionRule` adds that rule. */
+export interface RetentionPreview {
+  readonly query: string;
+  readonly allOwners: boolean;
+  /** Without what was derived from these items alone, such as their facts, which is forgotten with them. */
+  readonly count: number;
+  /** False if there may be more: of a query of your own, only `limits.retention_items` items are counted. */
+  readonly isCountExact: boolean;
+  /** The first ones. */
+  readonly items: readonly Item[];
+}
