@@ -1,4 +1,5 @@
 import { createRouter } from "@tanstack/react-router";
+import { analyticsRoute } from "./pages/analytics/route";
 import { answersRoute, consequencesRoute } from "./pages/answers/route";
 import { askRoute } from "./pages/ask/route";
 import { auditRoute } from "./pages/audit/route";
@@ -27,6 +28,7 @@ const routeTree = rootRoute.addChildren([
   graphRoute,
   liveRoute,
   changesRoute,
+  analyticsRoute,
   reviewRoute,
   sharingRoute,
   importRoute,

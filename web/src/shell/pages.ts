@@ -21,6 +21,7 @@ export const PAGES = [
   { to: "/graph", title: "Graph", key: "g", scope: "READ" },
   { to: "/live", title: "Live", key: "l", scope: "READ" },
   { to: "/changes", title: "Changes", key: "c", scope: "READ" },
+  { to: "/analytics", title: "Analytics", key: "y", scope: "READ" },
   { to: "/review", title: "Review", key: "r", scope: "WRITE" },
   { to: "/sharing", title: "Sharing", key: "s", scope: "READ" },
   { to: "/import", title: "Import", key: "m", scope: "WRITE" },

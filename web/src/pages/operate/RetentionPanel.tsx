@@ -1,20 +1,10 @@
-import { useMutation } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
-import { useState } from "react";
-import { Form } from "react-aria-components";
-import { unwrap, type ApiError } from "../../api/errors";
+import { unwrap } from "../../api/errors";
 import { useRead, useWrite } from "../../api/hooks";
-import {
-  AddRetentionRule,
-  ApplyRetentionRules,
-  RemoveRetentionRule,
-  RetentionRules,
-} from "../../api/operations";
-import { Button } from "../../ui/Button";
-import { Checkbox, TextField } from "../../ui/Field";
-import { Dialog } from "../../ui/Overlay";
-import { Empty, ErrorPanel, Loaded } from "../../ui/States";
+import { ApplyRetentionRules, RemoveRetentionRule, RetentionRules } from "../../api/operations";
 import { ConfirmButton } from "../../ui/ConfirmButton";
+import { Empty, Loaded } from "../../ui/States";
+import { AddRuleDialog } from "./AddRuleDialog";
 import styles from "./operate.module.css";
 import { Table } from "./Table";
 import { text } from "./text";
@@ -27,7 +17,7 @@ export function RetentionPanel() {
     <>
       <div className={styles.toolbar}>
         <p>{text.retentionHint}</p>
-        <AddRuleDialog onAdded={refresh} />
+        <AddRuleDialog />
       </div>
       <Loaded read={read} lines={4}>
         {({ items }) =>
@@ -95,62 +85,5 @@ function RemoveButton({ id, onRemoved }: { id: string; onRemoved: () => Promise<
     >
       <p>{text.removeRuleText}</p>
     </ConfirmButton>
-  );
-}
-
-const EXAMPLE =
-  "MATCH (m:Memory) WHERE coalesce(m.accessed_at, m.recorded_at) < datetime() - duration({months: 6}) RETURN m";
-
-function AddRuleDialog({ onAdded }: { onAdded: () => Promise<unknown> }) {
-  const [isOpen, setOpen] = useState(false);
-  const [name, setName] = useState("");
-  const [query, setQuery] = useState(EXAMPLE);
-  const [isForAll, setForAll] = useState(false);
-  const write = useWrite(AddRetentionRule);
-  const add = useMutation<unknown, ApiError>({
-    mutationFn: async () => {
-      const properties = { name, query, ...(isForAll && { all_owners: true }) };
-      unwrap((await write.mutateAsync({ input: { kind: "RetentionRule", properties } })).rememberItem);
-    },
-    onSuccess: () => {
-      setOpen(false);
-      setName("");
-      return onAdded();
-    },
-  });
-  return (
-    <Dialog
-      title={text.addRule}
-      isOpen={isOpen}
-      onOpenChange={setOpen}
-      trigger={<Button emphasis="primary">{text.addRule}</Button>}
-    >
-      <Form
-        className={styles.form}
-        onSubmit={(event) => {
-          event.preventDefault();
-          add.mutate();
-        }}
-      >
-        <TextField label={text.name} value={name} onChange={setName} isRequired autoFocus />
-        <TextField
-          label={text.query}
-          hint={text.ruleQueryHint}
-          value={query}
-          onChange={setQuery}
-          lines={4}
-          isRequired
-        />
-        <Checkbox isSelected={isForAll} onChange={setForAll}>
-          {text.forAllOwners}
-        </Checkbox>
-        {add.error && <ErrorPanel error={add.error} />}
-        <div className={styles.buttons}>
-          <Button type="submit" emphasis="primary" isPending={add.isPending}>
-            {text.addRule}
-          </Button>
-        </div>
-      </Form>
-    </Dialog>
   );
 }

@@ -144,7 +144,18 @@ export const text = {
   removeRuleTitle: "Remove the rule?",
   removeRuleText: "What it has forgotten stays forgotten.",
   addRule: "Add a rule",
-  ruleQueryHint: "A MemQL query that returns the items to forget. Try it on the page Query first.",
+  whatToForget: "What to forget",
+  ownQuery: "What a query returns",
+  ruleParameters: { days: "Minimum age in days", threshold: "Threshold" } as Readonly<Record<string, string>>,
+  numberRange: (minimum: number, maximum: number, isWhole: boolean) =>
+    `Enter a ${isWhole ? "whole " : ""}number from ${minimum} to ${maximum}.`,
+  ruleQueryHint: "A MemQL query that returns the items to forget.",
+  wouldForget: (count: number, isExact: boolean) => {
+    if (!count) return "It would forget nothing now.";
+    const items = `${isExact ? "" : "at least "}${count.toLocaleString()} ${count === 1 ? "item" : "items"}`;
+    return `It would forget ${items} now.`;
+  },
+  derivedToo: "What has no other source, such as a fact that only these tell, is forgotten too.",
   forAllOwners: "Apply it to the items of all owners",
 
   cluster: "Cluster",
