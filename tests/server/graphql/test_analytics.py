@@ -114,6 +114,19 @@ async def test_rankings_leave_out_what_is_forgotten_or_private(caller: Caller) -
 
 
 @needs_owner
+async def test_grant_adds_its_items_but_not_the_searches_of_their_owner(counting: Caller) -> None:
+    ann, bob = counting.acting_as(ANN), counting.acting_as(BOB)
+    shared, _ = await remember(ann, "Ann drinks tea", "Ann snores")
+    await search(ann, "tea")
+    (grant, *_) = (await ann.do("createGrant", recipient="bob", itemIds=[shared]))["ids"]
+    fields = "users { principal memories searches } memoryUse { memories }"
+    users = [{"principal": "ann", "memories": 1, "searches": 0}]
+    assert await analytics(bob, fields) == {"users": users, "memoryUse": {"memories": 1}}
+    await ann.do("revokeGrant", id=grant)
+    assert await analytics(bob, fields) == {"users": [], "memoryUse": {"memories": 0}}
+
+
+@needs_owner
 async def test_searches_of_all_kinds_count_for_their_principal_alone(counting: Caller) -> None:
     ann, bob = counting.acting_as(ANN), counting.acting_as(BOB)
     await remember(ann, "Ann drinks tea")
