@@ -99,10 +99,7 @@ export interface Erased {
 
 type Times = "validFrom" | "validTo" | "recordedAt" | "retiredAt";
 
-export interface ItemJson extends Pick<
-  Item,
-  "id" | "kind" | "version" | "properties" | Times
-> {
+export interface ItemJson extends Pick<Item, "id" | "kind" | "version" | "properties" | Times> {
   readonly stream?: { readonly externalKey: string | null };
   readonly sharedBy?: string | null;
   readonly sources?: readonly ItemJson[];
@@ -131,27 +128,17 @@ export interface ProfileJson {
   }[];
 }
 
-export interface ContextJson extends Omit<
-  Context,
-  "hits" | "profile" | "answered"
-> {
+export interface ContextJson extends Omit<Context, "hits" | "profile" | "answered"> {
   readonly givenItems: readonly object[];
   readonly hits: readonly HitJson[];
   readonly profile: ProfileJson | null;
 }
 
-export function parseItem({
-  stream,
-  sources = [],
-  provenance,
-  ...item
-}: ItemJson): Item {
-  const read = (name: string) =>
-    typeof item.properties[name] === "string" ? item.properties[name] : null;
+export function parseItem({ stream, sources = [], provenance, ...item }: ItemJson): Item {
+  const read = (name: string) => (typeof item.properties[name] === "string" ? item.properties[name] : null);
   return {
     ...item,
-    text:
-      read("text") || read("content") || read("title") || read("name") || "",
+    text: read("text") || read("content") || read("title") || read("name") || "",
     key: read("external_key"),
     author: read("author"),
     role: read("role"),
@@ -173,14 +160,7 @@ function parsePayload(text: string | null): Json {
   }
 }
 
-export function parseHit({
-  score,
-  relevance,
-  node,
-  passage,
-  sources,
-  facts,
-}: HitJson): Hit {
+export function parseHit({ score, relevance, node, passage, sources, facts }: HitJson): Hit {
   const item = parseItem(node);
   const text = passage?.text ?? item.text;
   return {
@@ -195,10 +175,7 @@ export function parseHit({
 }
 
 export function parseProfile(profile: ProfileJson | null): Profile {
-  const facts =
-    profile?.sections.flatMap(({ lines }) =>
-      lines.map(({ fact }) => parseItem(fact)),
-    ) ?? [];
+  const facts = profile?.sections.flatMap(({ lines }) => lines.map(({ fact }) => parseItem(fact))) ?? [];
   return printAsText({ text: profile?.text ?? "", facts });
 }
 

@@ -35,9 +35,7 @@ export interface Embedding {
 }
 
 /** How much these count in a search, beside its words and meaning. Default: 0. */
-export type Weights = Readonly<
-  Partial<Record<"importance" | "recency" | "use", number>>
->;
+export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", number>>>;
 
 export interface RememberOptions extends AddOptions {
   /** With the key of an earlier memory, it becomes the next version of that. */
@@ -157,10 +155,7 @@ export class User extends Queries {
   }
 
   /** Forgets an item. No read finds it any more; it stays in the history, and can be undone. */
-  async forget(
-    item: Reference,
-    { reason }: { readonly reason?: string } = {},
-  ): Promise<void> {
+  async forget(item: Reference, { reason }: { readonly reason?: string } = {}): Promise<void> {
     await this.connection.execute(operations.forget, {
       input: { ...toReference(item), reason },
     });
@@ -170,19 +165,13 @@ export class User extends Queries {
    * Erases some items, or without an argument everything of this user, with their history and all that was derived from
    * them. This can't be undone.
    */
-  async erase(
-    ...items: [] | [ids: string | readonly string[]]
-  ): Promise<Erased> {
+  async erase(...items: [] | [ids: string | readonly string[]]): Promise<Erased> {
     // An ID that is undefined by mistake must not erase everything.
-    const selection =
-      items.length === 0 ? { owner: this.id } : { ids: items.flat() };
+    const selection = items.length === 0 ? { owner: this.id } : { ids: items.flat() };
     const erased = new Set<string>();
     for (;;) {
       // One request erases a limited number of items.
-      const receipt = await this.connection.execute<ErasureJson>(
-        operations.erase,
-        { input: { selection } },
-      );
+      const receipt = await this.connection.execute<ErasureJson>(operations.erase, { input: { selection } });
       const count = erased.size;
       for (const id of receipt.ids) erased.add(id);
       if (receipt.remaining.isEmpty || erased.size === count)
@@ -202,19 +191,12 @@ export class User extends Queries {
       profile,
     });
     return parseContext(result, (text, options = {}) =>
-      recordAnswer(
-        this.connection,
-        { text, question, givenItems: result.givenItems },
-        options,
-      ),
+      recordAnswer(this.connection, { text, question, givenItems: result.givenItems }, options),
     );
   }
 
   /** Returns the memories, insights, goals and tasks that match, the best first. `notices` say why there may be none. */
-  async search(
-    text: string,
-    options: SearchOptions = {},
-  ): Promise<Hit[] & { notices: string[] }> {
+  async search(text: string, options: SearchOptions = {}): Promise<Hit[] & { notices: string[] }> {
     const { where, limit = 10, ...fields } = options;
     const variables = {
       input: { ...fields, text, where: where && toFilter(where) },
@@ -242,9 +224,7 @@ export class User extends Queries {
     return this.list(operations.facts, options);
   }
 
-  async conversations(
-    options: Omit<ListOptions, "where"> = {},
-  ): Promise<Conversation[]> {
+  async conversations(options: Omit<ListOptions, "where"> = {}): Promise<Conversation[]> {
     const streams = await this.list(operations.streams, {
       ...options,
       where: { owner: this.id },
@@ -254,19 +234,13 @@ export class User extends Queries {
 
   /** Returns the current version of an item; null if there is none, or it was forgotten. */
   async get(item: Reference): Promise<Item | null> {
-    const node = await this.connection.execute<ItemJson | null>(
-      operations.item,
-      toReference(item),
-    );
+    const node = await this.connection.execute<ItemJson | null>(operations.item, toReference(item));
     return node && !node.retiredAt ? parseItem(node) : null;
   }
 
   /** Returns all versions of an item, the oldest first, with who wrote each and why; none if there is no item. */
   async history(id: string): Promise<Item[]> {
-    const node = await this.connection.execute<{ history?: ItemJson[] } | null>(
-      operations.history,
-      { id },
-    );
+    const node = await this.connection.execute<{ history?: ItemJson[] } | null>(operations.history, { id });
     return node?.history?.map(parseItem) ?? [];
   }
 
@@ -276,8 +250,7 @@ export class User extends Queries {
     options: ContextOptions & { readonly conversation?: string } = {},
   ): Promise<Answer> {
     const { conversation, where, maxTokens = 1000, profile, weights } = options;
-    const stream =
-      conversation === undefined ? undefined : { key: conversation };
+    const stream = conversation === undefined ? undefined : { key: conversation };
     const input = {
       question,
       stream,
@@ -306,11 +279,7 @@ export class User extends Queries {
       version,
       label: String(index + 1),
     }));
-    return recordAnswer(
-      this.connection,
-      { text, question: options.question, givenItems },
-      options,
-    );
+    return recordAnswer(this.connection, { text, question: options.question, givenItems }, options);
   }
 
   /** Says whether an answer was helpful or wrong; null takes that back. It counts for what the answer cites. */
@@ -325,21 +294,19 @@ export class User extends Queries {
   }
 
   /** Returns the recorded answers, the newest first. */
-  async answers({
-    outdated,
-    reliedOn,
-    limit = Infinity,
-  }: AnswerListOptions = {}): Promise<Answer[]> {
+  async answers({ outdated, reliedOn, limit = Infinity }: AnswerListOptions = {}): Promise<Answer[]> {
     const answers: Answer[] = [];
     for (let before: string | null = null; answers.length < limit;) {
       const last = Math.min(ANSWER_PAGE_SIZE, limit - answers.length);
-      const page: Pick<PageJson, "pageInfo"> & { nodes: AnswerJson[] } =
-        await this.connection.execute(operations.answers, {
+      const page: Pick<PageJson, "pageInfo"> & { nodes: AnswerJson[] } = await this.connection.execute(
+        operations.answers,
+        {
           outdated,
           reliedOn,
           last,
           before,
-        });
+        },
+      );
       answers.push(...page.nodes.map(parseAnswer).reverse());
       if (!page.pageInfo.hasMore) break;
       before = page.pageInfo.cursor;
@@ -348,16 +315,9 @@ export class User extends Queries {
   }
 
   /** Lets another user, an agent or the organization read some memories and facts of this user. */
-  async share({
-    conversation,
-    ids,
-    sources,
-    expires,
-    ...options
-  }: ShareOptions): Promise<Grant> {
+  async share({ conversation, ids, sources, expires, ...options }: ShareOptions): Promise<Grant> {
     await this.memories({ limit: 1 }); // This waits for the memories of what was just added.
-    const stream =
-      conversation === undefined ? undefined : { key: conversation };
+    const stream = conversation === undefined ? undefined : { key: conversation };
     const input = {
       ...options,
       stream,
@@ -366,12 +326,7 @@ export class User extends Queries {
       validTo: toExpiry(expires),
     };
     return parseGrant(
-      (
-        await this.connection.execute<{ grant: GrantJson }>(
-          operations.createGrant,
-          { input },
-        )
-      ).grant,
+      (await this.connection.execute<{ grant: GrantJson }>(operations.createGrant, { input })).grant,
     );
   }
 
@@ -381,17 +336,17 @@ export class User extends Queries {
   }
 
   /** Returns the grants in force: those that the user has `received`, or else made, or by default both. */
-  async grants({ received }: { readonly received?: boolean } = {}): Promise<
-    Grant[]
-  > {
+  async grants({ received }: { readonly received?: boolean } = {}): Promise<Grant[]> {
     const grants: Grant[] = [];
     for (let after: string | null = null; ;) {
-      const page: Pick<PageJson, "pageInfo"> & { nodes: GrantJson[] } =
-        await this.connection.execute(operations.grants, {
+      const page: Pick<PageJson, "pageInfo"> & { nodes: GrantJson[] } = await this.connection.execute(
+        operations.grants,
+        {
           received,
           first: GRANT_PAGE_SIZE,
           after,
-        });
+        },
+      );
       grants.push(...page.nodes.map(parseGrant));
       if (!page.pageInfo.hasMore) return grants;
       after = page.pageInfo.cursor;
@@ -399,10 +354,7 @@ export class User extends Queries {
   }
 
   private async write(operation: Operation, input: object): Promise<Item> {
-    return parseItem(
-      (await this.connection.execute<{ item: ItemJson }>(operation, { input }))
-        .item,
-    );
+    return parseItem((await this.connection.execute<{ item: ItemJson }>(operation, { input })).item);
   }
 
   private async list(
@@ -410,9 +362,7 @@ export class User extends Queries {
     { where, limit = Infinity, newestFirst }: ListOptions,
   ): Promise<Item[]> {
     const items: Item[] = [];
-    const orderBy = newestFirst
-      ? [{ field: "RECORDED_AT", direction: "DESC" }]
-      : undefined;
+    const orderBy = newestFirst ? [{ field: "RECORDED_AT", direction: "DESC" }] : undefined;
     for (let after: string | null = null; items.length < limit;) {
       const first = Math.min(PAGE_SIZE, limit - items.length);
       const page: PageJson = await this.readFiltered(operation, {
@@ -428,29 +378,18 @@ export class User extends Queries {
     return items;
   }
 
-  private async readFiltered<T>(
-    operation: Operation,
-    variables: Variables,
-  ): Promise<T> {
+  private async readFiltered<T>(operation: Operation, variables: Variables): Promise<T> {
     try {
       return await this.connection.read(operation, variables);
     } catch (error) {
-      if (!(
-        error instanceof NotFoundError &&
-        error.problems[0]?.place?.endsWith("where.stream")
-      ))
+      if (!(error instanceof NotFoundError && error.problems[0]?.place?.endsWith("where.stream")))
         throw error;
       // The filter names a conversation that has not begun.
-      return this.connection.read(
-        operation,
-        addArguments(variables, { where: { id: { in: [] } } }),
-      );
+      return this.connection.read(operation, addArguments(variables, { where: { id: { in: [] } } }));
     }
   }
 }
 
 function toReference(item: Reference): object {
-  return typeof item === "string"
-    ? { id: item }
-    : { kind: "Memory", key: item.key };
+  return typeof item === "string" ? { id: item } : { kind: "Memory", key: item.key };
 }

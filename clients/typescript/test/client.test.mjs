@@ -4,22 +4,9 @@ import assert from "node:assert/strict";
 import { existsSync, readFileSync } from "node:fs";
 import { after, test } from "node:test";
 
-import {
-  generateText,
-  simulateReadableStream,
-  stepCountIs,
-  streamText,
-  tool,
-  wrapLanguageModel,
-} from "ai";
+import { generateText, simulateReadableStream, stepCountIs, streamText, tool, wrapLanguageModel } from "ai";
 import { MockLanguageModelV3 } from "ai/test";
-import {
-  AuthenticationError,
-  InvalidInputError,
-  StatementError,
-  connect,
-  open,
-} from "memql-client";
+import { AuthenticationError, InvalidInputError, StatementError, connect, open } from "memql-client";
 import { memoryMiddleware } from "memql-client/vercel";
 import { z } from "zod";
 
@@ -33,13 +20,8 @@ const CHAT = JSON.parse(process.env.CHAT);
 const texts = (items) => items.map(({ text }) => text);
 
 test("messages that the Python client has added are known", async () => {
-  const added = await db
-    .user("python", { name: "Ann" })
-    .add([...CHAT, "And no sesame."]);
-  assert.deepEqual(
-    [added.ids.length, added.knownCount, added.systemCount],
-    [1, CHAT.length - 1, 1],
-  );
+  const added = await db.user("python", { name: "Ann" }).add([...CHAT, "And no sesame."]);
+  assert.deepEqual([added.ids.length, added.knownCount, added.systemCount], [1, CHAT.length - 1, 1]);
 });
 
 test("a context has what was just added, for its user alone", async () => {
@@ -47,12 +29,8 @@ test("a context has what was just added, for its user alone", async () => {
   await ann.add(CHAT, { conversation: "c1", metadata: { project: "kiln" } });
   const context = await ann.context("Can I eat peanuts?");
   assert.match(`${context}`, /^Profile of Ann/);
-  assert.deepEqual(texts(context.hits[0].facts), [
-    "Ann is allergic to peanuts",
-  ]);
-  assert.deepEqual(texts((await ann.profile()).facts), [
-    "Ann is allergic to peanuts",
-  ]);
+  assert.deepEqual(texts(context.hits[0].facts), ["Ann is allergic to peanuts"]);
+  assert.deepEqual(texts((await ann.profile()).facts), ["Ann is allergic to peanuts"]);
   assert.equal(context.hits[0].sources[0].conversation, "c1");
   assert.deepEqual(await ann.conversation("c1").messages(), CHAT.slice(1));
   assert.equal(
@@ -63,15 +41,9 @@ test("a context has what was just added, for its user alone", async () => {
     ).length,
     1,
   );
-  assert.deepEqual(
-    await ann.search("peanuts", { where: { metadata: { project: "loom" } } }),
-    [],
-  );
+  assert.deepEqual(await ann.search("peanuts", { where: { metadata: { project: "loom" } } }), []);
   assert.deepEqual(await ann.facts({ where: { conversation: "unknown" } }), []);
-  await assert.rejects(
-    ann.search("peanuts", { where: { "metadata.project": undefined } }),
-    TypeError,
-  );
+  await assert.rejects(ann.search("peanuts", { where: { "metadata.project": undefined } }), TypeError);
   assert.equal((await db.user("bob").context("peanuts")).text, "");
   assert.equal(warnings.length, 1);
 });
@@ -95,23 +67,16 @@ test("a conversation is shared until it is revoked", async () => {
 test("an answer follows its context", async () => {
   const user = db.user("answers");
   const seat = await user.remember("Prefers the window");
-  const id = await (
-    await user.context("window?")
-  ).answered("The window [1].", { conversation: "trip" });
+  const id = await (await user.context("window?")).answered("The window [1].", { conversation: "trip" });
   await user.rate(id, "wrong");
   await user.update(seat.id, "Prefers the aisle");
-  const own = await user.recordAnswer("The aisle [1].", [
-    await user.get(seat.id),
-  ]);
+  const own = await user.recordAnswer("The aisle [1].", [await user.get(seat.id)]);
   const [answer] = await user.answers({ outdated: true });
   assert.deepEqual(
     [answer.id, answer.question, answer.feedback, answer.isOutdated],
     [id, "window?", "wrong", true],
   );
-  assert.deepEqual(
-    [answer.sources[0].item.text, answer.sources[0].change],
-    [seat.text, "corrected"],
-  );
+  assert.deepEqual([answer.sources[0].item.text, answer.sources[0].change], [seat.text, "corrected"]);
   assert.deepEqual(
     (await user.answers({ reliedOn: seat.id })).map((each) => each.id),
     [own, id],
@@ -121,23 +86,15 @@ test("an answer follows its context", async () => {
 
 test("only what is new is added", async () => {
   const user = db.user("turns");
-  for (const words of ["a b", "a b c d", "c d e", "a b c D", "a"])
-    await user.add(words.split(" "));
+  for (const words of ["a b", "a b c d", "c d e", "a b c D", "a"]) await user.add(words.split(" "));
   await user.add([{ role: "user", content: "a", extra: 1 }, "b"], {
     metadata: { attempt: 2 },
   });
-  assert.equal(
-    texts(await user.conversation().events()).join(" "),
-    "a b c d e D a b",
-  );
+  assert.equal(texts(await user.conversation().events()).join(" "), "a b c d e D a b");
 
   const chat = user.conversation("ids");
   const answer = (id) => ({ role: "assistant", content: "yes", id });
-  for (const messages of [
-    ["a", answer("1")],
-    [answer("2")],
-    ["a", answer(), answer(), "b"],
-  ])
+  for (const messages of [["a", answer("1")], [answer("2")], ["a", answer(), answer(), "b"]])
     await chat.add(messages);
   assert.equal(texts(await chat.events()).join(" "), "a yes yes b");
 });
@@ -151,10 +108,7 @@ test("a transcript is exact, however long", async () => {
   }));
   await chat.append(messages);
   assert.deepEqual(await chat.pop(), messages.pop());
-  assert.deepEqual(
-    [await chat.messages(), await chat.messages(250)],
-    [messages, messages.slice(-250)],
-  );
+  assert.deepEqual([await chat.messages(), await chat.messages(250)], [messages, messages.slice(-250)]);
   await chat.clear();
   assert.deepEqual(await db.user("transcript").conversations(), []);
 });
@@ -170,33 +124,21 @@ test("memories are replaced, corrected, forgotten and erased", async () => {
   });
   await user.remember("aisle", { key: "seat", expires: { seconds: 3600 } });
   await user.update(id, "last row", { reason: "she said so" });
-  assert.deepEqual(texts(await user.history(id)), [
-    "window",
-    "aisle",
-    "last row",
-  ]);
+  assert.deepEqual(texts(await user.history(id)), ["window", "aisle", "last row"]);
   await user.forget({ key: "seat" });
   assert.equal(await user.get(id), null);
-  await user.execute(
-    "UNWIND range(1, $count) AS n REMEMBER (:Memory {text: toString(n)})",
-    { count: 230 },
-  );
+  await user.execute("UNWIND range(1, $count) AS n REMEMBER (:Memory {text: toString(n)})", { count: 230 });
   assert.equal((await user.memories()).length, 230);
   await assert.rejects(user.erase(undefined));
   assert.equal((await user.memories({ limit: 210 })).length, 210);
   assert.ok((await user.erase()).isPurged);
-  assert.deepEqual(
-    [await user.memories(), await user.get({ key: "seat" })],
-    [[], null],
-  );
+  assert.deepEqual([await user.memories(), await user.get({ key: "seat" })], [[], null]);
 });
 
 test("a live query yields the current rows", async () => {
   const user = db.user("live");
   const { id } = await user.remember("b");
-  const changes = user.live(
-    "MATCH (m:Memory) RETURN m.text AS text ORDER BY text",
-  );
+  const changes = user.live("MATCH (m:Memory) RETURN m.text AS text ORDER BY text");
   assert.deepEqual((await changes.next()).value.added, [{ text: "b" }]);
   await user.remember("a");
   assert.deepEqual(texts((await changes.next()).value.rows), ["a", "b"]);
@@ -215,31 +157,19 @@ test("a live query yields the current rows", async () => {
 
 test("errors are those of the generated clients", async () => {
   await assert.rejects(db.user("ann").remember(""), InvalidInputError);
-  await assert.rejects(
-    db.query("MATCH (m:Memory) RETURN m.txet"),
-    StatementError,
-  );
-  await assert.rejects(
-    connect(db.url).user("ann").memories(),
-    AuthenticationError,
-  );
+  await assert.rejects(db.query("MATCH (m:Memory) RETURN m.txet"), StatementError);
+  await assert.rejects(connect(db.url).user("ann").memories(), AuthenticationError);
   assert.throws(() => db.user(undefined), TypeError);
   await assert.rejects(open(undefined, { program: ["no-such-program"] }), {
     code: "SERVER_MISSING",
   });
-  await assert.rejects(
-    open(undefined, { settings: { embeder: "none" } }),
-    /embeder[^]*SERVER_NOT_STARTED/,
-  );
+  await assert.rejects(open(undefined, { settings: { embeder: "none" } }), /embeder[^]*SERVER_NOT_STARTED/);
 });
 
 test("a killed server is replaced, and a temporary directory is removed", async () => {
   const temporary = await open();
   await temporary.user("ann").remember("before");
-  process.kill(
-    JSON.parse(readFileSync(`${temporary.path}/lock`)).pid,
-    "SIGKILL",
-  );
+  process.kill(JSON.parse(readFileSync(`${temporary.path}/lock`)).pid, "SIGKILL");
   assert.deepEqual(texts(await temporary.user("ann").memories()), ["before"]);
   await temporary.close();
   assert.equal(existsSync(temporary.path), false);
@@ -272,22 +202,13 @@ function createModel() {
     },
     async doStream(options) {
       const [part, unified] = respond(options);
-      const deltas = part.text
-        ?.split(/(?= )/)
-        .map((delta) => ({ type: "text-delta", id: "1", delta }));
+      const deltas = part.text?.split(/(?= )/).map((delta) => ({ type: "text-delta", id: "1", delta }));
       const parts = deltas
-        ? [
-            { type: "text-start", id: "1" },
-            ...deltas,
-            { type: "text-end", id: "1" },
-          ]
+        ? [{ type: "text-start", id: "1" }, ...deltas, { type: "text-end", id: "1" }]
         : [part];
       return {
         stream: simulateReadableStream({
-          chunks: [
-            ...parts,
-            { type: "finish", finishReason: { unified }, usage },
-          ],
+          chunks: [...parts, { type: "finish", finishReason: { unified }, usage }],
         }),
       };
     },
@@ -316,13 +237,9 @@ for (const [name, run] of Object.entries({ generateText, streamText })) {
         stopWhen: stepCountIs(3),
       });
       assert.equal(await result.text, "Try the lentils.");
-      const prompts = [...base.doGenerateCalls, ...base.doStreamCalls].map(
-        ({ prompt }) => prompt,
-      );
+      const prompts = [...base.doGenerateCalls, ...base.doStreamCalls].map(({ prompt }) => prompt);
       const instructions = prompts.map((prompt) =>
-        prompt
-          .filter(({ role }) => role === "system")
-          .map((each) => each.content),
+        prompt.filter(({ role }) => role === "system").map((each) => each.content),
       );
       return {
         instructions,
@@ -331,43 +248,22 @@ for (const [name, run] of Object.entries({ generateText, streamText })) {
     }
 
     const ann = db.user(name, { name: "Ann" });
-    const first = await ask(ann, "c1", [
-      { role: "user", content: "I am allergic to peanuts." },
-    ]);
+    const first = await ask(ann, "c1", [{ role: "user", content: "I am allergic to peanuts." }]);
     assert.deepEqual(first.instructions, [["You cook."], ["You cook."]]);
-    await ask(ann, "c1", [
-      ...first.history,
-      { role: "user", content: "Anything else?" },
-    ]);
-    const roles = (await ann.conversation("c1").events())
-      .map(({ role }) => role)
-      .join(" ");
-    assert.equal(
-      roles,
-      "user assistant tool assistant user assistant tool assistant",
-    );
+    await ask(ann, "c1", [...first.history, { role: "user", content: "Anything else?" }]);
+    const roles = (await ann.conversation("c1").events()).map(({ role }) => role).join(" ");
+    assert.equal(roles, "user assistant tool assistant user assistant tool assistant");
 
     const question = [{ role: "user", content: "What should I cook?" }];
     const [step, laterStep] = (await ask(ann, "c2", question)).instructions;
     assert.match(step[1], /Ann is allergic to peanuts/);
     assert.deepEqual(laterStep, step);
-    const answers = (await ann.answers()).filter(
-      ({ conversation }) => conversation === "c2",
-    );
+    const answers = (await ann.answers()).filter(({ conversation }) => conversation === "c2");
     assert.deepEqual(texts(answers), ["Try the lentils."]);
-    assert.match(
-      texts(answers[0].sources.map(({ item }) => item)).join(),
-      /allergic to peanuts/,
-    );
-    assert.doesNotMatch(
-      JSON.stringify(await ann.conversation("c2").messages()),
-      /peanuts/,
-    );
+    assert.match(texts(answers[0].sources.map(({ item }) => item)).join(), /allergic to peanuts/);
+    assert.doesNotMatch(JSON.stringify(await ann.conversation("c2").messages()), /peanuts/);
     assert.doesNotMatch(texts(await ann.memories()).join(), /pantry/);
-    assert.deepEqual(
-      (await ask(db.user(`other ${name}`), "c2", question)).instructions[0],
-      ["You cook."],
-    );
+    assert.deepEqual((await ask(db.user(`other ${name}`), "c2", question)).instructions[0], ["You cook."]);
   });
 }
 
