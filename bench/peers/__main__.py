@@ -2,9 +2,10 @@
 
     python -m bench.peers [--size 3000] [--locomo LOCOMO_JSON] [--vectors FILE] [--only NAME ...]
 
-Prints the tables of COMPARISON.md in Markdown. Each database runs in processes of its own, without telemetry, and gets
-the same vectors. Databases that aren't installed are left out; `pip install --group peers` installs them. Times are
-process CPU time, because wall time depends on what else the machine does. The exit code is 1 if a measurement failed.
+Prints the tables of docs/reference/peer-benchmark.md in Markdown. Each database runs in processes of its own, without
+telemetry, and gets the same vectors. Databases that aren't installed are left out; `pip install --group peers` installs
+them. Times are process CPU time, because wall time depends on what else the machine does. The exit code is 1 if a
+measurement failed.
 
 With a file of the LoCoMo data set, it also measures how much of the evidence for a question is among the first ten
 results. The data set has the license CC BY-NC 4.0 and may only be used for measurements: provide your own copy.

@@ -1,5 +1,5 @@
 // An agent of the Vercel AI SDK that remembers. Its model is scripted, and shows what it was told.
-// Install the packages `ai` and `memql-client` (docs/TYPESCRIPT.md), then: node vercel_agent.mjs
+// Install the packages `ai` and `memql-client` (docs/reference/typescript.md), then: node vercel_agent.mjs
 
 import { generateText, wrapLanguageModel } from "ai";
 import { MockLanguageModelV3 } from "ai/test";

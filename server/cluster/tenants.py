@@ -395,5 +395,5 @@ def _explain_rescue(name: str, place: str) -> str:
     """Return what to do if the log of a tenant has lost records that a node still has."""
     return (
         f"{place}: memql backup PLACE --tenant {name}; then memql tenants delete {name} --yes, and memql restore PLACE "
-        f"--tenant {name}. docs/CLUSTER.md has the details"
+        f"--tenant {name}. docs/guides/cluster.md has the details"
     )

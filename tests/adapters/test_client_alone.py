@@ -33,7 +33,7 @@ def test_first_program_of_the_readme(repository, tmp_path):
 
 
 def test_pytest_finds_the_fixture(repository, tmp_path):
-    (test,) = read_blocks(repository / "docs" / "PYTHON.md", "python file=test_memory.py")
+    (test,) = read_blocks(repository / "docs/guides/agent.md", "python file=test_memory.py")
     (tmp_path / "test_memory.py").write_text(test)
     assert "1 passed" in run_python(tmp_path, "-m", "pytest", "--timeout", "120")
 
@@ -52,7 +52,7 @@ def test_code_of_the_manual_is_taken_from_the_examples(repository):
         return all(line.strip() in lines for line in block.splitlines() if line)
 
     blocks, examples = (
-        read_blocks(repository / "docs" / "ADAPTERS.md"),
+        read_blocks(repository / "docs/guides/adapters.md"),
         sorted(repository.glob("examples/adapters/*.py")),
     )
     assert sorted(example for block in blocks for example in examples if is_excerpt(block, example)) == examples

@@ -1,7 +1,7 @@
 """Two end users act at random. Nothing that one of them does changes a read of the other.
 
 They know every id and key of each other and of the organization, and use the same names. The reads leave out positions
-and text scores, which depend on the whole tenant (docs/SECURITY.md).
+and text scores, which depend on the whole tenant (docs/reference/security.md).
 """
 
 import os

@@ -16,7 +16,7 @@ def check_no_breaks(release, subject, breaks):
     if breaks:
         pytest.fail(
             f"This breaks programs written for {release.name} ({subject}): {'; '.join(breaks)}\n"
-            "Keep what was released working beside the new name. Don't change the record: see docs/UPGRADING.md.",
+            "Keep what was released working beside the new name. Don't change the record: see docs/guides/upgrade.md.",
             pytrace=False,
         )
 

@@ -82,9 +82,11 @@ type Subscription { ticks(after: String): TickEvent! }
 
 
 def first_code_block(language: str) -> str:
-    """Return the first code block of this language in docs/CLIENTS.md."""
+    """Return the first code block of this language in docs/guides/typed-clients.md."""
     match = re.search(
-        rf"^```{language}(?: file=\S+)?\n(.*?)^```", (ROOT / "docs" / "CLIENTS.md").read_text("utf-8"), re.M | re.S
+        rf"^```{language}(?: file=\S+)?\n(.*?)^```",
+        (ROOT / "docs/guides/typed-clients.md").read_text("utf-8"),
+        re.M | re.S,
     )
     assert match
     return match[1]

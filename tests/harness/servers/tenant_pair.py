@@ -279,7 +279,7 @@ def _without_private(entries: list[Any]) -> list[Any]:
 def _normalize(data: Any, names: Mapping[str, str], tenant: str) -> Any:
     match data:
         case {"signal": "text" | "stream" | "TEXT" | "STREAM", **part}:
-            # The weight of a word depends on the texts of the whole tenant, as docs/SECURITY.md explains.
+            # The weight of a word depends on the texts of the whole tenant, as docs/reference/security.md explains.
             return {"signal": data["signal"], "rank": part["rank"]}
         case dict():
             return {

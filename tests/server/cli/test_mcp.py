@@ -130,7 +130,7 @@ def test_every_tool_is_documented() -> None:
         raise AssertionError
 
     tools = asyncio.run(create_mcp_server(execute).list_tools())
-    documented_tools = re.findall(r"^\| `(\w+)` \|", (ROOT / "docs" / "MCP.md").read_text(), re.MULTILINE)
+    documented_tools = re.findall(r"^\| `(\w+)` \|", (ROOT / "docs/guides/mcp.md").read_text(), re.MULTILINE)
     assert [tool.name for tool in tools] == documented_tools
 
 

@@ -46,7 +46,7 @@ def test_page_shows_a_valid_file_and_the_output_of_the_command(
     api: Api, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """Only the address of the model differs, and the number of tokens."""
-    page = (ROOT / "docs" / "LANGUAGE_MODEL.md").read_text("utf-8")
+    page = (ROOT / "docs/guides/language-model.md").read_text("utf-8")
     settings, command, output = re.findall(r"^```\w*\n(.*?)^```$", page, re.DOTALL | re.MULTILINE)[:3]
     (tmp_path / "memql.toml").write_text(settings.replace("http://127.0.0.1:11434/v1", api.url), "utf-8")
     monkeypatch.chdir(tmp_path)

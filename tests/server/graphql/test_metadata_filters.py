@@ -158,7 +158,7 @@ async def test_memories_of_the_first_release_are_found_and_can_get_their_copies(
     document = "query ($where: ItemFilter) { memories(where: $where) { totalCount } }"
     where = in_project("kiln") | {"role": {"eq": "user"}}
     assert (await caller.ask(document, None, where=where))["memories"]["totalCount"] == 1
-    statement = (ROOT / "docs" / "UPGRADING.md").read_text().partition("```memql\n")[2].partition("```")[0]
+    statement = (ROOT / "docs/guides/upgrade.md").read_text().partition("```memql\n")[2].partition("```")[0]
     for _ in range(2):
         await caller.ask(
             "mutation ($text: String!) { memqlWrite(input: {statement: $text}) { __typename } }", text=statement

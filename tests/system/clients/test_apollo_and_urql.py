@@ -27,7 +27,9 @@ CORRECT = 'mutation ($id: ID!) { correctItem(input: {id: $id, set: {text: "coffe
 def run_clients(directory: Path, *options: str):
     """Return the report of the clients about a server with these options."""
     node = find_node(PACKAGES, "Apollo Client and urql are not tested")
-    cache = re.search(r"```js\n(const cache.*?)```", (ROOT / "docs" / "CLIENTS.md").read_text("utf-8"), re.DOTALL)[1]
+    cache = re.search(
+        r"```js\n(const cache.*?)```", (ROOT / "docs/guides/typed-clients.md").read_text("utf-8"), re.DOTALL
+    )[1]
     with run_server(directory / "data", *options, crash=True) as url, httpx.Client(timeout=MAX_SECONDS) as http:
         id_ = http.post(url, json={"query": REMEMBER}).json()["data"]["remember"]["ids"][0]
         response = http.post(url, json={"query": CORRECT, "variables": {"id": id_}})

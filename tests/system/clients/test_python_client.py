@@ -215,7 +215,7 @@ def test_clients_for_unusual_operations_are_typed(tmp_path: Path) -> None:
 
 
 def test_examples_of_manual_are_typed(tmp_path: Path) -> None:
-    """The Python example in docs/CLIENTS.md uses the client that is generated for the operations there."""
+    """The Python example in docs/guides/typed-clients.md uses the client generated for the operations there."""
     (tmp_path / "operations.graphql").write_text(first_code_block("graphql"), "utf-8")
     run_codegen(tmp_path / "app" / "memory", tmp_path / "operations.graphql")
     (tmp_path / "app" / "__init__.py").touch()

@@ -240,7 +240,7 @@ def test_clients_for_unusual_operations_are_typed(tmp_path: Path, tsc: list[str]
 
 
 def test_examples_of_manual_are_typed(tmp_path: Path, tsc: list[str]) -> None:
-    """The TypeScript example in docs/CLIENTS.md uses the client that is generated for the operations there."""
+    """The TypeScript example in docs/guides/typed-clients.md uses the client generated for the operations there."""
     (tmp_path / "operations.graphql").write_text(first_code_block("graphql"), "utf-8")
     run_codegen(tmp_path / "memory", tmp_path / "operations.graphql", "--lang", "ts")
     (tmp_path / "uses.ts").write_text(first_code_block("ts"), "utf-8")

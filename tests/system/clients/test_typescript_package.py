@@ -54,7 +54,7 @@ def test_client_and_middleware(application):
 
 
 def test_program_of_the_manual_has_types_and_runs(application):
-    (program,) = re.findall(r"```ts\n(.*?)```", (ROOT / "docs" / "TYPESCRIPT.md").read_text(), re.DOTALL)
+    (program,) = re.findall(r"```ts\n(.*?)```", (ROOT / "docs/reference/typescript.md").read_text(), re.DOTALL)
     (application / "manual.ts").write_text(program)
     options = ("--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2022")
     run(application, "node", "node_modules/typescript/bin/tsc", *options, "manual.ts")

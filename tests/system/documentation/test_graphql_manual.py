@@ -9,8 +9,8 @@ How the pages are read:
 - A block ```json directly after it is its response: `data`, or the whole response if that has errors. Ids, cursors,
   positions, recording times and scores differ between runs and are not compared; `…` matches any text within a line.
 - The text between `<!-- generated: name -->` and `<!-- end -->` is generated from tables of the program.
-- The operations run in order on one server, so that one can read what an earlier one wrote. Those of GRAPHQL.md have
-  the demo data.
+- The operations run in order on one server, so that one can read what an earlier one wrote. Those of the GraphQL
+  reference have the demo data.
 - Commands and the files that they need are tested by `test_readme`, as in the README.
 
 pytest tests/system/documentation/test_graphql_manual.py --rewrite
@@ -33,7 +33,7 @@ from tests.system.documentation.test_memql_manual import demonstration as demons
 from tests.system.documentation.test_memql_manual import serve_in_process
 from tests.system.documentation.test_readme import find_missing_line
 
-MANUAL, USERS, TASKS = (ROOT / "docs" / name for name in ("GRAPHQL.md", "USERS.md", "TASKS.md"))
+MANUAL, USERS, TASKS = (ROOT / "docs" / name for name in ("reference/graphql.md", "guides/users.md", "guides/tasks.md"))
 OPERATION = re.compile(
     r"^```graphql\n(?P<text>.*?)^```\n(?:\n?```json\n(?P<response>.*?)^```\n)?", re.MULTILINE | re.DOTALL
 )

@@ -1,7 +1,7 @@
 """Tests of the MemQL manual: each query in it is run as by `memql query`, and must print the output that the manual
 shows.
 
-How MEMQL.md, WRITING.md, FUNCTIONS.md and TASKS.md are read:
+How the pages in `PAGES` are read:
 
 - A block ```memql is a query. Its first lines may set parameters: `// $name = "Ada"`, with the value in JSON.
 - A plain block directly after it is its output: a table, a plan, or error messages. `…` as the last line stands for all
@@ -54,8 +54,8 @@ from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT
 
 DOCS = ROOT / "docs"
-MANUAL = DOCS / "MEMQL.md"
-PAGES = ("MEMQL.md", "WRITING.md", "FUNCTIONS.md", "TASKS.md")
+MANUAL = DOCS / "reference/memql.md"
+PAGES = ("reference/memql.md", "reference/memql-writes.md", "reference/query-files.md", "guides/tasks.md")
 PART = re.compile(r"^##? (?P<title>.+?)\n(?P<body>.*?)(?=^##? |\Z)", re.MULTILINE | re.DOTALL)
 QUERY = re.compile(
     r"^```memql(?: file=\S+)?\n(?P<query>.*?)^```\n(?:\n?```\n(?P<output>.*?)^```\n)?",

@@ -11,7 +11,8 @@ from tests.system.documentation.test_readme import find_missing_line
 
 
 @pytest.mark.parametrize(
-    ("page", "example_count"), [("PYTHON.md", 7), ("ANSWERS.md", 2), ("SHARING.md", 1), ("ANALYTICS.md", 2)]
+    ("page", "example_count"),
+    [("guides/agent.md", 7), ("guides/provenance.md", 2), ("guides/sharing.md", 1), ("guides/analytics.md", 2)],
 )
 def test_examples_print_the_documented_output(page, example_count, tmp_path, monkeypatch, capsys):
     monkeypatch.setitem(vars(memql), "open", partial(memql.open, settings=SETTINGS, program=forked_program()))

@@ -42,16 +42,16 @@ from tests.harness.servers.free_ports import find_free_ports
 
 READERS = {
     "README": ("README.md",),
-    "lifecycle": ("docs/LIFECYCLE.md", "docs/PROFILES.md"),
+    "lifecycle": ("docs/guides/lifecycle.md", "docs/guides/profiles.md"),
     "manuals": (
-        "docs/GRAPHQL.md",
-        "docs/SEARCH.md",
-        "docs/CLIENTS.md",
-        "docs/FUNCTIONS.md",
-        "docs/MEMQL.md",
-        "docs/INSIGHTS.md",
+        "docs/reference/graphql.md",
+        "docs/guides/search.md",
+        "docs/guides/typed-clients.md",
+        "docs/reference/query-files.md",
+        "docs/reference/memql.md",
+        "docs/reference/insights.md",
     ),
-    "cluster": ("docs/CLUSTER.md",),
+    "cluster": ("docs/guides/cluster.md",),
 }
 """The pages that one reader follows, in this order and in one clone. The server that the first page starts stays on."""
 PROGRAMS = ("./run", "memql", "curl", "cat", "echo", "git", "kill", ".venv/bin/python")
@@ -365,7 +365,7 @@ def runner() -> Iterator[PageRunner]:
 @pytest.mark.parametrize("reader", READERS)
 def test_commands_print_the_documented_output(reader: str, runner: PageRunner) -> None:
     """The commands of all pages run from first to last. Those of the README start as for a new user."""
-    if "docs/CLUSTER.md" in READERS[reader] and shutil.which("etcd") is None:
+    if "docs/guides/cluster.md" in READERS[reader] and shutil.which("etcd") is None:
         pytest.skip("etcd is not installed: apt-get install etcd-server")
     if reader != "README":
         runner.share_imports()
