@@ -47,7 +47,7 @@ def export(
     gets everything, and can import it; others get what they may see. Erased content is never exported. API keys and
     settings are not part of a tenant.
 
-    A file is written completely or not at all. docs/internals/journal.md describes the format.
+    A file is written completely or not at all. docs/guides/export.md describes the format.
 
     [bold]memql export tea.jsonl --tenant demo[/bold]
 

@@ -121,7 +121,7 @@ def check_demo(user: User) -> None:
     require("Ada teaches chemistry at a secondary school" in facts, "the parser to find a fact")
     with user.serve("--demo", last_line="x-memql-tenant: demo") as output:
         hits = user.run(user.memql, "search", QUESTION, "--tenant", "demo", "--first", "1", "--explain")
-        require("it's the gull" in hits, "the README's search to find the gull")
+        require("it's the gull" in hits, "the tour's search to find the gull")
         hits = user.run(user.memql, "search", "seabird", "--tenant", "demo", "--first", "3")
         require(
             "Admiral" in hits, "a search by meaning to find the gull, called the Admiral, by a word that no text has"

@@ -40,7 +40,7 @@ async def test_every_metric_is_documented(caller: Any) -> None:
     """Those of a cluster only exist there."""
     await caller.ask("{ position }")
     names = {name for name in await read_metrics(caller) if name.startswith("memql_")}
-    page = (ROOT / "docs/guides/cluster.md").read_text("utf-8")
+    page = (ROOT / "docs/reference/metrics.md").read_text("utf-8")
     suffixes = re.compile("_(bucket|count|sum|created)$")
     documented = {name for name in DOCUMENTED.findall(page) if not name.startswith("memql_cluster_")}
     assert {suffixes.sub("", name) for name in names} == documented

@@ -65,7 +65,7 @@ def test_invalid_lines_are_refused(ledger: Ledger, tmp_path: Path, edit: Edit, p
 
 
 def test_documentation_has_every_type_of_change_and_a_valid_example(tmp_path: Path) -> None:
-    _, _, section = (ROOT / "docs/internals/journal.md").read_text("utf-8").partition("## Exports")
+    _, _, section = (ROOT / "docs/guides/export.md").read_text("utf-8").partition("## Format")
     assert [change.name for change in CHANGES if f"`{change.name}`" not in section] == []
     example = section.split("```")[1].removeprefix("json").strip()
     lines = enumerate(map(orjson.loads, example.splitlines()), 1)

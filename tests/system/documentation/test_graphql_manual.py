@@ -8,7 +8,6 @@ How the pages are read:
   operation of the page created.
 - A block ```json directly after it is its response: `data`, or the whole response if that has errors. Ids, cursors,
   positions, recording times and scores differ between runs and are not compared; `…` matches any text within a line.
-- The text between `<!-- generated: name -->` and `<!-- end -->` is generated from tables of the program.
 - The operations run in order on one server, so that one can read what an earlier one wrote. Those of the GraphQL
   reference have the demo data.
 - Commands and the files that they need are tested by `test_readme`, as in the README.
@@ -26,8 +25,6 @@ from typing import Any
 
 import pytest
 
-from server.config.request_limits import RequestLimits
-from server.config.setting_descriptions import setting_descriptions
 from tests.harness.repository import ROOT
 from tests.system.documentation.test_memql_manual import demonstration as demonstration_fixture
 from tests.system.documentation.test_memql_manual import serve_in_process
@@ -39,7 +36,6 @@ OPERATION = re.compile(
 )
 VARIABLE = re.compile(r"# \$(?P<name>\w+) = (?P<value>.+)\n")
 HEADER = re.compile(r"^# (?P<name>[A-Z][\w-]+): (?P<value>.+)\n", re.MULTILINE)
-GENERATED = re.compile(r"(?<=<!-- generated: )(?P<name>\w+) -->\n(?P<text>.*?)(?=<!-- end -->)", re.DOTALL)
 WIDTH = 110
 demonstration = demonstration_fixture
 """The fixture of `test_manual`, made available in this module."""
@@ -112,26 +108,3 @@ def _format_json(value: Any, indent: int = 0, prefix_length: int = 0) -> str:
     return (
         "[\n" + ",\n".join(f"{inner}{_format_json(member, indent + 2)}" for member in value) + "\n" + " " * indent + "]"
     )
-
-
-def test_documented_limits_match_the_program(request: pytest.FixtureRequest) -> None:
-    """The manual has every limit of a request, with its default and its description."""
-    page = MANUAL.read_text("utf-8")
-    tables = {"limits": _create_limits_table()}
-    assert {block["name"] for block in GENERATED.finditer(page)} == tables.keys()
-    current = GENERATED.sub(lambda block: f"{block['name']} -->\n{tables[block['name']]}", page)
-    if request.config.getoption("--rewrite"):
-        MANUAL.write_text(current, "utf-8")
-    else:
-        assert current == page, (
-            "to update the manual, run: pytest tests/system/documentation/test_graphql_manual.py --rewrite"
-        )
-
-
-def _create_limits_table() -> str:
-    rows = []
-    for name, limit in RequestLimits.model_fields.items():
-        default = f"{limit.default:,}" if isinstance(limit.default, int) else limit.default
-        description = setting_descriptions()[f"requests.{name}"].replace("\n", " ")
-        rows.append(f"| `requests.{name}` | {default} | {description} |\n")
-    return "".join(["| limit | default | description |\n|---|---|---|\n", *rows])

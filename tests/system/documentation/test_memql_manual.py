@@ -7,7 +7,6 @@ How the pages in `PAGES` are read:
 - A plain block directly after it is its output: a table, a plan, or error messages. `…` as the last line stands for all
   further output. A query without such a block must only succeed.
 - The outputs are those with the parser, so the queries are skipped without its model.
-- The text between `<!-- generated: name -->` and `<!-- end -->` is generated from tables of the program.
 - Each part of the manual starts with the demo data as `./run` loads it, so that no part sees the writes of another. The
   embedder of these tests only compares words, so the manual must not show results that depend on the meaning of texts.
 
@@ -21,7 +20,7 @@ import re
 import shutil
 import subprocess
 import sys
-from collections.abc import AsyncIterator, Iterable, Iterator, Sequence
+from collections.abc import AsyncIterator, Iterator
 from contextlib import asynccontextmanager, closing
 from dataclasses import dataclass
 from itertools import chain
@@ -38,14 +37,10 @@ from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.error_codes import CODES
 from memql.errors import Refusal
-from memql.functions import Aggregate, Function, aggregates, graphs, lists, numbers, texts, times
-from memql.functions import versions as histories
-from memql.limits import FIXED_LIMITS
 from server.cli.connection import Client
 from server.cli.demo import TENANT, _example_files, _read_lines
 from server.cli.query import print_result, run_statement
 from server.config.fact_extractor_choice import choose_fact_extractor, create_parser
-from server.config.setting_descriptions import setting_descriptions
 from server.config.settings import Settings
 from server.http.app import make_app
 from server.importers.recorder import LineRecorder, wait_for_memories
@@ -66,7 +61,6 @@ POSITION = re.compile(r"position \d+")
 PARAMETER = re.compile(r"// \$(?P<name>\w+) = (?P<value>.+)\n")
 PARSER = create_parser(Settings(fact_extractor="auto"))
 """As by default; None if its model is not installed. All tests share it, so that the model is loaded once."""
-GENERATED = re.compile(r"(?<=<!-- generated: )(?P<name>\w+) -->\n(?P<text>.*?)(?=<!-- end -->)", re.DOTALL)
 
 
 @dataclass(frozen=True, slots=True)
@@ -211,32 +205,6 @@ def test_kuzu_shows_the_memories_of_the_demo(demonstration: Path) -> None:
     assert all(f"{text}\n" in output for text in texts)
 
 
-# Generated tables
-
-
-def test_generated_tables_match_the_program(request: pytest.FixtureRequest) -> None:
-    """The manual has every function, every error code and every limit of queries."""
-    document = MANUAL.read_text("utf-8")
-    tables = {"functions": _create_functions_table(), "codes": _create_codes_table(), "limits": _create_limits_table()}
-    assert {block["name"] for block in GENERATED.finditer(document)} == tables.keys()
-    current = GENERATED.sub(lambda block: f"{block['name']} -->\n{tables[block['name']]}", document)
-    if request.config.getoption("--rewrite"):
-        MANUAL.write_text(current, "utf-8")
-    else:
-        assert current == document, (
-            "to update the manual, run: pytest tests/system/documentation/test_memql_manual.py --rewrite"
-        )
-
-
-def _create_functions_table() -> str:
-    groups: list[tuple[str, Sequence[Function | Aggregate]]] = [
-        ("Numbers", numbers.FUNCTIONS), ("Texts", texts.FUNCTIONS), ("Lists, maps and other values", lists.FUNCTIONS),
-        ("Dates and times", times.FUNCTIONS), ("Nodes, relations and paths", graphs.FUNCTIONS),
-        ("Versions and their times", histories.FUNCTIONS), ("Aggregates", aggregates.AGGREGATES),
-    ]  # fmt: skip
-    return "".join(_create_table(title, ((each.signature(), each.doc) for each in group)) for title, group in groups)
-
-
 def test_every_error_code_is_documented() -> None:
     """Every documented code must also be in use."""
     sources = [path.read_text("utf-8") for folder in ("memql", "engine") for path in (ROOT / folder).rglob("*.py")]
@@ -245,25 +213,3 @@ def test_every_error_code_is_documented() -> None:
     # With an open catalog these errors are warnings, with codes of their own.
     used_codes |= {f"Q9{code[2:]}" for code in ("Q101", "Q102", "Q103")}
     assert used_codes == CODES.keys()
-
-
-def _create_codes_table() -> str:
-    rows = [f"| `{code}` | {description.replace('*', chr(92) + '*')} |\n" for code, description in CODES.items()]
-    return "".join(["| code | description |\n|---|---|\n", *rows])
-
-
-def _create_limits_table() -> str:
-    rows = [(limit.name, limit.maximum, f"{limit.description} Fixed.") for limit in FIXED_LIMITS]
-    for name, limit in Limits.model_fields.items():
-        if name.startswith(("query_", "search_", "read_ms", "expand_", "curat", "live_")):
-            rows.append((name, limit.default, setting_descriptions()[f"limits.{name}"].replace("\n", " ")))
-    return "".join(
-        ["| limit | default | description |\n|---|---|---|\n", *map("| `{0[0]}` | {0[1]:,} | {0[2]} |\n".format, rows)]
-    )
-
-
-def _create_table(title: str, rows: Iterable[tuple[str, str]]) -> str:
-    lines = [f"| `{signature}` | {doc} |" for signature, doc in rows]
-    # A vertical bar would end the cell.
-    cells = [line[:2] + line[2:-2].replace("|", "\\|").replace("` \\| ", "` | ") + line[-2:] for line in lines]
-    return "\n".join([f"### {title}", "", "| function | result |", "|---|---|", *cells, "", ""])

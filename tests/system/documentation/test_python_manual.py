@@ -9,16 +9,21 @@ from tests.harness.repository import ROOT
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.system.documentation.test_readme import find_missing_line
 
+READERS = {
+    "agent": (("guides/agent.md", "reference/python.md"), 7),
+    "provenance": (("guides/provenance.md",), 3),
+    "sharing": (("guides/sharing.md",), 1),
+    "analytics": (("guides/analytics.md",), 2),
+}
+"""The pages that one reader follows, in this order and in one program, and the number of their examples."""
 
-@pytest.mark.parametrize(
-    ("page", "example_count"),
-    [("guides/agent.md", 7), ("guides/provenance.md", 2), ("guides/sharing.md", 1), ("guides/analytics.md", 2)],
-)
-def test_examples_print_the_documented_output(page, example_count, tmp_path, monkeypatch, capsys):
+
+@pytest.mark.parametrize(("pages", "example_count"), READERS.values(), ids=READERS.keys())
+def test_examples_print_the_documented_output(pages, example_count, tmp_path, monkeypatch, capsys):
     monkeypatch.setitem(vars(memql), "open", partial(memql.open, settings=SETTINGS, program=forked_program()))
     monkeypatch.chdir(tmp_path)
     names, count = {}, 0
-    for part in (ROOT / "docs" / page).read_text().split("```python\n")[1:]:
+    for part in "".join((ROOT / "docs" / page).read_text() for page in pages).split("```python\n")[1:]:
         code, _, rest = part.partition("```\n\n")
         exec(code, names)  # noqa: S102 - the code of the manual
         expected = rest.partition("\n\n")[0]

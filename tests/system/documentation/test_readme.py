@@ -41,7 +41,7 @@ from tests.harness.servers.forked_process import ForkServer
 from tests.harness.servers.free_ports import find_free_ports
 
 READERS = {
-    "README": ("README.md",),
+    "README": ("README.md", "docs/start.md", "docs/guides/backup.md"),
     "lifecycle": ("docs/guides/lifecycle.md", "docs/guides/profiles.md"),
     "manuals": (
         "docs/reference/graphql.md",
