@@ -391,7 +391,7 @@ def _parse_value(name: str, info: FieldInfo, raw_value: object, origin: str, *, 
         return adapter.validate_python(raw_value, strict=True) if strict else adapter.validate_strings(raw_value)
     except ValidationError:
         hint = suggest_name(str(raw_value), _choices(info))
-        return Problem("SETTING_INVALID", f"`{name}` must be {_describe_type(info)}, not {raw_value!r}", origin, hint)
+        return Problem("SETTING_INVALID", f"`{name}` must be {describe_type(info)}, not {raw_value!r}", origin, hint)
 
 
 def _unknown_setting(name: str, origin: str, names: Iterable[str]) -> Problem:
@@ -407,7 +407,7 @@ def _choices(info: FieldInfo) -> tuple[str, ...]:
     return get_args(info.annotation) if get_origin(info.annotation) is Literal else ()
 
 
-def _describe_type(info: FieldInfo) -> str:
+def describe_type(info: FieldInfo) -> str:
     """Describe the valid values of a setting, for messages."""
     choices = _choices(info)
     if choices:

@@ -1,0 +1,41 @@
+"""Write the list of the Python client's calls from their signatures and docstrings."""
+
+import inspect
+from collections.abc import Callable, Iterator
+
+from memql.client import Context, Conversation, Database, User
+from memql.client.queries_sync import Queries
+from tests.harness.manual.pages import escape_text, format_table
+
+CLASSES = {
+    "Database": Database,
+    "User": User,
+    "Database and User": Queries,
+    "Conversation": Conversation,
+    "Context": Context,
+}
+"""The classes that send requests, by their headings."""
+
+
+def format_calls() -> str:
+    """Return a table of the documented public methods of each class."""
+    return "\n".join(
+        f"### {title}\n\n{format_table(('call', 'description'), _list_calls(owner))}"
+        for title, owner in CLASSES.items()
+    )
+
+
+def _list_calls(owner: type) -> Iterator[tuple[str, str]]:
+    """Yield each method with its docstring, without the examples, which don't fit into a table."""
+    for name in vars(owner):
+        method = getattr(owner, name, None)
+        if not name.startswith("_") and inspect.isroutine(method) and (docstring := inspect.getdoc(method)):
+            paragraphs = (text for text in docstring.split("\n\n") if not text.startswith(">>>"))
+            yield f"`{name}{_format_parameters(method)}`", escape_text(" ".join(paragraphs))
+
+
+def _format_parameters(method: Callable[..., object]) -> str:
+    """Return the parameters with their defaults, and without types."""
+    parameters = inspect.signature(method).parameters.values()
+    untyped = [each.replace(annotation=each.empty) for each in parameters if each.name != "self"]
+    return str(inspect.Signature(untyped)).replace("Ellipsis", "...")

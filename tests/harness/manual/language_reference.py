@@ -1,0 +1,34 @@
+"""Write the tables of the query language: its functions, error codes and fixed limits."""
+
+from collections.abc import Mapping, Sequence
+
+from memql.error_codes import CODES
+from memql.functions import Aggregate, Function, aggregates, graphs, lists, numbers, texts, times, versions
+from memql.limits import FIXED_LIMITS
+from tests.harness.manual.pages import escape_text, format_table
+
+FAMILIES: Mapping[str, Sequence[Function | Aggregate]] = {
+    "Numbers": numbers.FUNCTIONS,
+    "Texts": texts.FUNCTIONS,
+    "Lists, maps and other values": lists.FUNCTIONS,
+    "Dates and times": times.FUNCTIONS,
+    "Nodes, relations and paths": graphs.FUNCTIONS,
+    "Versions and their times": versions.FUNCTIONS,
+    "Aggregates": aggregates.AGGREGATES,
+}
+
+
+def format_functions() -> str:
+    return "\n".join(
+        f"## {title}\n\n" + format_table(("function", "result"), ((f"`{f.signature()}`", f.doc) for f in functions))
+        for title, functions in FAMILIES.items()
+    )
+
+
+def format_error_codes() -> str:
+    return format_table(("code", "description"), ((f"`{code}`", escape_text(text)) for code, text in CODES.items()))
+
+
+def format_fixed_limits() -> str:
+    rows = ((f"`{limit.name}`", f"{limit.maximum:,}", limit.description) for limit in FIXED_LIMITS)
+    return format_table(("limit", "maximum", "description"), rows)

@@ -1,0 +1,59 @@
+"""Read the Markdown pages of the manual: their headings, anchors and links."""
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from functools import cache
+
+from markdown_it import MarkdownIt
+from markdown_it.token import Token
+
+
+@dataclass(frozen=True, slots=True)
+class Heading:
+    """`title` is Markdown, and `anchor` the part of a link after `#`, as GitHub derives it."""
+
+    level: int
+    title: str
+    anchor: str
+
+
+@cache
+def _parse(page: str) -> Sequence[Token]:
+    return MarkdownIt("commonmark").enable("table").parse(page)
+
+
+def find_headings(page: str) -> Iterator[Heading]:
+    """Yield the headings of a page. An anchor that occurs again gets the suffix -1, -2 and so on."""
+    tokens, counts = _parse(page), Counter[str]()
+    for index, token in enumerate(tokens):
+        if token.type == "heading_open":
+            title = tokens[index + 1]
+            text = "".join(child.content for child in title.children or ())
+            anchor = re.sub(r"[^\w\- ]", "", text.lower()).replace(" ", "-")
+            yield Heading(int(token.tag[1]), title.content, f"{anchor}-{counts[anchor]}" if counts[anchor] else anchor)
+            counts[anchor] += 1
+
+
+def find_links(page: str) -> Iterator[str]:
+    """Yield the targets of the links and images of a page, except those with a scheme such as https."""
+    for token in _parse(page):
+        for child in token.children or ():
+            target = child.attrGet("href") or child.attrGet("src")
+            if isinstance(target, str) and not re.match(r"\w+:", target):
+                yield target
+
+
+def format_table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:
+    """Return a Markdown table. The cells are Markdown; their line breaks and vertical bars are made harmless."""
+
+    def format_row(cells: Sequence[str]) -> str:
+        return "| " + " | ".join(" ".join(cell.split()).replace("|", "\\|") for cell in cells) + " |\n"
+
+    return format_row(header) + "|---" * len(header) + "|\n" + "".join(map(format_row, rows))
+
+
+def escape_text(text: str) -> str:
+    """Return a text of the program as Markdown. What it has in backticks stays code."""
+    return re.sub(r"(`[^`]*`)|[*<]", lambda match: match[1] or f"\\{match[0]}", text)
