@@ -41,9 +41,14 @@ class RequestLimits(BaseModel):
     cost_per_minute: int = Field(3_000_000, ge=0)
     """Maximum total cost of a principal's operations per minute, some thirty of the most expensive ones; 0 disables
     it."""
+    tenant_cost_per_minute: int = Field(0, ge=0)
+    """The same for all principals of a tenant together, so that it leaves room for other tenants; 0 disables it. One
+    busy principal can then make the others of its tenant wait."""
+    process_cost_per_minute: int = Field(0, ge=0)
+    """The same for all operations that one process of the server runs; 0 disables it."""
     limit_local: bool = False
-    """Apply `cost_per_minute` also to callers of this machine while they need no key. By default it does not apply to
-    them: it would only stop the person who runs the server."""
+    """Apply these rates also to callers of this machine while they need no key. By default they do not apply to
+    them: they would only stop the person who runs the server."""
     deadline_ms: int = Field(30_000, ge=1)
     """Timeout of a reading operation with all of its fields; three times that of a single read. Writes are never
     interrupted."""

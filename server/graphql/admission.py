@@ -28,7 +28,7 @@ from server.graphql.execution.documents import (
     invalid_document,
 )
 from server.graphql.execution.executor.mutations import PreparedMutation
-from server.graphql.policy.cost_rates import RateLimiter
+from server.graphql.policy.cost_rates import CostRates, RateLimiter
 from server.graphql.policy.deadline import Deadline
 from server.graphql.policy.document_limits import check_variables
 from server.graphql.policy.permissions import check_scopes
@@ -44,10 +44,10 @@ _SUGGESTION = re.compile(r" Did you mean (?:the enum value )?(?:'\w+'(?:, or | o
 class AdmissionControl(SchemaExtension):
     """The checks that one operation must pass before it runs."""
 
-    def __init__(self, documents: DocumentRegistry, limits: RequestLimits, rate_limiter: RateLimiter) -> None:
+    def __init__(self, documents: DocumentRegistry, limits: RequestLimits, rates: CostRates) -> None:
         self._documents = documents
         self._limits = limits
-        self._rate_limiter = rate_limiter
+        self._rates = rates
         self._document: PreparedDocument | None = None
         self._cost: int | None = None
         self._operation_type: Kind | None = None
@@ -177,19 +177,17 @@ class AdmissionControl(SchemaExtension):
         return self._charge(identity, max(self._cost, 1))
 
     def _charge(self, identity: Identity, cost: int) -> list[GraphQLError]:
-        """Charge `cost` to the caller's rate limit; return an error if it is exhausted."""
+        """Charge `cost` to the rate limits of the caller; return an error if one is exhausted."""
         context = self.execution_context.context
         if isinstance(context, Context) and not context.is_metered:
             return []
         if not is_rate_limited(identity, self._limits):
             return []
-        wait_ms = self._rate_limiter.spend(identity.key, cost)
-        if not wait_ms:
+        exceeded = self._rates.spend(identity.key, context.tenant_name if isinstance(context, Context) else "", cost)
+        if exceeded is None:
             return []
-        message = (
-            f"the rate limit `requests.cost_per_minute` ({self._rate_limiter.cost_per_minute:,}) is reached; retry in "
-            f"{-(-wait_ms // 1_000)} s"
-        )
+        setting, maximum, wait_ms = exceeded
+        message = f"the rate limit `requests.{setting}` ({maximum:,}) is reached; retry in {-(-wait_ms // 1_000)} s"
         return [GraphQLError(message, extensions={"code": "RATE_LIMITED", "retryAfterMs": wait_ms})]
 
 

@@ -41,7 +41,7 @@ from server.graphql.execution.documents import DocumentRegistry, read_manifests
 from server.graphql.execution.executor.executor import make_executor
 from server.graphql.mutations.root import Mutation
 from server.graphql.policy.cost import declare_costs
-from server.graphql.policy.cost_rates import RateLimiter
+from server.graphql.policy.cost_rates import CostRates, RateLimiter
 from server.graphql.policy.permissions import declare_scopes
 from server.graphql.queries.root import Query
 from server.graphql.subscriptions.root import Subscription
@@ -145,10 +145,10 @@ def make_schema(limits: RequestLimits) -> Schema:
     """Create the schema for these limits, and load the trusted documents."""
     schema = copy(_create_types())
     # Strawberry creates the extension anew for each operation; these two are shared by all of them.
-    documents, rate_limiter = DocumentRegistry(schema._schema, limits), RateLimiter(limits.cost_per_minute)
-    schema.extensions = (lambda: AdmissionControl(documents, limits, rate_limiter),)
+    documents, rates = DocumentRegistry(schema._schema, limits), CostRates(limits)
+    schema.extensions = (lambda: AdmissionControl(documents, limits, rates),)
     schema.execution_context_class = make_executor(limits.compiled, supports_casts=False)
-    schema.documents, schema.rate_limiter = documents, rate_limiter
+    schema.documents, schema.rate_limiter = documents, rates.principals
     schema.document_problems = _load_trusted_documents(documents, limits)
     return schema
 

@@ -1,4 +1,4 @@
-"""Limit the cost of the operations that one principal may run in a minute.
+"""Limit the cost of the operations that a principal, a tenant or the whole process may run in a minute.
 
 This is a moving window, held in memory by the package `limits`. It counts portions of a thousandth of the limit.
 Portions are taken from it one or more at a time and spent here, so that most requests only subtract a number and a
@@ -6,11 +6,14 @@ window has a thousand entries at most. The rest of a portion is lost when its pr
 """
 
 from bisect import bisect_left
+from typing import NamedTuple
 
 from cachetools import LRUCache
 from limits import RateLimitItemPerMinute
 from limits.storage import MemoryStorage
 from limits.strategies import MovingWindowRateLimiter
+
+from server.config.request_limits import RequestLimits
 
 WINDOW_SECONDS = 60
 PORTIONS = 1_000
@@ -59,3 +62,30 @@ class RateLimiter:
 
         passed_seconds = bisect_left(range(1, WINDOW_SECONDS), True, key=is_exceeded)
         return (WINDOW_SECONDS - passed_seconds) * 1_000
+
+
+class ExceededRate(NamedTuple):
+    setting: str
+    cost_per_minute: int
+    wait_ms: int
+
+
+class CostRates:
+    """The rate limits of one process."""
+
+    def __init__(self, limits: RequestLimits) -> None:
+        self.principals = RateLimiter(limits.cost_per_minute)
+        self._tenants = RateLimiter(limits.tenant_cost_per_minute)
+        self._process = RateLimiter(limits.process_cost_per_minute)
+
+    def spend(self, caller: str, tenant: str, cost: int) -> ExceededRate | None:
+        """Spend `cost` from each limit, up to the first that is exceeded. The narrowest comes first, so that what a
+        caller sends beyond its own limit uses up nothing of the others."""
+        for setting, limiter, key in (
+            ("cost_per_minute", self.principals, caller),
+            ("tenant_cost_per_minute", self._tenants, tenant),
+            ("process_cost_per_minute", self._process, ""),
+        ):
+            if wait_ms := limiter.spend(key, cost):
+                return ExceededRate(setting, limiter.cost_per_minute, wait_ms)
+        return None

@@ -215,6 +215,17 @@ async def test_exceeding_the_rate_limit_returns_429(caller: Any) -> None:
     assert (await ada.post("/graphql", json={"query": "{ position }"})).status_code == 200
 
 
+async def test_tenant_and_process_have_rate_limits(open_server: Any) -> None:
+    limits = RequestLimits(tenant_cost_per_minute=100, process_cost_per_minute=150, limit_local=True)
+    async with open_server(requests=limits) as caller:
+        caller.tenants.create("other")
+        query = "{ memories(first: 38) { nodes { id } } }"
+        responses = [await caller.post(query, tenant) for tenant in ("default",) * 3 + ("other",) * 2]
+    assert [each.status_code for each in responses] == [200, 200, 429, 200, 429]
+    assert "`requests.tenant_cost_per_minute` (100)" in responses[2].text
+    assert "`requests.process_cost_per_minute` (150)" in responses[4].text
+
+
 async def test_each_principal_has_its_own_rate_limit() -> None:
     """The local user has none, unless `limit_local` is set."""
     limiter = RateLimiter(100)
