@@ -10,6 +10,7 @@ from server.auth.api_keys import KeyRequest, KeyStore
 from server.auth.credential_database import CredentialDatabase, create_private_file
 from server.auth.identity import LOCAL, ROLES, Role
 from server.auth.local_access import find_key_requirement
+from server.auth.metrics_token import find_metrics_token_problems
 from server.auth.origins import invalid_origins
 from server.auth.token_claims import find_mapping_problems
 from server.config.auth_settings import ADMIN_KEY, Jwt, split_list
@@ -27,6 +28,7 @@ def startup_problems(settings: Settings) -> list[Problem]:
         *exposure_problems(settings),
         *base_path_problems(settings.base_path),
         *trusted_proxy_problems(auth.trusted_proxies),
+        *find_metrics_token_problems(auth.metrics_token_file),
         *invalid_origins(split_list(auth.origins)),
         *_jwt_problems(auth.jwt),
     ]

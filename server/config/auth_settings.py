@@ -87,6 +87,9 @@ class Auth(BaseModel):
     origins: str = ""
     """Origins whose pages may send requests from a browser, with a key, besides this server's own. Separate them by
     commas, such as https://console.example."""
+    metrics_token_file: Path | None = None
+    """File with a token of at least 32 characters that can read /metrics and nothing else, for Prometheus. Without it,
+    only administrators of the whole server can."""
     failed_attempts: int = Field(30, ge=1)
     """Unknown keys and forged tokens allowed per peer and minute. Valid tokens and recently verified keys are still
     accepted above it, since many clients may share an address."""

@@ -1,4 +1,5 @@
-"""Metrics for Prometheus at `/metrics`, for administrators of the whole server: they have the names of tenants.
+"""Metrics for Prometheus at `/metrics`, for administrators of the whole server and for the token in
+`auth.metrics_token_file`: they have the names of tenants.
 
 Counting a request takes a microsecond. Everything else is read when the metrics are requested.
 """
@@ -17,6 +18,8 @@ from starlette.responses import Response
 
 from engine.worker import WorkerPhase
 from memql.errors import Refusal
+from server.auth.identity import Identity
+from server.auth.metrics_token import has_metrics_token
 from server.backup_schedule import find_unprotected_seconds
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.graphql.tenant_access import TenantAccess
@@ -55,9 +58,7 @@ class MetricsEndpoint:
         self._streams = streams
 
     async def respond(self, request: Request) -> Response:
-        identity = await request.app.state.authenticate(request, None)
-        refusal = identity if isinstance(identity, Refusal) else identity.check_server_administrator()
-        if refusal:
+        if refusal := await _check_access(request):
             return refusal_response(refusal, request.state.request_id)
         from prometheus_client import CONTENT_TYPE_LATEST, generate_latest
 
@@ -157,6 +158,14 @@ class MetricsEndpoint:
             ("longest_renewal_seconds", "Longest time between two renewals.", status["longest_renewal_interval"]),
         ):
             yield GaugeMetricFamily(f"memql_cluster_{name}", description, float(value))
+
+
+async def _check_access(request: Request) -> Refusal | None:
+    file, authorization = request.app.state.settings.auth.metrics_token_file, request.headers.get("authorization")
+    if file and authorization and await asyncio.to_thread(has_metrics_token, authorization, file):
+        return None
+    identity: Identity | Refusal = await request.app.state.authenticate(request, None)
+    return identity if isinstance(identity, Refusal) else identity.check_server_administrator()
 
 
 def _collect_process(state: State) -> "list[Metric]":
