@@ -26,6 +26,9 @@ class ClusterSettings(BaseModel):
     """PEM file with the certificate by which this server authenticates to etcd."""
     key: Path | None = None
     """PEM file with the private key of that certificate."""
+    secret_file: Path | None = None
+    """File with 32 random bytes, the same for all servers of the cluster, such as a mounted secret. It is copied to
+    keys.secret in a data directory that has none. Without it, copy that file from the first server yourself."""
     archive: str = ""
     """Directory that all servers of the cluster share, or a bucket such as s3://bucket/folder, gs:// or az://. It has
     the records of all tenants but the newest, which are in etcd, so it is as valuable as a database. A cluster needs

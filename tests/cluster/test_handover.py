@@ -368,6 +368,19 @@ def test_only_the_log_decides_what_a_tenant_has(create_node: Callable[[str], Man
     assert node.registry.names() == ["t"]
 
 
+def test_node_copies_the_secret_of_its_cluster_and_replaces_none(tmp_path: Path) -> None:
+    source, copy = tmp_path / "mounted", tmp_path / "keys.secret"
+    settings = Settings(data=tmp_path, cluster=ClusterSettings(etcd="127.0.0.1:2379", archive="a", secret_file=source))
+    assert "can't be read" in join_cluster(settings, CLOCK).message
+    source.write_bytes(b"a" * 33)
+    assert "has 33 bytes instead of 32" in join_cluster(settings, CLOCK).message
+    source.write_bytes(b"a" * 32)
+    assert [join_cluster(settings, CLOCK) for _ in range(2)] == [None, None]
+    source.write_bytes(b"b" * 32)
+    assert "differs from" in join_cluster(settings, CLOCK).message
+    assert (copy.read_bytes(), copy.stat().st_mode & 0o777) == (b"a" * 32, 0o600)
+
+
 def test_node_needs_a_directory_of_its_own(tmp_path: Path) -> None:
     """Its journals are copies, which no other command may write."""
     alone = Settings(data=tmp_path)
