@@ -61,7 +61,8 @@ OUTSIDE_ENGINE = frozenset(
     "socket socketserver ssl http urllib httpx starlette strawberry graphql uvicorn etcd etcd3 grpc typer rich".split()
 )
 
-TEXT_SUFFIXES = frozenset({".py", ".md", ".toml", ".sh", ".lark", ".memql", ".yml", ".yaml", ".ts", ".tsx", ""})
+TEXT_SUFFIXES = frozenset({"", *".py .md .toml .sh .lark .memql .yml .yaml .ts .tsx .conf .service .tpl".split()})
+OUR_DOT_FOLDERS = frozenset({".ci", ".github"})
 SKIPPED_FOLDERS = frozenset({"node_modules", "dist", "generated", "__pycache__"})
 RELEASES = ROOT / "tests" / "releases"
 """Each folder in it records a release and is never rewritten, so no rule applies to it."""
@@ -71,12 +72,12 @@ RELEASES = ROOT / "tests" / "releases"
 
 
 def files(folder: Path) -> Iterator[Path]:
-    """Yield every file that is edited here. Folders of tools begin with a dot; of those only .ci is ours."""
+    """Yield every file that is edited here. Folders of tools begin with a dot; of those only two are ours."""
     for directory, folders, names in os.walk(folder):
         if Path(directory) == RELEASES:
             folders.clear()
         folders[:] = sorted(
-            name for name in folders if name not in SKIPPED_FOLDERS and (name == ".ci" or not name.startswith("."))
+            name for name in folders if name not in SKIPPED_FOLDERS and (name in OUR_DOT_FOLDERS or name[0] != ".")
         )
         yield from (Path(directory, name) for name in sorted(names) if not name.startswith("."))
 
