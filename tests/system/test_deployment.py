@@ -80,6 +80,7 @@ def load_checked(variables: Mapping[str, str], root: Path, writable: Iterable[st
     settings.data.mkdir(parents=True)
     assert join_cluster(settings, SystemClock()) is None
     assert find_key_requirement(settings)
+    assert not find_key_requirement(settings, in_process=True), "a restore to an empty directory has no key"
     for place in (str(settings.data), settings.backup.target, settings.cluster.archive):
         if place and "://" not in place:
             assert any(Path(place).is_relative_to(f"{root}{directory}") for directory in writable), place
