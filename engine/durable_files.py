@@ -62,6 +62,13 @@ def create_directory(directory: Path) -> None:
         sync_directory(each.parent)
 
 
+def create_data_directory(directory: Path) -> None:
+    """Create a directory that only its owner can read, unless it exists. It will have the content of all tenants."""
+    if not directory.exists():
+        create_directory(directory)
+        directory.chmod(0o700)
+
+
 @contextmanager
 def replace_file(path: Path) -> Iterator[BinaryIO]:
     """Provide a new file, which gets this path after the block. If the block raises, nothing changes."""

@@ -13,7 +13,7 @@ from typing import Self
 
 import orjson
 
-from engine.durable_files import create_directory
+from engine.durable_files import create_data_directory
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,9 +40,7 @@ class DirectoryLock:
 
     @classmethod
     def acquire(cls, directory: Path, command: str, url: str = "") -> Self | DirectoryInUse:
-        if not directory.exists():
-            create_directory(directory)
-            directory.chmod(0o700)  # It will have the content of all tenants.
+        create_data_directory(directory)
         handle = os.open(directory / "lock", os.O_RDWR | os.O_CREAT, 0o600)
         try:
             fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)

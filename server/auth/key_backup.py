@@ -10,7 +10,7 @@ from collections.abc import Mapping
 from contextlib import closing
 from pathlib import Path
 
-from engine.durable_files import create_directory
+from engine.durable_files import create_data_directory
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE, check_keys_format, create_private_file
 
 
@@ -38,7 +38,7 @@ def restore_key_files(data: Path, files: Mapping[str, str]) -> bool:
         content[18:20] = b"\1\1"  # SQLite opens an image in memory only if its header says that it has no WAL.
         copy.deserialize(content)
         check_keys_format(copy)
-    create_directory(data)
+    create_data_directory(data)
     (data / SECRET_FILE).unlink(missing_ok=True)
     for name in (SECRET_FILE, KEYS_FILE):  # The keys come last: without them, an interrupted restore can be repeated.
         create_private_file(data / name, base64.b64decode(files[name]))

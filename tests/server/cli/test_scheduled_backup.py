@@ -32,6 +32,7 @@ def test_scheduled_backup_restores_on_an_empty_directory(tmp_path: Path) -> None
         server.stop()
     run_json("restore", "--data", tmp_path / "new", MEMQL_BACKUP__TARGET=str(target))
     assert read_texts(tmp_path / "new", "default") == ["tea"]
+    assert (tmp_path / "new").stat().st_mode & 0o777 == 0o700
 
 
 def test_rehearsal_changes_nothing_and_finds_damage(tmp_path: Path) -> None:
