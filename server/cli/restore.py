@@ -1,5 +1,6 @@
 """The command `memql restore`: restore tenants from a backup."""
 
+import sys
 from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
@@ -123,7 +124,7 @@ def _rehearse(settings: "Settings", sources: "Sequence[RestoreSource]", keys: di
     from server.auth.key_backup import restore_key_files
     from server.config.log_format import configure_logging
 
-    configure_logging(settings.log_format, "warning")
+    configure_logging(settings.log_format, "warning", sys.stderr)
     with tempfile.TemporaryDirectory(prefix="memql-rehearsal-") as folder:
         restore_key_files(Path(folder), keys)
     environment, rows = Environment(SystemClock(), settings.limits, engine=settings.graph_engine), []
