@@ -143,11 +143,12 @@ class KeyStore:
         return key if isinstance(key, Refusal) else key is not None and not key.end_reason(self._clock.now())
 
     def valid_ids(self, ids: frozenset[str]) -> frozenset[str] | Refusal:
-        """Return which of these keys and sessions are valid now according to the file, bypassing the cache."""
+        """Return which of these keys, sessions and logins are valid now according to the file, bypassing the cache."""
         sql = """
             SELECT id FROM keys WHERE id IN (SELECT value FROM json_each(?1))
             AND revoked_at IS NULL AND ifnull(expires_at > ?2, 1)
             UNION ALL SELECT id FROM sessions WHERE id IN (SELECT value FROM json_each(?1)) AND expires_at > ?2
+            UNION ALL SELECT id FROM logins WHERE id IN (SELECT value FROM json_each(?1)) AND expires_at > ?2
         """
         parameters = orjson.dumps(sorted(ids)).decode(), self._clock.now()
         rows = self.database.run(lambda db: db.execute(sql, parameters).fetchall())

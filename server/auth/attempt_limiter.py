@@ -8,8 +8,14 @@ import ipaddress
 from collections import OrderedDict
 from dataclasses import dataclass
 
+from starlette.requests import HTTPConnection
+
+from engine.clock import Clock
+from memql.errors import Problem, Reason, Refusal
+from server.auth.identity import RateLimitRefusal
+
 WINDOW_SECONDS = 60
-"""A count expires this long after its first attempt."""
+"""By default, a count expires this long after its first attempt."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,12 +28,13 @@ class InvalidCredentials:
 
 
 class AttemptCounter:
-    """Allows `max_attempts` per minute and key, and holds `max_keys` counters; the oldest are evicted.
+    """Allows `max_attempts` per window and key, and holds `max_keys` counters; the oldest are evicted.
 
     Use it only on the event loop.
     """
 
-    def __init__(self, max_attempts: int, max_keys: int) -> None:
+    def __init__(self, max_attempts: int, max_keys: int, window_seconds: float = WINDOW_SECONDS) -> None:
+        self._window_seconds = window_seconds
         self._max_attempts = max_attempts
         self._max_keys = max_keys
         self._counts: OrderedDict[str, tuple[float, int]] = OrderedDict()
@@ -35,14 +42,52 @@ class AttemptCounter:
     def retry_after(self, key: str, now: float) -> int:
         """Return the seconds until the next attempt is allowed; 0 if it is allowed now."""
         started_at, count = self._counts.get(key, (now, 0))
-        remaining = started_at + WINDOW_SECONDS - now
+        remaining = started_at + self._window_seconds - now
         return max(1, round(remaining)) if count >= self._max_attempts and remaining > 0 else 0
 
     def add_attempt(self, key: str, now: float) -> None:
         started_at, count = self._counts.pop(key, (now, 0))
-        self._counts[key] = (now, 1) if now - started_at >= WINDOW_SECONDS else (started_at, count + 1)
+        self._counts[key] = (now, 1) if now - started_at >= self._window_seconds else (started_at, count + 1)
         while len(self._counts) > self._max_keys:
             self._counts.popitem(last=False)
+
+    def remove_attempt(self, key: str) -> None:
+        """Take back an attempt that was counted before its outcome was known."""
+        started_at, count = self._counts.pop(key, (0, 0))
+        if count > 1:
+            self._counts[key] = started_at, count - 1
+
+    def reset(self, key: str) -> None:
+        self._counts.pop(key, None)
+
+
+class PeerFailures:
+    """The failed attempts of each peer, with credentials of any kind. Use it only on the event loop."""
+
+    def __init__(self, max_attempts: int, max_peers: int, clock: Clock) -> None:
+        self._counter = AttemptCounter(max_attempts, max_peers)
+        self._clock = clock
+
+    def check(self, peer: str) -> Refusal | None:
+        """Return a refusal if the peer has reached its limit."""
+        seconds = self._counter.retry_after(peer, self._clock.monotonic())
+        message = "too many failed attempts from this address (`auth.failed_attempts`)"
+        return rate_limit_refusal("TOO_MANY_ATTEMPTS", message, seconds) if seconds else None
+
+    def add(self, peer: str) -> None:
+        self._counter.add_attempt(peer, self._clock.monotonic())
+
+    def remove(self, peer: str) -> None:
+        self._counter.remove_attempt(peer)
+
+
+def rate_limit_refusal(code: str, message: str, seconds: int) -> RateLimitRefusal:
+    return RateLimitRefusal(Reason.LIMIT, (Problem(code, message, "", f"try again in {seconds} s"),), seconds)
+
+
+def find_peer(connection: HTTPConnection) -> str:
+    """Return the peer for which the attempts of a request count."""
+    return peer_network(connection.client.host if connection.client else "")
 
 
 def peer_network(peer: str) -> str:

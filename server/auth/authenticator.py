@@ -1,7 +1,7 @@
 """Authenticate requests.
 
-Credentials always take precedence: an API key, a JWT where a provider is configured, or a session. A request without
-credentials is accepted only from a person at this machine (`local_access`).
+Credentials always take precedence: an API key, the access token of a login, a JWT where a provider is configured, or a
+session. A request without credentials is accepted only from a person at this machine (`local_access`).
 
 A cookie alone is never accepted, since browsers also send it for other pages. Requests of a session need its header
 `Authorization: Session …` too, whose value only this server's own pages can read.
@@ -14,12 +14,14 @@ from typing import TYPE_CHECKING
 from starlette.requests import HTTPConnection
 
 from engine.clock import Clock
-from memql.errors import Problem, Reason, Refusal
+from memql.errors import Refusal
 from server.auth import api_key_format
+from server.auth.accounts import AccountStore
 from server.auth.api_keys import Key, KeyStore
-from server.auth.attempt_limiter import AttemptCounter, InvalidCredentials, peer_network
-from server.auth.identity import LOCAL, Identity, RateLimitRefusal, unauthenticated
+from server.auth.attempt_limiter import AttemptCounter, InvalidCredentials, PeerFailures, find_peer, rate_limit_refusal
+from server.auth.identity import LOCAL, Identity, unauthenticated
 from server.auth.local_access import find_remote_sign
+from server.auth.logins import ACCESS_PREFIX, LoginStore
 from server.auth.origins import is_marked_cross_site
 from server.auth.session_cookie import read_session_token
 from server.auth.sessions import Session, SessionStore
@@ -38,6 +40,8 @@ class Authenticator:
     def __init__(self, settings: Auth, keys: KeyStore, clock: Clock, *, key_requirement: str | None) -> None:
         self._keys = keys
         self.sessions = SessionStore(keys.database, clock, settings)
+        self.logins = LoginStore(keys.database, clock, settings)
+        self.accounts = AccountStore(keys.database, self.logins, clock, settings)
         self._clock = clock
         self._key_requirement = key_requirement
         self._tokens: TokenVerifier | None = None
@@ -45,7 +49,7 @@ class Authenticator:
             from server.auth import jwt_tokens  # Its libraries take a tenth of a second to import.
 
             self._tokens = jwt_tokens.TokenVerifier(settings.jwt, clock, settings.cached)
-        self._failures = AttemptCounter(settings.failed_attempts, settings.peers)
+        self.failures = PeerFailures(settings.failed_attempts, settings.peers, clock)
         self._requests = AttemptCounter(settings.requests_per_minute, settings.peers)
         self._usage_flush: asyncio.Future[None] | None = None
 
@@ -65,7 +69,7 @@ class Authenticator:
             return unauthenticated("credentials must be `Bearer`, a space, and a key or token")
         if identity := self._cached_identity(secret):
             return self._apply_rate_limit(identity)
-        return await self._verify_attempt(secret, peer_network(connection.client.host if connection.client else ""))
+        return await self._verify_attempt(secret, find_peer(connection))
 
     async def _verify_attempt(self, secret: str, peer: str) -> Identity | Refusal:
         """Verify credentials that are not cached, and count a failure for the peer.
@@ -73,21 +77,16 @@ class Authenticator:
         Above its limit, keys are refused unseen, since each lookup reads the database. Tokens are still verified: they
         are renewed all the time, so one client could otherwise lock out all others with its address.
         """
-        if api_key_format.has_key_prefix(secret) and (refusal := self._check_failures(peer)):
+        if api_key_format.has_key_prefix(secret) and (refusal := self.failures.check(peer)):
             return refusal
         result = await self._verify(secret)
         if not isinstance(result, InvalidCredentials):
             return self._apply_rate_limit(result) if isinstance(result, Identity) else result
         if not result.is_genuine:
-            if refusal := self._check_failures(peer):
+            if refusal := self.failures.check(peer):
                 return refusal
-            self._failures.add_attempt(peer, self._clock.monotonic())
+            self.failures.add(peer)
         return unauthenticated(result.reason)
-
-    def _check_failures(self, peer: str) -> Refusal | None:
-        seconds = self._failures.retry_after(peer, self._clock.monotonic())
-        message = "too many failed attempts from this address (`auth.failed_attempts`)"
-        return _rate_limit_refusal("TOO_MANY_ATTEMPTS", message, seconds) if seconds else None
 
     async def find_session(self, connection: HTTPConnection) -> Session | Refusal | None:
         """Return the session that the browser's cookie names; None if there is none. This doesn't authenticate."""
@@ -115,18 +114,22 @@ class Authenticator:
         now = self._clock.monotonic()
         if seconds := self._requests.retry_after(identity.key, now):
             message = "more requests than `auth.requests_per_minute` allows"
-            return _rate_limit_refusal("TOO_MANY_REQUESTS", message, seconds)
+            return rate_limit_refusal("TOO_MANY_REQUESTS", message, seconds)
         self._requests.add_attempt(identity.key, now)
         return identity
 
     def _cached_identity(self, secret: str) -> Identity | None:
         """Return the identity of recently verified credentials. Takes microseconds and reads no file."""
+        if secret.startswith(ACCESS_PREFIX):
+            return self.logins.get_cached(secret)
         if not api_key_format.has_key_prefix(secret):
             return self._tokens.get_cached(secret) if self._tokens else None
         key = self._keys.get_cached(secret)
         return self._record_use(key) if key and not key.end_reason(self._clock.now()) else None
 
     async def _verify(self, secret: str) -> Identity | Refusal | InvalidCredentials:
+        if secret.startswith(ACCESS_PREFIX):
+            return await asyncio.to_thread(self.logins.verify, secret)
         if not api_key_format.has_key_prefix(secret):
             return await self._tokens.verify(secret) if self._tokens else _UNKNOWN_KEY
         key = await asyncio.to_thread(self._keys.find, secret)
@@ -147,7 +150,3 @@ class Authenticator:
         """Return the identity of the user of this machine if the request comes from there, directly and not from a page
         of another site; else None."""
         return None if self._key_requirement or find_remote_sign(connection) else LOCAL
-
-
-def _rate_limit_refusal(code: str, message: str, seconds: int) -> RateLimitRefusal:
-    return RateLimitRefusal(Reason.LIMIT, (Problem(code, message, "", f"try again in {seconds} s"),), seconds)

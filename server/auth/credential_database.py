@@ -1,5 +1,5 @@
-"""The SQLite file of API keys and sessions in a data directory. The secret for their digests is in a separate file, so
-that neither file is of use alone."""
+"""The SQLite file of API keys, accounts, logins and sessions in a data directory. The secret for their digests is in a
+separate file, so that neither file is of use alone."""
 
 import os
 import sqlite3
@@ -18,8 +18,9 @@ from server.auth import api_key_format
 T = TypeVar("T")
 
 KEYS_FILE, SECRET_FILE = "keys.db", "keys.secret"
-KEYS_FORMAT = 1
-"""Version of the file, in SQLite's `user_version`. Release 0.1.0 wrote the first version, and left that number at 0."""
+KEYS_FORMAT = 2
+"""Version of the file, in SQLite's `user_version`. Release 0.1.0 wrote the first version, and left that number at 0.
+Version 2 adds the tables `accounts` and `logins`."""
 SECRET_BYTES = 32
 SECRET_CHECK = "memql keys"
 
@@ -35,6 +36,20 @@ CREATE TABLE IF NOT EXISTS sessions (
     id TEXT PRIMARY KEY, caller TEXT NOT NULL, credentials BLOB NOT NULL, created_at INTEGER NOT NULL,
     expires_at INTEGER NOT NULL
 ) STRICT;
+CREATE TABLE IF NOT EXISTS accounts (
+    id TEXT PRIMARY KEY, tenant TEXT NOT NULL, name TEXT NOT NULL COLLATE NOCASE, principal TEXT NOT NULL,
+    role TEXT NOT NULL, owners TEXT NOT NULL, password_hash TEXT, is_disabled INTEGER NOT NULL,
+    created_by TEXT NOT NULL, created_at INTEGER NOT NULL, signed_in_at INTEGER, invitation_digest TEXT,
+    invitation_expires_at INTEGER, UNIQUE (tenant, name)
+) STRICT;
+CREATE INDEX IF NOT EXISTS accounts_by_invitation ON accounts (invitation_digest);
+CREATE TABLE IF NOT EXISTS logins (
+    id TEXT PRIMARY KEY, caller TEXT NOT NULL, account TEXT, tenant TEXT NOT NULL, principal TEXT NOT NULL,
+    kind TEXT NOT NULL, owners TEXT NOT NULL, role TEXT NOT NULL, generation INTEGER, created_at INTEGER NOT NULL,
+    expires_at INTEGER NOT NULL
+) STRICT;
+CREATE INDEX IF NOT EXISTS logins_of_caller ON logins (caller);
+CREATE INDEX IF NOT EXISTS logins_by_expiry ON logins (expires_at);
 """
 
 
@@ -88,6 +103,11 @@ class CredentialDatabase:
                 message = f"{KEYS_FILE} in the data directory is unusable"
                 return unavailable("KEYS_UNREADABLE", message, "check its permissions and the state of the disk")
 
+    def run_on_latest(self, work: Callable[[sqlite3.Connection], T]) -> T | Refusal:
+        """Run `work` like `run`, after reading what other nodes of a cluster have just changed."""
+        self.refresh()
+        return self.run(work)
+
     def close(self) -> None:
         if self._db is not None:
             self._db.close()
@@ -108,7 +128,7 @@ class CredentialDatabase:
             db.execute("PRAGMA synchronous = FULL")
             db.execute("PRAGMA fullfsync = ON")  # On macOS, a commit would otherwise stay in the cache of the drive.
             db.executescript(_TABLES)
-            if not db.execute("PRAGMA user_version").fetchone()[0]:
+            if db.execute("PRAGMA user_version").fetchone()[0] < KEYS_FORMAT:
                 db.execute(f"PRAGMA user_version = {KEYS_FORMAT}")
             expected = self.digest(SECRET_CHECK)
             row = db.execute("SELECT digest FROM secret").fetchone()

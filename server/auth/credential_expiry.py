@@ -1,8 +1,8 @@
 """End connections and streams when their credentials expire or are revoked.
 
-The expiry is known in advance. Whether keys and sessions are still valid is checked periodically, with one query for
-all of them: a key may be revoked, rotated or deleted with its tenant at any time, also between authentication and the
-start of the watch. Signing out takes effect at once.
+The expiry is known in advance. Whether keys, logins and sessions are still valid is checked periodically, with one
+query for all of them: a key may be revoked, rotated or deleted with its tenant at any time, also between authentication
+and the start of the watch. Signing out takes effect at once.
 """
 
 import asyncio
@@ -98,4 +98,5 @@ class CredentialMonitor:
                     continue
                 for watch in tuple(self._watches):
                     if ended_ids := watch.identity.credential_ids & ids - valid_ids:
-                        watch.notify(SIGNED_OUT if ended_ids == {watch.identity.session_id} else REVOKED)
+                        is_signed_out = ended_ids <= {watch.identity.session_id, watch.identity.login_id}
+                        watch.notify(SIGNED_OUT if is_signed_out else REVOKED)

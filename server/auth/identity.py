@@ -65,6 +65,7 @@ class Identity:
     `tenant` is the only tenant it may access (None for all). `expires_at` is in microseconds since 1970 (None for
     never). `key` identifies the caller in rate limits and quotas. `scopes` are those of the `role`, or some of them.
     `session_id` is set if the caller signed in from a browser, and `credentials` are those that it used then.
+    `login_id` is set after a password or single sign-on, and `account` is the name that belongs to the password.
     """
 
     principal: Principal
@@ -76,12 +77,14 @@ class Identity:
     kind: PrincipalKind = PrincipalKind.USER
     session_id: str | None = None
     credentials: str = field(default="", repr=False, compare=False)
+    login_id: str | None = field(default=None, compare=False)
+    account: str | None = field(default=None, compare=False)
 
     @property
     def credential_ids(self) -> frozenset[str]:
-        """The ids of the caller's API key and session. The caller is authenticated as long as all of them are valid."""
+        """The ids of the caller's API key, login and session. The caller is authenticated while all are valid."""
         type_, _, id_ = self.key.partition(":")
-        return frozenset(filter(None, (id_ if type_ == "key" else None, self.session_id)))
+        return frozenset(filter(None, (id_ if type_ == "key" else None, self.login_id, self.session_id)))
 
     def check_server_administrator(self) -> Refusal | None:
         """Return a refusal unless the caller is an administrator of all tenants."""

@@ -33,9 +33,11 @@ log = structlog.get_logger("memql")
 
 
 class JwksCache:
-    """The public keys of the provider by their ids. Use it only on the event loop."""
+    """The public keys of the provider by their ids. `setting` names their source in the log. Use it only on the event
+    loop."""
 
-    def __init__(self, settings: Jwt, clock: Clock) -> None:
+    def __init__(self, settings: Jwt, clock: Clock, setting: str) -> None:
+        self._setting = setting
         self._settings = settings
         self._clock = clock
         self._algorithms = frozenset(split_list(settings.algorithms))
@@ -79,10 +81,10 @@ class JwksCache:
                 content = await self._fetch()
             keys = self._parse_keys(orjson.loads(decode_text(content)))
         except (OSError, ValueError, TypeError, TimeoutError, httpx.HTTPError, httpx.InvalidURL) as error:
-            log.warning("the keys in `auth.jwt.keys` can't be fetched", problem=_describe_failure(error))
+            log.warning(f"the keys in `{self._setting}` can't be fetched", problem=_describe_failure(error))
             return
         if not keys:
-            log.warning("`auth.jwt.keys` has no signature key with a `kid` and one of `auth.jwt.algorithms`")
+            log.warning(f"`{self._setting}` has no signature key with a `kid` and one of `auth.jwt.algorithms`")
         # An unchanged key stays the same object, so that the tokens that it has verified stay cached.
         unchanged_keys = {id_: key for id_, key in self._keys.items() if id_ in keys and _is_same_key(key, keys[id_])}
         self._keys, self._fetched_at = {**keys, **unchanged_keys}, self._clock.monotonic()

@@ -5,6 +5,7 @@ and a public key used as a shared secret.
 """
 
 import hashlib
+from typing import Any
 
 import jwt
 from cachetools import FIFOCache
@@ -30,10 +31,10 @@ class TokenVerifier:
     """Verifies tokens and caches the identities until the token expires or its key is withdrawn. Use it only on the
     event loop."""
 
-    def __init__(self, settings: Jwt, clock: Clock, cache_size: int) -> None:
+    def __init__(self, settings: Jwt, clock: Clock, cache_size: int, *, setting: str = "auth.jwt.keys") -> None:
         self._settings = settings
         self._clock = clock
-        self._keys = JwksCache(settings, clock)
+        self._keys = JwksCache(settings, clock, setting)
         self._claims = ClaimMapping(settings)
         self._identities: FIFOCache[bytes, tuple[jwt.PyJWK, Identity]] = FIFOCache(cache_size)
 
@@ -46,6 +47,18 @@ class TokenVerifier:
 
     async def verify(self, token: str) -> Identity | Refusal | InvalidCredentials:
         """Verify a token and return its identity. Returns a refusal if verification is impossible now."""
+        decoded = await self.decode(token)
+        if not isinstance(decoded, tuple):
+            return decoded
+        key, claims = decoded
+        identity = self._claims.create_identity(claims)
+        if isinstance(identity, str):
+            return InvalidCredentials(identity, is_genuine=True)
+        self._identities[_digest(token)] = key, identity
+        return identity
+
+    async def decode(self, token: str) -> tuple[jwt.PyJWK, dict[str, Any]] | Refusal | InvalidCredentials:
+        """Verify the signature, issuer, audience and times of a token. Return the key that signed it and its claims."""
         settings = self._settings
         if len(token) > settings.token_characters:
             return InvalidCredentials("this token is longer than `auth.jwt.token_characters` allows")
@@ -68,11 +81,7 @@ class TokenVerifier:
         except PyJWTError as error:
             reason = _describe_claim_error(error)
             return InvalidCredentials(reason or "this token has no valid signature", is_genuine=reason is not None)
-        identity = self._claims.create_identity(claims)
-        if isinstance(identity, str):
-            return InvalidCredentials(identity, is_genuine=True)
-        self._identities[_digest(token)] = key, identity
-        return identity
+        return key, claims
 
     def _is_expired(self, identity: Identity) -> bool:
         return identity.expires_at is not None and identity.expires_at <= self._clock.now()

@@ -1,7 +1,7 @@
-"""Copy the API keys of a data directory to a backup, and back to a data directory that has none.
+"""Copy the API keys and accounts of a data directory to a backup, and back to a data directory that has none.
 
 The administrator's key in `admin.key` is not copied, since it is a key itself and not a digest. The server creates
-another. Sessions are not copied either: a restore must not revive one that has ended.
+another. Sessions, logins and invitations are not copied either: a restore must not revive one that has ended.
 """
 
 import base64
@@ -23,7 +23,10 @@ def read_key_files(data: Path) -> dict[str, str]:
     with closing(sqlite3.connect(uri, uri=True)) as source, closing(sqlite3.connect(":memory:")) as copy:
         check_keys_format(source)
         source.backup(copy)
-        copy.executescript("DROP TABLE IF EXISTS sessions; VACUUM")  # VACUUM also removes the deleted content
+        if copy.execute("SELECT 1 FROM sqlite_schema WHERE name = 'accounts'").fetchone():  # since version 2
+            copy.execute("UPDATE accounts SET invitation_digest = NULL, invitation_expires_at = NULL")
+        # VACUUM also removes the deleted content.
+        copy.executescript("DROP TABLE IF EXISTS sessions; DROP TABLE IF EXISTS logins; VACUUM")
         files = {KEYS_FILE: copy.serialize(), SECRET_FILE: (data / SECRET_FILE).read_bytes()}
     return {name: base64.b64encode(content).decode() for name, content in files.items()}
 

@@ -1,4 +1,4 @@
-"""Store the sessions of people who signed in from a browser with an API key or a token.
+"""Store the sessions of people who signed in from a browser: with an API key, a token, or a login (`logins`).
 
 The browser has the session's token in a cookie. The file has a digest of it, and the credentials, encrypted with a key
 that is derived from the token. Each request of the session therefore verifies the credentials as if the page had sent

@@ -26,7 +26,7 @@ SERVER_FOLDER = "server"
 def backup(
     options: DataOptions, place: Place = None, tenant: TenantFilter = None, output_format: FormatOption = "table"
 ) -> None:
-    """Back up all tenants and the API keys. A server may be running.
+    """Back up all tenants, the API keys and the accounts. A server may be running.
 
     The first backup to a place copies everything, later ones add only what is new. [bold]memql restore[/bold] can
     restore any earlier state from it. Content that was erased is removed from the backup, too.

@@ -15,6 +15,7 @@ import typer
 
 from server import __version__
 from server.cli import (
+    accounts,
     attach,
     backup,
     catalog,
@@ -89,6 +90,15 @@ COMMANDS: tuple[tuple[str, str, Command], ...] = (
     (SETUP, "keys list", keys.list_keys),
     (SETUP, "keys rotate", keys.rotate_key),
     (SETUP, "keys revoke", keys.revoke_key),
+    (SETUP, "accounts create", accounts.create_account),
+    (SETUP, "accounts invite", accounts.invite_account),
+    (SETUP, "accounts list", accounts.list_accounts),
+    (SETUP, "accounts change", accounts.change_account),
+    (SETUP, "accounts password", accounts.set_password),
+    (SETUP, "accounts reset", accounts.reset_account),
+    (SETUP, "accounts disable", accounts.disable_account),
+    (SETUP, "accounts enable", accounts.enable_account),
+    (SETUP, "accounts delete", accounts.delete_account),
     (SETUP, "embedder install", embedder.install_embedder),
     (SETUP, "embedder status", embedder.show_status),
     (SETUP, "embedder try", embedder.try_embedder),
@@ -120,6 +130,7 @@ GROUPS = {
     "insights": "Find the themes of the memories.",
     "retention": "Say what the memory forgets by itself.",
     "keys": "Create, list, rotate and revoke API keys.",
+    "accounts": "Manage the people who sign in with a password.",
     "embedder": "Install, check and try the embedding model.",
     "parser": "Install and try the parser that finds facts.",
     "model": "Try the language model that finds facts.",

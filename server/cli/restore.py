@@ -77,7 +77,10 @@ def restore(
         if not sources:
             exit_with_problems([f"there is no backup in {storage}"])
         if tenant is None and not rehearse and restore_key_files(options.settings.data, server["keys"]):
-            print_note("The API keys are those of the last backup. Revoke again what was revoked since then.")
+            print_note(
+                "The API keys are those of the last backup. Revoke again what was revoked since then. "
+                "So are the accounts and their passwords."
+            )
 
         async def restore_all(client: "Client") -> "list[dict[str, Any]] | Refusal":
             response = await client.execute("{ tenants { name position } }")

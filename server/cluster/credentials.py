@@ -1,4 +1,4 @@
-"""The API keys and sessions of a cluster. Each node has all of them in its own file, and etcd has the changes.
+"""The API keys, accounts, logins and sessions of a cluster. Each node has all in its own file, and etcd the changes.
 
 A change is written to etcd before the file. It requires that the file was current, so that the nodes make their changes
 one after another. Every node looks for changes all the time. If it can't, it soon refuses all credentials, since they
@@ -39,7 +39,7 @@ _LISTED_CHANGES = 100
 """Changes that etcd lists. A node that missed more of them reads all credentials again."""
 _BATCH = 100
 """Credentials that are written or read at once. etcd refuses more than 128."""
-_TABLES = ("keys", "sessions")
+_TABLES = ("keys", "sessions", "accounts", "logins")
 _BLOBS = ("digest", "credentials")
 """The columns with bytes."""
 

@@ -16,7 +16,7 @@
 | `copy/<uid>/<node>` | name of the tenant: the node has files of it |
 | `purge/<uid>` | position of an erasure whose content may be left somewhere; `deleted` for a deleted tenant |
 | `use/<uid>/<node>` | how often searches of a copy on the node have found each item |
-| `credential/<table>/<id>` | an API key or a session, as the nodes have them in their files |
+| `credential/<table>/<id>` | an API key, an account, a login or a session, as the nodes have them in their files |
 | `credentials` | the number of changes of credentials, and the last of them |
 | `secret` | a digest by which nodes recognize that they have the same secret for credentials |
 | `trimmed/<uid>` | position and hash of the last record in the archive, and the name of its manifest |
@@ -71,7 +71,7 @@ class ClusterKeys:
 
     @cached_property
     def credentials(self) -> bytes:
-        """The common prefix of API keys and sessions."""
+        """The common prefix of API keys, accounts, logins and sessions."""
         return self._key("credential", "")
 
     @cached_property

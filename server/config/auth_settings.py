@@ -1,14 +1,22 @@
-"""Settings of authentication: the tables `auth`, `auth.jwt` for tokens of an identity provider, and `tls`.
+"""Settings of authentication: the tables `auth`, `auth.jwt` for tokens of an identity provider, `auth.passwords` for
+accounts, `auth.oidc` for single sign-on, and `tls`.
 
 Lists are comma-separated texts, since flags and environment variables hold nothing else.
 """
 
 from pathlib import Path
+from typing import Literal
 
 from pydantic import BaseModel, ConfigDict, Field
 
 ADMIN_KEY = "admin.key"
 """Name of the file in a data directory that holds the administrator's key."""
+CLIENT_SECRET_VARIABLE = "MEMQL_OIDC_CLIENT_SECRET"
+OPENID_PATH, OPENID_CALLBACK_PATH = "/session/oidc", "/session/oidc/callback"
+INVITATION_FRAGMENT = "#invitation="
+"""What precedes the token in the link of an invitation. Browsers send no fragment, so no log of a proxy has it."""
+MAX_PASSWORD_CHARACTERS = 256
+"""Maximum length of a password."""
 
 
 def split_list(text: str) -> tuple[str, ...]:
@@ -18,7 +26,7 @@ def split_list(text: str) -> tuple[str, ...]:
 
 class Jwt(BaseModel):
     """Tokens of an identity provider. They are accepted only if `keys` is set, which requires an issuer and an
-    audience."""
+    audience. All settings but these three also apply to the ID tokens of `auth.oidc`."""
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 
@@ -69,6 +77,66 @@ class Jwt(BaseModel):
     """Maximum length of a token."""
 
 
+class Passwords(BaseModel):
+    """Accounts of people who sign in with a password. There are none until an administrator creates or invites them.
+    Each process and each node of a cluster counts attempts and hashes by itself."""
+
+    model_config = ConfigDict(frozen=True, extra="forbid")
+
+    enabled: bool = True
+    """Accept passwords, invitations and refresh tokens. With false, sessions and access tokens last until they
+    expire."""
+    registration: Literal["off", "approval", "open"] = "off"
+    """Whether anybody who reaches the server may create an account in the default tenant. With approval, it is disabled
+    until an administrator enables it."""
+    registration_role: Literal["reader", "contributor", "user", "member"] = "user"
+    """Role of those who register. Every role reads the items of the organization."""
+    registrations_per_hour: int = Field(10, ge=1)
+    """Registrations allowed per peer and hour."""
+    accounts: int = Field(10_000, ge=1)
+    """Maximum number of accounts per tenant, including disabled ones."""
+    min_characters: int = Field(12, ge=8, le=MAX_PASSWORD_CHARACTERS)
+    """Minimum length of a new password. The maximum is 256."""
+    attempts: int = Field(10, ge=1)
+    """Wrong passwords allowed for one name within `attempt_minutes`, from all peers together. Above it, the right one
+    is refused too. Wrong passwords also count towards `auth.failed_attempts`."""
+    attempt_minutes: float = Field(5, gt=0, le=1_440)
+    """Minutes after the first wrong password for a name at which its count starts again."""
+    invitation_hours: float = Field(72, gt=0, le=8_760)
+    """Hours for which the link of an invitation or of a password reset is valid."""
+    access_token_minutes: float = Field(15, gt=0, le=1_440)
+    """Minutes for which an access token from /auth/login or /auth/refresh is valid."""
+    login_days: float = Field(30, gt=0, le=365)
+    """Days after /auth/login at which a program must send the password again, however often it has refreshed."""
+    refreshes_per_minute: int = Field(30, ge=1)
+    """Refreshes allowed per login and minute, since each writes to the disk, and in a cluster to etcd."""
+    concurrent_hashes: int = Field(2, ge=1, le=64)
+    """Passwords that are hashed or verified at the same time. Each takes 64 MiB of memory."""
+    waiting_hashes: int = Field(32, ge=0)
+    """Passwords that may wait to be hashed or verified; further ones are refused at once, with status 503."""
+
+
+class Oidc(BaseModel):
+    """Single sign-on to the console by OpenID Connect. It is offered if `issuer` is set, which requires `client_id` and
+    `auth.public_url`. The settings in `auth.jwt` say which claims of the ID token name tenant, principal and role."""
+
+    model_config = ConfigDict(frozen=True, extra="forbid")
+
+    issuer: str = ""
+    """The provider's https address, exactly as in the claim `iss`. Empty: there is no single sign-on."""
+    client_id: str = ""
+    """ID of the client at the provider. Its redirect URI is `auth.public_url` followed by /session/oidc/callback."""
+    client_secret_file: Path | None = None
+    """File with the secret of the client. Default: the variable MEMQL_OIDC_CLIENT_SECRET; without either, the client is
+    a public one. The secret is no setting, because settings are copied and shown."""
+    scopes: str = "openid,profile,email"
+    """Scopes to request. Add those for which the provider puts the role and the tenant in the ID token."""
+    label: str = Field("single sign-on", min_length=1, max_length=60)
+    """Name of the provider on the sign-in page, after "Continue with"."""
+    sign_in_seconds: int = Field(600, ge=1, le=3_600)
+    """Time that somebody may take at the provider."""
+
+
 class Auth(BaseModel):
     """Authentication of callers."""
 
@@ -90,9 +158,12 @@ class Auth(BaseModel):
     metrics_token_file: Path | None = None
     """File with a token of at least 32 characters that can read /metrics and nothing else, for Prometheus. Without it,
     only administrators of the whole server can."""
+    public_url: str = ""
+    """Address at which people open the console, with `base_path`, such as https://memql.example.org. The links of
+    invitations begin with it, and single sign-on returns to it."""
     failed_attempts: int = Field(30, ge=1)
-    """Unknown keys and forged tokens allowed per peer and minute. Valid tokens and recently verified keys are still
-    accepted above it, since many clients may share an address."""
+    """Unknown keys, forged tokens, wrong passwords and failed single sign-ons allowed per peer and minute. Valid tokens
+    and recently verified keys are still accepted above it, since many clients may share an address."""
     requests_per_minute: int = Field(12_000, ge=1)
     """Requests allowed per minute for one key, or for the principal of a token, so that a runaway client does not take
     the server from the others. All operations of a WebSocket count as one request."""
@@ -105,9 +176,14 @@ class Auth(BaseModel):
     session_hours: float = Field(12, gt=0, le=8_760)
     """Hours after which someone who signed in from a browser must do it again."""
     sessions: int = Field(100, ge=1)
-    """Maximum number of sessions of one key, or of one token's principal; above it the oldest ones end."""
+    """Maximum number of sessions of one key or of one token's principal, and of logins of one account; above it the
+    oldest ones end."""
     jwt: Jwt = Jwt()
     """Tokens of an identity provider."""
+    passwords: Passwords = Passwords()
+    """Accounts of people who sign in with a password."""
+    oidc: Oidc = Oidc()
+    """Single sign-on to the console by OpenID Connect."""
 
 
 class Tls(BaseModel):

@@ -6,6 +6,7 @@ import socket
 import ssl
 from collections.abc import Collection
 from functools import lru_cache
+from urllib.parse import urlsplit
 
 from memql.errors import Problem
 from server.config.auth_settings import split_list
@@ -23,6 +24,16 @@ def is_local(host: str) -> bool:
         return ipaddress.ip_address(host.strip("[]")).is_loopback
     except ValueError:
         return host.lower() == "localhost"
+
+
+def is_trusted_address(url: str) -> bool:
+    """Return whether a URL is https or on this machine, so that nobody can read or alter what is sent to it."""
+    try:
+        address = urlsplit(url)
+    except ValueError:
+        return False
+    host = address.hostname or ""
+    return (address.scheme == "https" and bool(host)) or (address.scheme == "http" and is_local(host))
 
 
 def is_host_accepted(header: str, names: Collection[str]) -> bool:

@@ -40,9 +40,11 @@ from server.config.request_limits import RequestLimits
 from server.text_files import read_text
 
 FILE = "memql.toml"
-OTHER_VARIABLES = frozenset({"MEMQL_CONFIG", "MEMQL_PYTHON", "MEMQL_EMBEDDING_KEY", "MEMQL_LLM_KEY", "MEMQL_KEY"})
+OTHER_VARIABLES = frozenset(
+    {"MEMQL_CONFIG", "MEMQL_PYTHON", "MEMQL_EMBEDDING_KEY", "MEMQL_LLM_KEY", "MEMQL_KEY", "MEMQL_OIDC_CLIENT_SECRET"}
+)
 """Variables that are not settings: the settings file, the Python of `./run`, the keys of the APIs for embeddings and
-for the language model, and the client's key."""
+for the language model, the client's key, and the secret for single sign-on."""
 
 
 def _find_console() -> Path:

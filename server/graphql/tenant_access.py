@@ -10,6 +10,7 @@ from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from engine.tenant.tenant_source import check_tenant_name
 from memql.errors import Problem, Reason, Refusal, suggest_name, unavailable
+from server.auth.accounts import AccountStore
 from server.auth.api_keys import KeyStore
 from server.auth.identity import Identity
 from server.cluster.contract import Cluster
@@ -39,6 +40,8 @@ class TenantAccess:
     ) -> None:
         self.registry = registry
         self.keys = keys
+        self.accounts: AccountStore | None = None
+        """The accounts, which are stored with the keys."""
         self.open_failures: dict[str, Refusal] = {}
         self.settings = LoadedSettings(Settings(), {})
         """The settings of the process."""
@@ -98,8 +101,10 @@ class TenantAccess:
         return name == self._default or self.registry.exists(name)
 
     def delete(self, name: str) -> Refusal | None:
-        """Delete a tenant and its API keys. The keys come first: none may give access to a later tenant of this name,
-        even after a crash."""
+        """Delete a tenant with its API keys and accounts. These come first: none may give access to a later tenant of
+        this name, even after a crash."""
+        if self.accounts and self.exists(name) and (refusal := self.accounts.delete_tenant_accounts(name)):
+            return refusal
         if self.keys and self.exists(name) and (refusal := self.keys.delete_tenant_keys(name)):
             return refusal
         return self.registry.delete(name)

@@ -50,7 +50,7 @@ from server.http.mcp_http import McpEndpoint
 from server.http.metrics import MetricsEndpoint, RequestStatistics
 from server.http.request_spans import TRACED_PATHS, trace_request
 from server.http.responses import error_response
-from server.http.session import SessionEndpoint
+from server.http.sign_in import create_sign_in_routes
 from server.processes.server_process import ServerProcess
 
 log = structlog.get_logger("memql")
@@ -89,7 +89,10 @@ def make_app(
     authenticator = Authenticator(settings.auth, keys, clock, key_requirement=key_requirement)
     endpoint = Endpoint(tenants, authenticator, settings.tenant, settings.requests, schema)
 
-    sessions = SessionEndpoint(authenticator, endpoint.credentials, clock, in_cluster=cluster is not None)
+    tenants.accounts = authenticator.accounts
+    sign_in_routes = create_sign_in_routes(
+        authenticator, endpoint.credentials, clock, settings, in_cluster=cluster is not None, in_process=in_process
+    )
 
     statistics = RequestStatistics()
     metrics = MetricsEndpoint(statistics, tenants, endpoint.streams)
@@ -123,7 +126,7 @@ def make_app(
             Route("/livez", livez),
             Route("/readyz", readyz),
             Route("/metrics", metrics.respond),
-            Route("/session", sessions.respond, methods=["GET", "POST", "DELETE"]),
+            *sign_in_routes,
             Route("/imports", import_file, methods=["POST"]),
         ],
         exception_handlers={HTTPException: _respond_to_error},

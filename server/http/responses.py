@@ -22,9 +22,9 @@ def json_response(body: Any, status: int = 200) -> Response:
     return Response(orjson.dumps(body), status, media_type="application/json")
 
 
-def error_response(status: int, code: str, message: str, request_id: str) -> Response:
-    """Return the error response of a request that did not reach GraphQL."""
-    extensions = {"code": code, "requestId": request_id}
+def error_response(status: int, code: str, message: str, request_id: str, *, place: str = "") -> Response:
+    """Return the error response of a request that did not reach GraphQL. `place` is the field that is wrong."""
+    extensions = {"code": code, "requestId": request_id} | ({"place": place} if place else {})
     return json_response({"errors": [{"message": message, "extensions": extensions}]}, status)
 
 

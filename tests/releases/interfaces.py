@@ -109,7 +109,7 @@ def list_settings() -> Iterator[str]:
 
 _TAKE_A_CODE = frozenset(
     """Problem JournalDamage InvalidRequestError EndReason invalid invalid_data conflict forbidden unavailable
-    add_problem _add_problem _to_problem _rate_limit_refusal error_response""".split()
+    add_problem _add_problem _to_problem rate_limit_refusal error_response""".split()
 )
 """The functions and classes that get an error code as an argument. Add a new one here."""
 _API_PREFIXES = {"embedding": ("EMBEDDER_",), "llm": ("LLM_",), "openai_api": ("EMBEDDER_", "LLM_")}

@@ -7,9 +7,10 @@ from memql.errors import Refusal, unavailable
 from server.cluster.etcd import Condition, Etcd, Get, Put
 from server.cluster.keys import ClusterKeys, encode_number
 
-LOG_FORMAT = 1
+LOG_FORMAT = 2
 """The version that this release writes. It has a key of its own, which release 0.1.0 never reads, so that nodes of
-both releases can run side by side."""
+both releases can run side by side. Version 2 adds accounts and logins to the credentials: once there is one, a node of
+0.1.0 can't read the credentials, and refuses all keys."""
 
 
 def check_log_format(etcd: Etcd, keys: ClusterKeys) -> Refusal | None:
@@ -24,5 +25,8 @@ def check_log_format(etcd: Etcd, keys: ClusterKeys) -> Refusal | None:
 
 
 def record_log_format(etcd: Etcd, keys: ClusterKeys) -> None:
-    """Write the version, unless the cluster has one. Raises `EtcdError`."""
-    etcd.transact((Condition(keys.format, 0),), (Put(keys.format, encode_number(LOG_FORMAT)),))
+    """Write the version, unless the cluster has this or a later one. Raises `EtcdError`."""
+    pairs = etcd.transact((), (Get(keys.format),)).responses[0]
+    if not pairs or int(pairs[0].value, 16) < LOG_FORMAT:
+        is_unchanged = Condition(keys.format, pairs[0].changed if pairs else 0, "changed")
+        etcd.transact((is_unchanged,), (Put(keys.format, encode_number(LOG_FORMAT)),))

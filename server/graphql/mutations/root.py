@@ -2,6 +2,7 @@
 
 from strawberry.tools import create_type
 
+from server.graphql.mutations.accounts import ACCOUNT_MUTATIONS
 from server.graphql.mutations.ask import ASK
 from server.graphql.mutations.batch import WRITE_BATCH
 from server.graphql.mutations.cluster import CLUSTER_MUTATIONS
@@ -23,6 +24,7 @@ Mutation = create_type(
         WRITE_BATCH,
         MEMQL_WRITE,
         *KEY_MUTATIONS,
+        *ACCOUNT_MUTATIONS,
         *TENANT_MUTATIONS,
         *CLUSTER_MUTATIONS,
         CONSOLIDATE,

@@ -18,6 +18,7 @@ from server.graphql.policy.cost import Cost
 from server.graphql.queries import keys as principals
 from server.graphql.queries import memql_describe as descriptions
 from server.graphql.queries import memql_editor as assist
+from server.graphql.queries.accounts import ACCOUNTS, Account
 from server.graphql.queries.analytics.figures import ANALYTICS
 from server.graphql.queries.analytics.types import Analytics
 from server.graphql.queries.answers import read_answers
@@ -412,4 +413,5 @@ class Query:
     retention_preview: retention.RetentionPreview = retention.RETENTION_PREVIEW
     me: principals.Me = principals.ME
     keys: list[principals.ApiKey] = principals.KEYS
+    accounts: list[Account] = ACCOUNTS
     tenants: list[TenantSummary] = TENANTS

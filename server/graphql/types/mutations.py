@@ -305,9 +305,27 @@ MUTATIONS: Sequence[MutationEntry] = (
         "rotateKey", None, "Replaces an API key by a new one. The old one stays valid for a while.", scope=Scope.ADMIN
     ),
     MutationEntry("revokeKey", None, "Revokes an API key: from now on, it is refused.", scope=Scope.ADMIN),
+    MutationEntry("createAccount", None, "Creates an account with a password for this tenant.", scope=Scope.ADMIN),
+    MutationEntry(
+        "inviteAccount", None, "Creates an account, and an invitation with which its owner chooses the password.",
+        scope=Scope.ADMIN,
+    ),
+    MutationEntry(
+        "resetAccount", None,
+        "Returns a new invitation for an account, in place of an earlier one. The password is valid until it is used.",
+        scope=Scope.ADMIN,
+    ),
+    MutationEntry(
+        "updateAccount", None, "Changes, disables or enables an account. Its sessions, tokens and subscriptions end.",
+        scope=Scope.ADMIN,
+    ),
+    MutationEntry(
+        "deleteAccount", None, "Deletes an account and ends its sessions. The items of its principal stay.",
+        scope=Scope.ADMIN,
+    ),
     MutationEntry("createTenant", None, "Creates an empty tenant.", scope=Scope.ADMIN),
     MutationEntry(
-        "deleteTenant", None, "Permanently deletes a tenant with its data and its API keys.", scope=Scope.ADMIN
+        "deleteTenant", None, "Permanently deletes a tenant with its data, API keys and accounts.", scope=Scope.ADMIN
     ),
     MutationEntry(
         "restoreTenant", None, "Puts the data that `memql restore` or `memql import` has prepared into service.",
