@@ -24,6 +24,7 @@ export default defineConfig({
     proxy: {
       "/graphql": { target: server, ws: true },
       "/session": server,
+      "/auth": server,
       "/imports": server,
     },
   },

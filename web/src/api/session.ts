@@ -24,13 +24,26 @@ export interface Session {
   version: string;
   /** Whether the server belongs to a cluster. */
   inCluster: boolean;
+  /** The name with which the caller signed in, if that was with a password. */
+  account: string | null;
+  signIn: SignInMethods;
 }
 
-interface SessionResponse extends Session {
-  errors?: { message: string; extensions: { code: string } }[];
+/** How people can sign in, besides with a key. */
+export interface SignInMethods {
+  password: boolean;
+  registration: "off" | "approval" | "open";
+  minPasswordCharacters: number;
+  singleSignOn: { label: string; url: string } | null;
 }
 
-const SESSION_URL = new URL("session", document.baseURI);
+/** The name of an account. Without a tenant, it is one of the server's default tenant. */
+export interface AccountName {
+  name: string;
+  tenant?: string;
+}
+
+type PasswordEntry = AccountName & { password: string };
 
 let authorization: string | null = null;
 
@@ -47,17 +60,40 @@ function readText(value: string | null): string | undefined {
   return (/^"(.*)"$/.exec(value ?? "")?.[1] ?? value) || undefined;
 }
 
-async function requestSession(
-  method: "GET" | "POST" | "DELETE",
-  headers: Record<string, string>,
-): Promise<Session> {
-  const response = await readJson<SessionResponse>(await fetchResponse(SESSION_URL, { method, headers }));
-  const error = response.errors?.[0];
+async function send<Body>(path: string, init: RequestInit): Promise<Body> {
+  const response = await fetchResponse(new URL(path, document.baseURI), init);
+  const body = await readJson<Body & { errors?: { message: string; extensions: { code: string } }[] }>(
+    response,
+  );
+  const error = body.errors?.[0];
   if (error) throw new ApiError(error.message, error.extensions.code);
-  authorization = response.authorization;
-  return response;
+  return body;
 }
 
-export const loadSession = () => requestSession("GET", authorizationHeaders());
-export const signIn = (key: string) => requestSession("POST", { authorization: `Bearer ${key}` });
-export const signOut = () => requestSession("DELETE", authorizationHeaders());
+function postJson(fields: object): RequestInit {
+  return { method: "POST", headers: { "content-type": "application/json" }, body: JSON.stringify(fields) };
+}
+
+async function requestSession(init: RequestInit, path = "session"): Promise<Session> {
+  const session = await send<Session>(path, init);
+  authorization = session.authorization;
+  return session;
+}
+
+export const loadSession = () => requestSession({ headers: authorizationHeaders() });
+export const signIn = (key: string) =>
+  requestSession({ method: "POST", headers: { authorization: `Bearer ${key}` } });
+export const signInWithPassword = (entry: PasswordEntry) =>
+  requestSession(postJson(entry), "session/password");
+export const signOut = () => requestSession({ method: "DELETE", headers: authorizationHeaders() });
+
+export const register = (name: string, password: string) =>
+  send<{ needsApproval: boolean }>("auth/register", postJson({ name, password }));
+
+/** Change a password. All sessions of the account end, also that of this page. */
+export const changePassword = (entry: PasswordEntry, newPassword: string) =>
+  send<AccountName>("auth/password", postJson({ ...entry, newPassword }));
+
+/** Return the account of an invitation. With a password, set it, which uses up the invitation. */
+export const sendInvitation = (invitation: string, password?: string) =>
+  send<AccountName>("auth/invitation", postJson({ invitation, password }));

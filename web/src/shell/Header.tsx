@@ -6,6 +6,7 @@ import { Select } from "../ui/Field";
 import { Popover } from "../ui/Overlay";
 import { useScope, useSession, useSignOut } from "./session";
 import styles from "./shell.module.css";
+import { ChangePassword } from "./signIn/ChangePassword";
 import { text } from "./text";
 import { applyTheme, storedTheme, type Theme } from "./theme";
 import { TimeControl } from "./TimeControl";
@@ -88,7 +89,7 @@ function focusContent() {
 }
 
 function Account() {
-  const { caller, authorization, version } = useSession();
+  const { caller, account, authorization, version } = useSession();
   const signOut = useSignOut();
   const isAdministrator = useScope("ADMIN");
   const [theme, setTheme] = useState(storedTheme);
@@ -102,7 +103,7 @@ function Account() {
       }
     >
       <p>
-        {caller.principal}
+        {account ?? caller.principal}
         <br />
         <small>
           {caller.role.toLowerCase()} · MemQL {version}
@@ -118,6 +119,7 @@ function Account() {
         }}
       />
       {isAdministrator && <UserViewForm />}
+      {account && <ChangePassword name={account} />}
       {authorization && <Button onPress={signOut}>{text.signOut}</Button>}
     </Popover>
   );

@@ -1,5 +1,5 @@
 import { createContext, use } from "react";
-import { signOut, type Caller, type Scope, type Session } from "../api/session";
+import { signOut, type AccountName, type Caller, type Scope, type Session } from "../api/session";
 import { closeConnections } from "../api/subscribe";
 import { PAGES } from "./pages";
 
@@ -7,6 +7,8 @@ interface SessionState extends Session {
   caller: Caller;
   /** Load the session again, for example after signing out. */
   reload: () => void;
+  /** Show the sign-in form for an account whose sessions have ended with its old password. */
+  onPasswordChanged: (account: AccountName) => void;
 }
 
 export const SessionContext = createContext<SessionState | null>(null);

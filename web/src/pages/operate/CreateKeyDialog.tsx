@@ -9,6 +9,7 @@ import { Select, TextField } from "../../ui/Field";
 import { Dialog } from "../../ui/Overlay";
 import { ErrorPanel } from "../../ui/States";
 import styles from "./operate.module.css";
+import { splitNames } from "./splitNames";
 import { text } from "./text";
 
 const DAY_MS = 86_400_000;
@@ -90,11 +91,4 @@ function KeyForm({ onCreated }: { onCreated: (secret: string) => void }) {
       </div>
     </Form>
   );
-}
-
-function splitNames(names: string): string[] {
-  return names
-    .split(",")
-    .map((name) => name.trim())
-    .filter(Boolean);
 }

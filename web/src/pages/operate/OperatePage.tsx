@@ -2,6 +2,7 @@ import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useSession } from "../../shell/session";
 import { Page } from "../../ui/Page";
 import { Tabs } from "../../ui/Tabs";
+import { AccountsPanel } from "./AccountsPanel";
 import { KeysPanel } from "./KeysPanel";
 import { RetentionPanel } from "./RetentionPanel";
 import { SettingsPanel } from "./SettingsPanel";
@@ -14,9 +15,9 @@ export function OperatePage() {
   const { tab = "state" } = useSearch({ from: "/operate" });
   const navigate = useNavigate();
   const { caller } = useSession();
-  const { state, keys, retention } = text.tabs;
+  const { state, keys, accounts, retention } = text.tabs;
   // Only administrators of all tenants see the others, and the settings.
-  const tabs = caller.tenant === null ? text.tabs : { state, keys, retention };
+  const tabs = caller.tenant === null ? text.tabs : { state, keys, accounts, retention };
   const selected = tab in tabs ? tab : "state";
   return (
     <Page title={text.title}>
@@ -30,6 +31,7 @@ export function OperatePage() {
       >
         {selected === "state" && <StatePanel />}
         {selected === "keys" && <KeysPanel />}
+        {selected === "accounts" && <AccountsPanel />}
         {selected === "retention" && <RetentionPanel />}
         {selected === "tenants" && <TenantsPanel />}
         {selected === "settings" && <SettingsPanel />}

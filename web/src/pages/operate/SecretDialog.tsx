@@ -5,8 +5,15 @@ import { Dialog } from "../../ui/Overlay";
 import styles from "./operate.module.css";
 import { text } from "./text";
 
-/** Show a new API key, once. */
-export function SecretDialog({ secret, onClose }: { secret: string | undefined; onClose: () => void }) {
+interface SecretDialogProps {
+  secret: string | undefined;
+  /** What the dialog says about the secret. By default, that it is an API key. */
+  texts?: { secretTitle: string; secretText: string; secret: string };
+  onClose: () => void;
+}
+
+/** Show a new API key or the link of an invitation, once. */
+export function SecretDialog({ secret, texts = text, onClose }: SecretDialogProps) {
   const [isCopied, setCopied] = useState(false);
   function close() {
     setCopied(false);
@@ -14,14 +21,14 @@ export function SecretDialog({ secret, onClose }: { secret: string | undefined; 
   }
   return (
     <Dialog
-      title={text.secretTitle}
+      title={texts.secretTitle}
       isOpen={secret !== undefined}
       onOpenChange={(isOpen) => !isOpen && close()}
     >
       <p>
-        <CodeText>{text.secretText}</CodeText>
+        <CodeText>{texts.secretText}</CodeText>
       </p>
-      <pre className={styles.secret} aria-label={text.secret}>
+      <pre className={styles.secret} aria-label={texts.secret}>
         {secret}
       </pre>
       <div className={styles.buttons}>

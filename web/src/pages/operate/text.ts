@@ -3,6 +3,7 @@ export const text = {
   tabs: {
     state: "State",
     keys: "API keys",
+    accounts: "Accounts",
     retention: "Forgetting",
     tenants: "Tenants",
     settings: "Settings",
@@ -61,7 +62,7 @@ export const text = {
   nextBackup: "The next backup to the same place adds only what is new:",
   backupCommand: "memql backup DIRECTORY",
   backupContent:
-    "It contains all tenants and the API keys, but not the settings and admin.key. The stores are built again from it.",
+    "It contains all tenants, the API keys and the accounts, but not the settings and admin.key. The stores are built again from it.",
 
   keyTable: "API keys",
   name: "Name",
@@ -120,13 +121,47 @@ export const text = {
   revokeTitle: (name: string) => `Revoke the key “${name}”?`,
   revokeText: "Whoever uses it is refused from now on. This can't be undone.",
 
+  accountTable: "Accounts",
+  accountsHint: "People who sign in with a password.",
+  noAccounts: "This tenant has no accounts.",
+  noAccountsHint: "Invite somebody, and they choose a password with which they sign in here.",
+  signedIn: "Last signed in",
+  actsAs: "as",
+  accountStates: { active: "Active", disabled: "Disabled", invited: "Invited", lapsed: "No password" },
+  linkUntil: "link valid until",
+  invitePerson: "Invite a person",
+  invite: "Invite",
+  accountNameHint: "What they type to sign in, such as their email address. It also owns what they write.",
+  invitation: (name: string) => ({
+    secretTitle: `Give this link to ${name}`,
+    secretText: "Whoever opens it chooses the password. It works once, expires, and can't be shown again.",
+    secret: "Link",
+  }),
+  change: "Change",
+  changeTitle: (name: string) => `Change the rights of ${name}?`,
+  changeText: "They must sign in again.",
+  reset: "New link",
+  resetTitle: (name: string) => `Make a new link for ${name}?`,
+  resetText:
+    "With it they choose a new password. Earlier links stop working; the password works until this one is used.",
+  disable: "Disable",
+  disableTitle: (name: string) => `Disable ${name}?`,
+  disableText: "They are signed out everywhere, and can't sign in until you enable the account.",
+  enable: "Enable",
+  enableTitle: (name: string) => `Enable ${name}?`,
+  enableText: "They can sign in with their password.",
+  deleteAccountTitle: (name: string) => `Delete the account of ${name}?`,
+  deleteAccountText:
+    "They are signed out everywhere. What they wrote stays, and so do API keys that they created.",
+
   size: "Size",
   createTenant: "Create a tenant",
   tenantHint: "Up to 63 lower-case letters, digits, - and _.",
   create: "Create",
   delete: "Delete",
   deleteTitle: (name: string) => `Delete the tenant “${name}”?`,
-  deleteText: "All of its data and API keys are deleted permanently. Only a backup can bring them back.",
+  deleteText:
+    "All of its data, API keys and accounts are deleted permanently. Only a backup can bring them back.",
   deleteConfirmation: "Type the name of the tenant",
 
   retentionHint:
