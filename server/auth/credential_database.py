@@ -5,7 +5,7 @@ import os
 import sqlite3
 import threading
 from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import TypeVar
 
@@ -119,8 +119,10 @@ class CredentialDatabase:
             with closing(sqlite3.connect(path)) as db:
                 check_keys_format(db)
         self._secret = _read_secret(self._data / SECRET_FILE, self._clock)
-        # Create the file before SQLite does: the write-ahead log inherits its permissions.
-        os.close(os.open(path, os.O_RDWR | os.O_CREAT, 0o600))
+        # Create the file before SQLite does: the write-ahead log inherits its permissions. Never open one that
+        # exists: closing it would release the locks that other connections of this process hold on it.
+        with suppress(FileExistsError):
+            os.close(os.open(path, os.O_RDWR | os.O_CREAT | os.O_EXCL, 0o600))
         db = sqlite3.connect(path, check_same_thread=False, isolation_level=None)
         try:
             db.row_factory = sqlite3.Row
