@@ -3,7 +3,7 @@ import { CircleUser, Search } from "lucide-react";
 import { useEffect, useRef, useState, type FormEvent, type KeyboardEvent } from "react";
 import { Button } from "../ui/Button";
 import { Select } from "../ui/Field";
-import { Popover } from "../ui/Overlay";
+import { Dialog, Popover } from "../ui/Overlay";
 import { useScope, useSession, useSignOut } from "./session";
 import styles from "./shell.module.css";
 import { ChangePassword } from "./signIn/ChangePassword";
@@ -93,34 +93,55 @@ function Account() {
   const signOut = useSignOut();
   const isAdministrator = useScope("ADMIN");
   const [theme, setTheme] = useState(storedTheme);
+  const [isChangingPassword, setChangingPassword] = useState(false);
   return (
-    <Popover
-      label={text.account}
-      trigger={
-        <Button emphasis="quiet" aria-label={text.account}>
-          <CircleUser size={18} aria-hidden />
-        </Button>
-      }
-    >
-      <p>
-        {account ?? caller.principal}
-        <br />
-        <small>
-          {caller.role.toLowerCase()} · MemQL {version}
-        </small>
-      </p>
-      <Select<Theme>
-        label={text.theme}
-        options={text.themes}
-        value={theme}
-        onChange={(selected) => {
-          applyTheme(selected);
-          setTheme(selected);
-        }}
-      />
-      {isAdministrator && <UserViewForm />}
-      {account && <ChangePassword name={account} />}
-      {authorization && <Button onPress={signOut}>{text.signOut}</Button>}
-    </Popover>
+    <>
+      <Popover
+        label={text.account}
+        trigger={
+          <Button emphasis="quiet" aria-label={text.account}>
+            <CircleUser size={18} aria-hidden />
+          </Button>
+        }
+      >
+        {(close) => (
+          <>
+            <p>
+              {account ?? caller.principal}
+              <br />
+              <small>
+                {caller.role.toLowerCase()} · MemQL {version}
+              </small>
+            </p>
+            <Select<Theme>
+              label={text.theme}
+              options={text.themes}
+              value={theme}
+              onChange={(selected) => {
+                applyTheme(selected);
+                setTheme(selected);
+              }}
+            />
+            {isAdministrator && <UserViewForm />}
+            {account && (
+              <Button
+                onPress={() => {
+                  close();
+                  setChangingPassword(true);
+                }}
+              >
+                {text.changePassword}
+              </Button>
+            )}
+            {authorization && <Button onPress={signOut}>{text.signOut}</Button>}
+          </>
+        )}
+      </Popover>
+      {account && (
+        <Dialog title={text.changePassword} isOpen={isChangingPassword} onOpenChange={setChangingPassword}>
+          <ChangePassword name={account} />
+        </Dialog>
+      )}
+    </>
   );
 }

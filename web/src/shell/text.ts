@@ -19,6 +19,7 @@ export const text = {
   pastRecorded: "Showing what was recorded up to",
   pastValid: "Showing what was true at",
   account: "Account",
+  changePassword: "Change password",
   signOut: "Sign out",
   viewAs: "See as a user",
   viewAsHint: "Shows what the user with this name may see, and what agents find for them.",

@@ -60,14 +60,14 @@ export function Popover({
 }: {
   trigger: ReactElement;
   label: string;
-  children: ReactNode;
+  children: ReactNode | ((close: () => void) => ReactNode);
 }) {
   return (
     <DialogTrigger>
       {trigger}
       <AriaPopover className={styles.popover}>
         <AriaDialog aria-label={label} className={styles.popoverContent}>
-          {children}
+          {({ close }) => (typeof children === "function" ? children(close) : children)}
         </AriaDialog>
       </AriaPopover>
     </DialogTrigger>

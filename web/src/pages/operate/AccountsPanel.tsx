@@ -67,7 +67,9 @@ function AccountRow({ account, onInvited }: AccountProps) {
   const linkUntil =
     invitationExpiresAt && new Date(invitationExpiresAt) > new Date() ? invitationExpiresAt : null;
   const stateWithoutPassword = linkUntil ? "invited" : "lapsed";
-  const state = disabled ? "disabled" : hasPassword ? "active" : stateWithoutPassword;
+  const isRegistration = account.createdBy === principal && !signedInAt;
+  const stateIfDisabled = isRegistration ? "pending" : "disabled";
+  const state = disabled ? stateIfDisabled : hasPassword ? "active" : stateWithoutPassword;
   return (
     <tr>
       <th scope="row">
@@ -76,7 +78,7 @@ function AccountRow({ account, onInvited }: AccountProps) {
         {owners.length > 0 && <small>{`${text.actsFor} ${owners.join(", ")}`}</small>}
       </th>
       <td>{text.roles[role]}</td>
-      <td>
+      <td className={styles.unbroken}>
         {text.accountStates[state]}
         {linkUntil && (
           <small>
@@ -84,7 +86,7 @@ function AccountRow({ account, onInvited }: AccountProps) {
           </small>
         )}
       </td>
-      <td>{signedInAt ? <Time value={signedInAt} /> : text.never}</td>
+      <td className={styles.unbroken}>{signedInAt ? <Time value={signedInAt} /> : text.never}</td>
       <td className={styles.rowActions}>
         <AccountActions account={account} onInvited={onInvited} />
       </td>

@@ -1,22 +1,12 @@
 import { useState } from "react";
 import { changePassword } from "../../api/session";
-import { Button } from "../../ui/Button";
 import { TextField } from "../../ui/Field";
-import { Dialog } from "../../ui/Overlay";
 import { useSession } from "../session";
 import { CredentialForm, NewPasswordFields } from "./forms";
 import { text } from "./text";
 
-/** The button and the form with which somebody changes the password of their account `name`. */
+/** The form with which somebody changes the password of their account `name`. */
 export function ChangePassword({ name }: { name: string }) {
-  return (
-    <Dialog title={text.changePassword} trigger={<Button>{text.changePassword}</Button>}>
-      <ChangeForm name={name} />
-    </Dialog>
-  );
-}
-
-function ChangeForm({ name }: { name: string }) {
   const { caller, signIn, onPasswordChanged } = useSession();
   const [password, setPassword] = useState("");
   const [newPassword, setNewPassword] = useState("");

@@ -26,8 +26,7 @@ export const text = {
   },
 
   newPassword: "New password",
-  newPasswordHint: (count: number) =>
-    `At least ${String(count)} characters. Several unrelated words are good.`,
+  newPasswordHint: (count: number) => `At least ${String(count)} characters. A few words will do.`,
   repeatPassword: "Repeat it",
   passwordsDiffer: "The two passwords differ.",
 
