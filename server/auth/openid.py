@@ -191,10 +191,12 @@ class OpenIdClient:
             return self._provider
 
     async def _discover(self) -> _Provider | Refusal:
+        url = f"{self._settings.issuer.rstrip('/')}/.well-known/openid-configuration"
+        document = await self._request_json("GET", url, {}, None)
+        return document if isinstance(document, Refusal) else self._read_document(document)
+
+    def _read_document(self, document: Mapping[str, Any]) -> _Provider | Refusal:
         issuer = self._settings.issuer
-        document = await self._request_json("GET", f"{issuer.rstrip('/')}/.well-known/openid-configuration", {}, None)
-        if isinstance(document, Refusal):
-            return document
         if document.get("issuer") != issuer:
             return _unreachable(f"its discovery document names the issuer {_quote(document.get('issuer'))}")
         for name in ("authorization_endpoint", "token_endpoint", "jwks_uri"):

@@ -34,6 +34,7 @@ class PasswordHasher:
         self._clock = clock
         self._settings = settings
         self._argon2 = argon2.PasswordHasher.from_parameters(PARAMETERS)
+        self._unmatched_hash = _create_unmatched_hash()
         self._threads = ThreadPoolExecutor(settings.concurrent_hashes, "password")
         self._pending_count = 0
 
@@ -56,7 +57,7 @@ class PasswordHasher:
 
         def matches(digest: bytes) -> bool:
             try:
-                return self._argon2.verify(stored_hash or _UNMATCHED_HASH, digest)
+                return self._argon2.verify(stored_hash or self._unmatched_hash, digest)
             except argon2.exceptions.VerifyMismatchError:
                 return False
 
@@ -80,12 +81,8 @@ class PasswordHasher:
             self._pending_count -= 1
 
 
-def _encode_zeros(count: int) -> str:
-    return base64.b64encode(bytes(count)).decode().rstrip("=")
-
-
-_UNMATCHED_HASH = (
-    f"$argon2id$v={PARAMETERS.version}$m={PARAMETERS.memory_cost},t={PARAMETERS.time_cost},p={PARAMETERS.parallelism}"
-    f"${_encode_zeros(PARAMETERS.salt_len)}${_encode_zeros(PARAMETERS.hash_len)}"
-)
-"""A hash that costs as much as the others, and that no password has."""
+def _create_unmatched_hash() -> str:
+    """Return a hash that costs as much to verify as the others, and that no password has."""
+    salt, value = (base64.b64encode(bytes(n)).decode().rstrip("=") for n in (PARAMETERS.salt_len, PARAMETERS.hash_len))
+    cost = f"m={PARAMETERS.memory_cost},t={PARAMETERS.time_cost},p={PARAMETERS.parallelism}"
+    return f"$argon2id$v={PARAMETERS.version}${cost}${salt}${value}"

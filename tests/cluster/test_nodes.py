@@ -8,7 +8,7 @@ import subprocess
 import sys
 import time
 from collections.abc import AsyncIterator, Iterator
-from contextlib import suppress
+from contextlib import AsyncExitStack, suppress
 from typing import Any
 
 import httpx
@@ -252,6 +252,39 @@ def test_key_is_valid_and_revoked_on_all_nodes(servers: list[ServerProcess]) -> 
     while count_accepting():
         assert sent_at < revoked_at + 1
         sent_at = time.monotonic()
+
+
+async def test_account_signs_in_and_is_disabled_on_all_nodes(servers: list[ServerProcess]) -> None:
+    """Each step is on another node than the one before. Subscriptions end at the owner and at the other node."""
+    first, second = servers
+    person = {"name": "ada", "password": "correct horse battery"}
+    invite = 'mutation { inviteAccount(input: {name: "ada"}) { ... on InvitationPayload { invitation } } }'
+    disable = 'mutation { updateAccount(input: {name: "ada", disabled: true}) { __typename } }'
+    invitation = execute(first, invite)["inviteAccount"] | {"password": person["password"]}
+    async with httpx.AsyncClient(timeout=30) as http, AsyncExitStack() as stack:
+
+        async def post(server: ServerProcess, path: str, fields: dict[str, str]) -> httpx.Response:
+            return await http.post(server.url.replace("/graphql", path), json=fields)
+
+        accepted = [(await post(server, "/auth/invitation", invitation)).status_code for server in (second, first)]
+        assert accepted == [200, 401]
+        used = {"refreshToken": (await post(first, "/auth/login", person)).json()["refreshToken"]}
+        successor = {"refreshToken": (await post(second, "/auth/refresh", used)).json()["refreshToken"]}
+        assert (await post(first, "/auth/refresh", used)).status_code == 401
+        assert (await post(second, "/auth/refresh", successor)).status_code == 401
+
+        sockets = []
+        for server in servers:
+            response = await post(server, "/session/password", person)
+            header = {"authorization": response.json()["authorization"]}
+            cookie = {"cookie": response.headers["set-cookie"].partition(";")[0]}
+            sockets.append(await stack.enter_async_context(connect_websocket(server.url, header, cookie)))
+            await sockets[-1].subscribe("subscription { memoryChanged { ... on SubscriptionStarted { cursor } } }")
+            assert (await sockets[-1].data())["cursor"]
+        execute(first, disable)
+        for server, socket in zip(servers, sockets, strict=True):
+            assert (await post(server, "/auth/login", person)).status_code == 401
+            assert (await socket.wait_until_closed())[0] == 4403
 
 
 async def test_all_nodes_act_for_the_same_user(servers: list[ServerProcess]) -> None:

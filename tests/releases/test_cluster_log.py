@@ -64,6 +64,14 @@ def test_format_is_recorded_once():
     assert check_log_format(etcd, KEYS) is None
 
 
+@pytest.mark.parametrize(("found", "expected"), [(1, LOG_FORMAT), (LOG_FORMAT + 1, LOG_FORMAT + 1)])
+def test_format_is_raised_but_never_lowered(found, expected):
+    etcd = EtcdTwin(CLOCK.monotonic)
+    etcd.transact((), (Put(KEYS.format, encode_number(found)),))
+    record_log_format(etcd, KEYS)
+    assert [pair.value for pair in read_cluster(etcd)] == [encode_number(expected)]
+
+
 def test_no_tenant_is_restored_to_a_newer_log(release, tmp_path, data):
     etcd = EtcdTwin(CLOCK.monotonic)
     node = ManualNode("node", tmp_path, etcd, CLOCK, ClusterSettings())
