@@ -125,7 +125,7 @@ export const text = {
   accountsHint: "People who sign in with a password.",
   noAccounts: "This tenant has no accounts.",
   noAccountsHint: "Invite somebody, and they choose a password with which they sign in here.",
-  signedIn: "Last signed in",
+  signedIn: "Signed in",
   actsAs: "as",
   accountStates: {
     active: "Active",
