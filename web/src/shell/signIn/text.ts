@@ -9,7 +9,7 @@ export const text = {
   password: "Password",
   passwordHint: "Forgotten? An administrator can give you a link to choose a new one.",
   tenant: "Tenant",
-  tenantHint: "Leave it empty unless you were told one.",
+  tenantHint: "Change it only if you were told one.",
   wrongPassword: "The name or the password is wrong, or the account can't be used in this tenant.",
   usePassword: "Use a password",
 
