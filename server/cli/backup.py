@@ -75,10 +75,18 @@ def choose_place(place: str | None, settings: "Settings") -> str:
 
 
 def _back_up_server(settings: "Settings", storage: "BackupStorage") -> None:
-    """Back up the names of the tenants and the API keys."""
+    """Back up the names of the tenants and the API keys. Raises `RefusedError` if the place has those of another data
+    directory: a backup keeps only their last version, which may be all that is left after the loss of a disk."""
     from engine.backup.manifest import read_document, write_document
+    from engine.refusals import RefusedError
+    from memql.errors import conflict
+    from server.auth.credential_database import SECRET_FILE
     from server.auth.key_backup import read_key_files
 
-    previous = read_document(storage, SERVER_FOLDER)
-    body = {"tenants": list(find_tenants(settings)), "keys": read_key_files(settings.data)}
+    previous, keys = read_document(storage, SERVER_FOLDER), read_key_files(settings.data)
+    if previous and previous[1]["keys"].get(SECRET_FILE) not in (None, keys.get(SECRET_FILE)):
+        message = f"{storage} has the API keys and accounts of another data directory, so these were not backed up"
+        hint = f"restore it to an empty data directory, use another place, or delete its folder `{SERVER_FOLDER}`"
+        raise RefusedError(conflict("BACKUP_DIFFERS", message, "", hint))
+    body = {"tenants": list(find_tenants(settings)), "keys": keys}
     write_document(storage, SERVER_FOLDER, previous[0] + 1 if previous else 1, body)

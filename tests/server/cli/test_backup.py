@@ -2,6 +2,7 @@
 one."""
 
 import json
+import shutil
 import threading
 from pathlib import Path
 from typing import Any
@@ -10,6 +11,11 @@ import httpx
 import pytest
 from typer.testing import CliRunner, Result
 
+from engine.backup.manifest import read_document
+from engine.backup.storage import open_storage
+from engine.clock import SystemClock
+from server.auth.credential_database import CredentialDatabase
+from server.cli.backup import SERVER_FOLDER
 from server.cli.main import app
 from server.cli.options import ExitCode
 from tests.harness.servers.serve_command import run_server
@@ -84,3 +90,26 @@ def test_running_server_is_backed_up_and_restored(tmp_path: Path) -> None:
     run_json("restore", place, "--data", other_data)
     assert read_texts(other_data, "default") == [*expected_texts, "200"]
     assert read_texts(other_data, "team", MEMQL_KEY=key) == ["tea"]
+
+
+def create_data(data: Path, tenant: str = "team") -> Path:
+    """Create a data directory with a key store and an unused tenant."""
+    (data / "tenants" / tenant).mkdir(parents=True)
+    database = CredentialDatabase(data, SystemClock())
+    assert database.run(lambda _: None) is None
+    database.close()
+    return data
+
+
+def test_backup_of_another_data_directory_leaves_keys_and_tenant_names(tmp_path: Path) -> None:
+    """After the loss of its disk, a server with `backup.target` may start before anybody has restored it."""
+    data, place = tmp_path / "data", tmp_path / "backup"
+    run_json("backup", place, "--data", create_data(data))
+    run_json("backup", place, "--data", data)
+    document = read_document(open_storage(str(place)), SERVER_FOLDER)
+    shutil.rmtree(data)
+    result = run("backup", place, "--data", create_data(data, "default"))
+    assert read_document(open_storage(str(place)), SERVER_FOLDER) == document
+    assert (result.exit_code, "BACKUP_DIFFERS" in result.stderr) == (ExitCode.FAILED, True)
+    shutil.rmtree(place / SERVER_FOLDER)
+    run_json("backup", place, "--data", data)
