@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from engine.journal.recovery import ProgressCallback
     from memql.errors import Refusal
     from server.cli.connection import Client
-    from server.config.settings import Settings
+    from server.config.settings import LoadedSettings, Settings
 
 
 def restore(
@@ -108,12 +108,21 @@ def restore(
         if rehearse:
             rows = _rehearse(options.settings, sources, server["keys"])
         else:
-            rows = run_client(options.loaded_settings, "restore", restore_all)
+            rows = run_client(_allow_local_access(options.loaded_settings), "restore", restore_all)
     except RefusedError as error:
         exit_with_problems(error.refusal.problems)
     print_rows(rows, output_format)
     if len(rows) < len(sources):
         raise typer.Exit(ExitCode.PARTLY if rows else ExitCode.FAILED)
+
+
+def _allow_local_access(loaded: "LoadedSettings") -> "LoadedSettings":
+    """Return the settings with which this command needs no key if it opens the data directory itself. An empty one has
+    no `admin.key`, and the command writes its files anyway. A running server decides by its own settings."""
+    from server.config.settings import LoadedSettings
+
+    auth = loaded.settings.auth.model_copy(update={"local": True})
+    return LoadedSettings(loaded.settings.model_copy(update={"auth": auth}), loaded.origins)
 
 
 def _rehearse(settings: "Settings", sources: "Sequence[RestoreSource]", keys: dict[str, str]) -> list[dict[str, Any]]:

@@ -113,3 +113,11 @@ def test_backup_of_another_data_directory_leaves_keys_and_tenant_names(tmp_path:
     assert (result.exit_code, "BACKUP_DIFFERS" in result.stderr) == (ExitCode.FAILED, True)
     shutil.rmtree(place / SERVER_FOLDER)
     run_json("backup", place, "--data", data)
+
+
+def test_restore_to_an_empty_directory_needs_no_key(tmp_path: Path) -> None:
+    """Other commands still need one with `auth.local = false`."""
+    place, options = tmp_path / "backup", ("--data", tmp_path / "new", "--set", "auth.local=false")
+    run_json("backup", place, "--data", create_data(tmp_path / "data"))
+    assert [row["tenant"] for row in run_json("restore", place, *options)] == ["team"]
+    assert "UNAUTHENTICATED" in run("tenants", "list", *options).stderr
