@@ -63,7 +63,6 @@ def restore(
     from engine.refusals import RefusedError
     from engine.tenant.registry import refuse_replacement
     from memql.errors import Refusal
-    from server.auth.key_backup import restore_key_files
 
     if to and not tenant:
         raise typer.BadParameter("name the tenant to restore with --tenant", param_hint="--to")
@@ -76,11 +75,8 @@ def restore(
         sources = [RestoreSource(storage, name, **end) for name in ([tenant] if tenant else server["tenants"])]
         if not sources:
             exit_with_problems([f"there is no backup in {storage}"])
-        if tenant is None and not rehearse and restore_key_files(options.settings.data, server["keys"]):
-            print_note(
-                "The API keys are those of the last backup. Revoke again what was revoked since then. "
-                "So are the accounts and their passwords."
-            )
+        if tenant is None and not rehearse:
+            _restore_keys(options.settings, server["keys"])
 
         async def restore_all(client: "Client") -> "list[dict[str, Any]] | Refusal":
             response = await client.execute("{ tenants { name position } }")
@@ -114,6 +110,22 @@ def restore(
     print_rows(rows, output_format)
     if len(rows) < len(sources):
         raise typer.Exit(ExitCode.PARTLY if rows else ExitCode.FAILED)
+
+
+def _restore_keys(settings: "Settings", keys: dict[str, str]) -> None:
+    """Restore the API keys and accounts unless the data directory has its own, and say which apply."""
+    from server.auth.key_backup import restore_key_files
+
+    if restore_key_files(settings.data, keys):
+        print_note(
+            "The API keys are those of the last backup. Revoke again what was revoked since then. "
+            "So are the accounts and their passwords."
+        )
+    elif keys and not settings.cluster.etcd:
+        print_note(
+            "The API keys and accounts of the backup were not restored, since the data directory has its own. "
+            "To get them, restore to an empty one."
+        )
 
 
 def _allow_local_access(loaded: "LoadedSettings") -> "LoadedSettings":

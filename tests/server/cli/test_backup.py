@@ -121,3 +121,10 @@ def test_restore_to_an_empty_directory_needs_no_key(tmp_path: Path) -> None:
     run_json("backup", place, "--data", create_data(tmp_path / "data"))
     assert [row["tenant"] for row in run_json("restore", place, *options)] == ["team"]
     assert "UNAUTHENTICATED" in run("tenants", "list", *options).stderr
+
+
+def test_restore_says_that_it_leaves_existing_keys(tmp_path: Path) -> None:
+    """One start of a server is enough for a data directory to have some."""
+    run_json("backup", tmp_path / "backup", "--data", create_data(tmp_path / "data"))
+    result = run("restore", tmp_path / "backup", "--data", create_data(tmp_path / "new", "default"))
+    assert (result.exit_code, "accounts of the backup were not restored" in result.stderr) == (ExitCode.OK, True)
