@@ -114,9 +114,16 @@ def restore(
 
 def _restore_keys(settings: "Settings", keys: dict[str, str]) -> None:
     """Restore the API keys and accounts unless the data directory has its own, and say which apply."""
+    from engine.refusals import RefusedError
+    from memql.errors import unavailable
     from server.auth.key_backup import restore_key_files
 
-    if restore_key_files(settings.data, keys):
+    try:
+        is_restored = restore_key_files(settings.data, keys)
+    except OSError:
+        hint = "check its permissions, or choose another directory with --data"
+        raise RefusedError(unavailable("DATA_UNUSABLE", f"{settings.data} can't be used", hint)) from None
+    if is_restored:
         print_note(
             "The API keys are those of the last backup. Revoke again what was revoked since then. "
             "So are the accounts and their passwords."

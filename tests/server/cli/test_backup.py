@@ -14,7 +14,7 @@ from typer.testing import CliRunner, Result
 from engine.backup.manifest import read_document
 from engine.backup.storage import open_storage
 from engine.clock import SystemClock
-from server.auth.credential_database import CredentialDatabase
+from server.auth.credential_database import KEYS_FILE, SECRET_FILE, CredentialDatabase
 from server.cli.backup import SERVER_FOLDER
 from server.cli.main import app
 from server.cli.options import ExitCode
@@ -128,3 +128,13 @@ def test_restore_says_that_it_leaves_existing_keys(tmp_path: Path) -> None:
     run_json("backup", tmp_path / "backup", "--data", create_data(tmp_path / "data"))
     result = run("restore", tmp_path / "backup", "--data", create_data(tmp_path / "new", "default"))
     assert (result.exit_code, "accounts of the backup were not restored" in result.stderr) == (ExitCode.OK, True)
+
+
+def test_unusable_key_files_are_reported(tmp_path: Path) -> None:
+    data, place = create_data(tmp_path / "data"), tmp_path / "backup"
+    run_json("backup", place, "--data", data)
+    assert "DATA_UNUSABLE" in run("restore", place, "--data", data / KEYS_FILE / "new").stderr
+    (data / SECRET_FILE).unlink()
+    assert "KEYS_UNREADABLE" in run("backup", place, "--data", data).stderr
+    (data / KEYS_FILE).write_bytes(b"damage" * 1_000)
+    assert "KEYS_UNREADABLE" in run("backup", place, "--data", data).stderr
