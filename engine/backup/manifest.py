@@ -6,6 +6,7 @@ are deleted. An interrupted backup therefore leaves the previous one, and the ne
 """
 
 import hashlib
+import re
 from collections.abc import Collection
 from dataclasses import asdict, dataclass
 from typing import Any
@@ -20,6 +21,8 @@ from memql.errors import Refusal, conflict, unavailable
 FORMAT = 1
 """Version of the files of a backup."""
 SUFFIX = ".manifest"
+_NUMBERED_FILE = re.compile(r"/[0-9]+(\.[^/]*)?\Z")
+"""Matches the files of a backup, and not those that other programs leave in its folders, such as `.DS_Store`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -120,7 +123,7 @@ def encode_document(body: dict[str, Any]) -> bytes:
 def delete_replaced_files(storage: BackupStorage, folder: str, number: int, files: Collection[str]) -> None:
     """Delete what was written for the document with that number and for older ones, except `files`."""
     for name in storage.list_files(folder):
-        if _number_of(name) <= number and name not in files:
+        if _NUMBERED_FILE.search(name) and _number_of(name) <= number and name not in files:
             storage.delete(name)
 
 

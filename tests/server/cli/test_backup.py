@@ -138,3 +138,11 @@ def test_unusable_key_files_are_reported(tmp_path: Path) -> None:
     assert "KEYS_UNREADABLE" in run("backup", place, "--data", data).stderr
     (data / KEYS_FILE).write_bytes(b"damage" * 1_000)
     assert "KEYS_UNREADABLE" in run("backup", place, "--data", data).stderr
+
+
+def test_backup_leaves_files_of_other_programs(tmp_path: Path) -> None:
+    data, place = create_data(tmp_path / "data"), tmp_path / "backup"
+    run_json("backup", place, "--data", data)
+    (foreign_file := place / "tenants" / "team" / ".DS_Store").touch()
+    run_json("backup", place, "--data", data)
+    assert sorted(foreign_file.parent.iterdir()) == [foreign_file, foreign_file.with_name("00000002.manifest")]
