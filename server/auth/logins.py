@@ -115,6 +115,18 @@ class LoginStore:
 
         return self._database.run(work)
 
+    def is_used(self, refresh_token: str) -> bool | Refusal:
+        """Return whether a refresh token of a running login was exchanged before. This changes nothing."""
+
+        def work(db: sqlite3.Connection) -> bool:
+            if (parts := self._parse(refresh_token, REFRESH_PREFIX)) is None:
+                return False
+            family, generation = parts
+            row = self._find_row(db, _handle(family))
+            return row is not None and generation < row["generation"]
+
+        return self._database.run(work)
+
     def rotate(self, refresh_token: str) -> LoginTokens | InvalidCredentials | Refusal:
         """Exchange a refresh token for the next tokens. If it was exchanged before, end its login."""
 

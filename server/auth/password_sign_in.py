@@ -144,7 +144,9 @@ class PasswordSignIn:
         login_id = await self._find_login_id(refresh_token, peer)
         if isinstance(login_id, Refusal):
             return login_id
-        if seconds := self._refreshes.retry_after(login_id, self._clock.monotonic()):
+        seconds = self._refreshes.retry_after(login_id, self._clock.monotonic())
+        # A second use ends the login above the limit too: whoever has copied the token could keep it at the limit.
+        if seconds and await asyncio.to_thread(self._logins.is_used, refresh_token) is not True:
             message = "more refreshes than `auth.passwords.refreshes_per_minute` allows"
             return rate_limit_refusal("TOO_MANY_REQUESTS", message, seconds)
         self._refreshes.add_attempt(login_id, self._clock.monotonic())

@@ -157,6 +157,18 @@ async def test_reused_refresh_token_ends_its_family(site: Site) -> None:
     assert await site.find_caller(other["accessToken"]) is None
 
 
+async def test_reused_refresh_token_ends_its_family_above_the_limit(open_site: Callable[..., Any]) -> None:
+    """Otherwise whoever has copied it could keep the login by refreshing all the time."""
+    async with open_site(refreshes_per_minute=1) as site:
+        await site.create()
+        first = await site.log_in()
+        second = (await site.post("refresh", refreshToken=first["refreshToken"])).json()
+        assert (await site.post("refresh", refreshToken=second["refreshToken"])).status_code == 429
+        assert await site.find_caller(second["accessToken"])
+        assert "was used before" in read_error(await site.post("refresh", refreshToken=first["refreshToken"]))[2]
+        assert await site.find_caller(second["accessToken"]) is None
+
+
 async def test_invitation_works_once_and_expires(open_site: Callable[..., Any]) -> None:
     """It also resets a password, which stays valid until then."""
     async with open_site(auth={"public_url": "https://memql.example.org/"}, attempts=2) as site:
