@@ -42,7 +42,9 @@ def restore_key_files(data: Path, files: Mapping[str, str]) -> bool:
         copy.deserialize(content)
         check_keys_format(copy)
     create_data_directory(data)
-    (data / SECRET_FILE).unlink(missing_ok=True)
+    # SQLite would apply the write-ahead log of a deleted file to the restored one.
+    for name in (SECRET_FILE, f"{KEYS_FILE}-wal", f"{KEYS_FILE}-shm"):
+        (data / name).unlink(missing_ok=True)
     for name in (SECRET_FILE, KEYS_FILE):  # The keys come last: without them, an interrupted restore can be repeated.
         create_private_file(data / name, base64.b64decode(files[name]))
     return True

@@ -389,3 +389,17 @@ async def test_backup_has_accounts_but_no_logins_or_invitations(open_site: Calla
         assert await site.find_caller(tokens["accessToken"]) is None
         assert (await site.post("invitation", invitation=invitation)).status_code == 401
         assert await site.try_password() == 200
+
+
+async def test_restore_ignores_the_log_of_a_deleted_key_file(open_site: Callable[..., Any], tmp_path: Path) -> None:
+    """A server that was killed leaves that log, and SQLite would apply it to the restored file."""
+    async with open_site() as site:
+        await site.create()
+        files = read_key_files(tmp_path / "data")
+        await site.manage("deleteAccount", name="ada")
+        log = (tmp_path / "data" / f"{KEYS_FILE}-wal").read_bytes()
+    (tmp_path / "data" / KEYS_FILE).unlink()
+    (tmp_path / "data" / f"{KEYS_FILE}-wal").write_bytes(log)
+    assert restore_key_files(tmp_path / "data", files)
+    with closing(sqlite3.connect(tmp_path / "data" / KEYS_FILE)) as db:
+        assert db.execute("SELECT name FROM accounts").fetchall() == [("ada",)]
