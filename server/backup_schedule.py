@@ -35,8 +35,8 @@ def find_backup_problems(settings: Settings) -> list[Problem]:
     if settings.cluster.etcd:
         message, hint = "a node of a cluster has only some tenants", "remove it, and copy `cluster.archive` instead"
         return [Problem("SETTING_INVALID", message, "backup.target", hint)]
-    if "://" not in target:
-        path = Path(target).expanduser()
+    if target.startswith("file://") or "://" not in target:
+        path = Path(target.removeprefix("file://")).expanduser()
         if not path.is_absolute() or path.resolve().is_relative_to(settings.data.resolve()):
             message = f"`{target}` is not an absolute path outside of the data directory"
             return [Problem("SETTING_INVALID", message, "backup.target", "choose one on another disk, or a bucket")]

@@ -7,7 +7,9 @@ import httpx
 import pytest
 
 from engine.backup.backup_log import read_backup_log
+from server.backup_schedule import find_backup_problems
 from server.cli.options import ExitCode
+from server.config.settings import Settings
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import MAX_SECONDS
 from tests.server.cli.test_backup import REMEMBER, read_texts, run, run_json
@@ -53,3 +55,9 @@ def test_rehearsal_changes_nothing_and_finds_damage(tmp_path: Path) -> None:
 def test_server_does_not_start_with_an_unusable_target(tmp_path: Path, target: str) -> None:
     result = run("serve", "--data", tmp_path, "--set", f"backup.target={target.replace('DATA', str(tmp_path))}")
     assert (result.exit_code, "bucket" in result.stderr) == (ExitCode.FAILED, True)
+
+
+def test_file_url_is_checked_like_a_path(tmp_path: Path) -> None:
+    data = tmp_path / "data"
+    for path, is_refused in (("backups", True), (data / "backups", True), (tmp_path / "backups", False)):
+        assert bool(find_backup_problems(Settings(data=data, backup={"target": f"file://{path}"}))) == is_refused, path
