@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 import httpx
 
+from engine.tenant.tenant_source import check_tenant_name
 from server.auth.local_access import find_key_requirement
 from server.auth.startup import startup_problems
 from server.backup_schedule import find_backup_problems
@@ -25,6 +26,8 @@ _WEBSOCKET_HEADERS = {
 def check_settings(settings: Settings) -> Iterator[Finding]:
     problems = [*startup_problems(settings), *find_process_problems(settings), *find_backup_problems(settings)]
     problems += filter(None, [find_missing_graph_engine(settings.graph_engine), find_tracing_problem()])
+    if refusal := check_tenant_name(settings.tenant):
+        problems += refusal.problems
     yield from [describe_problem(each, "correct it") for each in problems] or [Finding("ok", "a server can start")]
 
 

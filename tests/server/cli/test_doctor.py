@@ -7,7 +7,8 @@ from pathlib import Path
 import pytest
 
 from server.cli.options import ExitCode
-from server.diagnosis.network import check_public_address
+from server.config.settings import Settings
+from server.diagnosis.network import check_public_address, check_settings
 from tests.harness.embedding_api import serve_api, status_response
 from tests.harness.servers.free_ports import find_free_ports
 from tests.server.cli.test_backup import run
@@ -72,6 +73,10 @@ def test_unusable_settings_and_models_are_found(data: Path, tmp_path: Path) -> N
     assert "embedder install" in findings["embedder"][0]
     assert "parser install" in findings["parser"][0]
     assert "MEMQL_LLM_KEY" in findings["language model"][0]
+
+
+def test_invalid_default_tenant_is_found(tmp_path: Path) -> None:
+    assert [finding.status for finding in check_settings(Settings(data=tmp_path, tenant="My Team"))] == ["problem"]
 
 
 def test_missing_etcd_is_found(tmp_path: Path) -> None:
