@@ -49,7 +49,7 @@ def check_public_address(url: str) -> Iterator[Finding]:
     try:
         with httpx.Client(timeout=_TIMEOUT_SECONDS, verify=ssl.create_default_context()) as http:
             yield from _check_responses(http, base)
-    except (httpx.HTTPError, httpx.InvalidURL) as error:
+    except (httpx.HTTPError, httpx.InvalidURL, UnicodeError) as error:  # the last one for a name such as `a..b`
         is_certificate = "CERTIFICATE" in str(error)
         remedy = (
             "renew the certificate, or name its authority in SSL_CERT_FILE"

@@ -93,3 +93,9 @@ async def test_public_address_must_need_a_key(open_server, is_open: bool, status
         findings = await asyncio.to_thread(lambda: list(check_public_address(url)))
     assert [finding.status for finding in findings] == [status, "ok"]
     assert "can't be reached" in next(check_public_address(url)).message
+
+
+def test_malformed_host_name_is_a_finding(monkeypatch: pytest.MonkeyPatch) -> None:
+    """A name with an empty label can't be encoded, so nothing is looked up or sent."""
+    monkeypatch.setenv("no_proxy", "*")
+    assert "can't be reached" in next(check_public_address("http://.localhost")).message
