@@ -34,6 +34,7 @@ def test_dropped_file_is_previewed_and_imported(page: Page) -> None:
     assert find_violations(page) == []
     page.get_by_role("button", name="Import 1 record into “imports”").click()
     expect(page.get_by_text("1 recorded, 0 known already, 0 refused.")).to_be_visible()
+    assert find_violations(page) == [], "the pending button is gone, and so is its announcement"
 
     with page.expect_file_chooser() as chooser:
         page.get_by_role("button", name="Choose a file…").click()
