@@ -1,8 +1,9 @@
-"""Check the data directory: its disk, its permissions, its journals and its backups."""
+"""Check the data directory: its disk, its permissions, its keys, its journals and its backups."""
 
 import os
 import shlex
 import shutil
+import sqlite3
 import stat
 from collections.abc import Iterator
 from contextlib import suppress
@@ -12,12 +13,14 @@ from engine.clock import SystemClock
 from engine.journal.journal import JOURNAL_READ_ERRORS
 from engine.journal.recovery import JournalDamage, inspect_journal
 from engine.journal.rollback import ROLLBACK
+from engine.refusals import RefusedError
 from engine.tenant.tenant_source import TENANT_NAME
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE
+from server.auth.key_backup import read_key_files
 from server.backup_schedule import find_backup_age, has_tenants
 from server.config.auth_settings import ADMIN_KEY
 from server.config.settings import Settings
-from server.diagnosis.finding import Finding
+from server.diagnosis.finding import Finding, describe_problem
 
 _GIGABYTE = 10**9
 _MIN_FREE_BYTES, _MIN_FREE_SHARE = _GIGABYTE // 2, 0.1
@@ -72,13 +75,28 @@ def check_permissions(settings: Settings) -> Iterator[Finding]:
         ]
     if os.geteuid() == 0:
         findings.append(Finding("warning", "this runs as root", "run the server, and this check, as a user of its own"))
-    yield from findings or [Finding("ok", f"only its owner can read {data}")]
+    # Kubernetes gives a volume to a group, so that is no problem.
+    readers = "its owner and its group" if data.exists() and data.stat().st_mode & stat.S_IXGRP else "its owner"
+    yield from findings or [Finding("ok", f"only {readers} can read {data}")]
 
 
 def _is_open_to_others(folder: Path) -> bool:
     return folder.is_dir() and all(
         bool(each.stat().st_mode & stat.S_IXOTH) for each in (folder, next(folder.iterdir(), folder))
     )
+
+
+def check_keys(settings: Settings) -> Iterator[Finding]:
+    try:
+        has_keys = bool(read_key_files(settings.data))
+    except RefusedError as error:
+        yield describe_problem(error.refusal.problems[0], "use the release that wrote them")
+    except (sqlite3.Error, FileNotFoundError):
+        remedy = f"restore a backup to an empty directory, stop the server, and replace {KEYS_FILE}* and {SECRET_FILE}"
+        yield Finding("problem", f"{KEYS_FILE} is damaged, or {SECRET_FILE} is missing", remedy)
+    else:
+        if has_keys:
+            yield Finding("ok", "the API keys and accounts can be read")
 
 
 def check_tenants(settings: Settings) -> Iterator[Finding]:

@@ -63,6 +63,21 @@ def test_open_and_damaged_files_are_found(data: Path) -> None:
     assert findings["tenants"][0].endswith("memql recover --tenant default")
 
 
+def test_damaged_keys_are_found_and_the_remedy_helps(data: Path, tmp_path: Path) -> None:
+    assert run("keys", "create", "mine", "--principal", "ann", "--data", data).exit_code == ExitCode.OK
+    assert run("backup", tmp_path / "backup", "--data", data).exit_code == ExitCode.OK
+    assert "keys" not in diagnose(data)
+    (data / "keys.db").write_bytes(b"damage" * 1_000)
+    assert "restore a backup to an empty directory" in diagnose(data)["keys"][0]
+    assert run("restore", tmp_path / "backup", "--data", tmp_path / "empty").exit_code == ExitCode.OK
+    for file in data.glob("keys.*"):
+        file.unlink()
+    for file in (tmp_path / "empty").glob("keys.*"):
+        file.rename(data / file.name)
+    assert "keys" not in diagnose(data)
+    assert "mine" in run("keys", "list", "--data", data).stdout
+
+
 def test_unusable_settings_and_models_are_found(data: Path, tmp_path: Path) -> None:
     with serve_api(status_response(401)) as api:
         findings = diagnose(
