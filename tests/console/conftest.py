@@ -2,6 +2,7 @@
 
 import subprocess
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -54,12 +55,18 @@ def _run_memql(*words: object) -> None:
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
     """Chromium. It is closed after each module: while Playwright runs, no asynchronous test can."""
+    with launch_chromium() as browser:
+        yield browser
+
+
+@contextmanager
+def launch_chromium(*options: str) -> Iterator[Browser]:
     if not Path(CHROMIUM).exists():
         pytest.skip("needs Chromium: apt-get install chromium")
     expect.set_options(timeout=TIMEOUT_MS)
     with sync_playwright() as playwright:
-        options = [f"--disable-features={','.join(DISABLED_FEATURES)}"]
-        browser = playwright.chromium.launch(executable_path=CHROMIUM, args=options)
+        arguments = [f"--disable-features={','.join(DISABLED_FEATURES)}", *options]
+        browser = playwright.chromium.launch(executable_path=CHROMIUM, args=arguments)
         yield browser
         browser.close()
 

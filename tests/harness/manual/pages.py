@@ -1,4 +1,4 @@
-"""Read the Markdown pages of the manual: their headings, anchors and links."""
+"""Read the Markdown pages of the manual: their headings, links and examples."""
 
 import re
 from collections import Counter
@@ -9,6 +9,8 @@ from functools import cache
 from markdown_it import MarkdownIt
 from markdown_it.token import Token
 
+from tests.harness.repository import ROOT
+
 
 @dataclass(frozen=True, slots=True)
 class Heading:
@@ -17,6 +19,15 @@ class Heading:
     level: int
     title: str
     anchor: str
+
+
+@dataclass(frozen=True, slots=True)
+class Example:
+    """A block of code below the heading `section`. `language` is empty if the block is indented, or names none."""
+
+    section: str
+    language: str
+    text: str
 
 
 @cache
@@ -43,6 +54,24 @@ def find_links(page: str) -> Iterator[str]:
             target = child.attrGet("href") or child.attrGet("src")
             if isinstance(target, str) and not re.match(r"\w+:", target):
                 yield target
+
+
+def find_examples(page: str) -> Iterator[Example]:
+    """Yield the blocks of code of a page, except those that are generated."""
+    tokens, section, is_generated = _parse(page), "", False
+    for index, token in enumerate(tokens):
+        if token.type == "heading_open":
+            section = tokens[index + 1].content
+        elif token.type == "html_block":
+            is_generated = token.content.startswith("<!-- generated")
+        elif token.type in ("fence", "code_block") and not is_generated:
+            yield Example(section, token.info.partition(" ")[0], token.content)
+
+
+def read_examples(page: str, language: str | None = None) -> list[str]:
+    """Return the texts of the examples of a page in docs/; with `language`, only of those in it."""
+    examples = find_examples((ROOT / "docs" / page).read_text("utf-8"))
+    return [example.text for example in examples if language in (None, example.language)]
 
 
 def format_table(header: Sequence[str], rows: Iterable[Sequence[str]]) -> str:

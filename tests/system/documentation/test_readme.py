@@ -35,7 +35,7 @@ from pathlib import Path
 import pytest
 from platformdirs import user_data_path
 
-from tests.harness.repository import ROOT
+from tests.harness.repository import ROOT, copy_sources
 from tests.harness.servers import forked_process
 from tests.harness.servers.forked_process import ForkServer
 from tests.harness.servers.free_ports import find_free_ports
@@ -300,18 +300,6 @@ class PageRunner:
             self.server = None
 
 
-def _copy_sources(folder: Path) -> None:
-    """Copy all files that are not ignored by git, with their current content."""
-    process = subprocess.run(
-        ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
-        cwd=ROOT, capture_output=True, text=True, check=True,
-    )  # fmt: skip
-    for name in filter(None, process.stdout.split("\0")):
-        if (ROOT / name).is_file():
-            (folder / name).parent.mkdir(parents=True, exist_ok=True)
-            shutil.copy2(ROOT / name, folder / name)
-
-
 def _link_installation(folder: Path, home: Path) -> None:
     """Link the packages and models that are installed here into the clone, if it would install the same ones, and copy
     the web console, if it is built."""
@@ -355,7 +343,7 @@ def runner() -> Iterator[PageRunner]:
     with tempfile.TemporaryDirectory(prefix="memql-", dir="/var/tmp") as folder:
         runner = PageRunner(Path(folder))
         runner.clone.mkdir()
-        _copy_sources(runner.clone)
+        copy_sources(runner.clone)
         _link_installation(runner.clone, runner.home)
         yield runner
         runner.close()
