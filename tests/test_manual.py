@@ -10,9 +10,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
+from graphql import build_schema, parse, validate
 
+from memql.errors import Refusal
+from server.config.settings import Settings, load_settings
 from tests.harness.manual.generated_blocks import BLOCK, CONTENTS, GENERATORS, update_page
-from tests.harness.manual.pages import find_headings, find_links
+from tests.harness.manual.pages import find_examples, find_headings, find_links
 from tests.harness.repository import ROOT
 from tests.test_tidy import TEXT_SUFFIXES, files, report
 
@@ -81,6 +84,46 @@ def test_every_page_can_be_reached_from_the_index() -> None:
             targets = find_links(page.read_text("utf-8"))
             waiting += [(page.parent / target.partition("#")[0]).resolve() for target in targets]
     report(f"no link leads to {path}: add it to docs/README.md" for path in PAGES if path.resolve() not in reached)
+
+
+def list_examples(language: str) -> list:
+    return [
+        pytest.param(example.text, id=f"{path.stem}: {example.section}")
+        for path in PAGES
+        for example in find_examples(path.read_text("utf-8"))
+        if example.language == language
+    ]
+
+
+@pytest.mark.parametrize("text", list_examples("toml"))
+def test_settings_of_the_manual_load(text: str, tmp_path: Path) -> None:
+    (tmp_path / "memql.toml").write_text(text, "utf-8")
+    loaded = load_settings({}, {}, tmp_path)
+    assert not isinstance(loaded, Refusal), loaded
+    assert loaded.settings != Settings()
+
+
+def test_operations_of_the_manual_are_valid() -> None:
+    """Also those that no test sends, such as subscriptions."""
+    schema = build_schema((ROOT / "schema.graphql").read_text("utf-8"))
+    texts = [parameter.values[0] for parameter in list_examples("graphql")]
+    assert texts
+    report(f"{error.message}:\n{text}" for text in texts for error in validate(schema, parse(text)))
+
+
+def test_every_page_with_examples_is_read_by_a_test() -> None:
+    """The pages in `internals` have drawings, and no examples."""
+    tests = "".join(
+        path.read_text("utf-8") for path in (ROOT / "tests").rglob("test_*.py") if path.name != "test_manual.py"
+    )
+    pages = [DOCS / "start.md", *DOCS.glob("guides/*.md"), *DOCS.glob("reference/*.md")]
+    unread = {
+        name
+        for page in pages
+        if any(find_examples(page.read_text("utf-8")))
+        and f'{(name := page.relative_to(DOCS).as_posix())}"' not in tests
+    }
+    assert unread == {"reference/peer-benchmark.md"}, "it needs a data set and other systems"
 
 
 # The rules can fail

@@ -6,7 +6,7 @@ import { MockLanguageModelV3 } from "ai/test";
 import { open } from "memql-client";
 import { memoryMiddleware } from "memql-client/vercel";
 
-const scripted = new MockLanguageModelV3({
+const base = new MockLanguageModelV3({
   async doGenerate({ prompt }) {
     for (const { role, content } of prompt) if (role === "system") console.log(`The model is told:\n${content}`);
     const usage = { inputTokens: {}, outputTokens: {} };
@@ -20,7 +20,7 @@ for (const [conversation, prompt] of [
   ["monday", "I am allergic to peanuts."],
   ["friday", "What should I cook?"],
 ]) {
-  const model = wrapLanguageModel({ model: scripted, middleware: memoryMiddleware(ann, { conversation }) });
+  const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(ann, { conversation }) });
   await generateText({ model, prompt });
 }
 await db.close();

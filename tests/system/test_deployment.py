@@ -31,6 +31,7 @@ from server.config.listener import accepted_hosts
 from server.config.settings import Settings, load_settings
 from server.diagnosis.network import check_public_address
 from server.processes.budgets import find_process_problems
+from tests.harness.manual.pages import find_examples
 from tests.harness.repository import ROOT
 from tests.harness.servers.certificates import Authority
 from tests.harness.servers.free_ports import find_free_ports
@@ -62,6 +63,11 @@ def read_output(*command: object, stdin: str = "") -> str:
     result = run(*command, stdin=stdin)
     assert (result.returncode, result.stderr) == (0, ""), result.stdout
     return result.stdout
+
+
+def read_guide(section: str) -> list[str]:
+    examples = find_examples((ROOT / "docs/guides/deploy.md").read_text("utf-8"))
+    return [example.text for example in examples if example.section == section]
 
 
 def move_paths(text: str, root: Path) -> str:
@@ -109,7 +115,9 @@ def test_image_serves_plain_http_only_if_told_to(tmp_path: Path) -> None:
     loaded = load_settings({}, IMAGE_VARIABLES, tmp_path)
     assert [problem.code for problem in startup_problems(loaded.settings)] == ["PLAIN_HTTP"]
     volumes = re.findall(r"^VOLUME (.*)", DOCKERFILE, re.MULTILINE)
-    settings = load_checked(IMAGE_VARIABLES | {"MEMQL_AUTH__PLAIN_HTTP": "true"}, tmp_path, volumes)
+    (commands,) = read_guide("In a container")
+    assert re.findall(r" -v \w+:(\S+)", commands) == volumes
+    settings = load_checked(IMAGE_VARIABLES | dict(re.findall(r" -e (\w+)=(\S+)", commands)), tmp_path, volumes)
     assert f"\nEXPOSE {settings.port}\n" in DOCKERFILE
 
 
@@ -157,22 +165,32 @@ def test_compose_configures_three_nodes_with_one_secret_and_one_archive(tmp_path
     assert_one_cluster(nodes)
 
 
+@requires_compose
+def test_compose_accepts_the_commands_of_the_guide() -> None:
+    (commands,) = read_guide("With Compose")
+    script = commands.replace("docker compose", "docker-compose").replace("up --build --wait", "config --services")
+    assert {"memql", "node-3"} <= set(read_output("sh", "-ec", f"cd {ROOT}\n{script}").split())
+
+
 # Helm
 
 
 def render_chart(values: Mapping[str, Any]) -> dict[tuple[str, str], Any]:
     """Return the objects of a release by kind and name."""
     options = ["--namespace", "agents", "--set", "image.repository=memql", "--values", "-"]
-    output = read_output("helm", "template", "memql", CHART, *options, stdin=json.dumps(values))
+    return parse_objects(read_output("helm", "template", "memql", CHART, *options, stdin=json.dumps(values)))
+
+
+def parse_objects(output: str) -> dict[tuple[str, str], Any]:
     return {(each["kind"], each["metadata"]["name"]): each for each in yaml.safe_load_all(output) if each}
 
 
-def load_pod(objects: Mapping[tuple[str, str], Any], pod_name: str, root: Path) -> Settings:
+def load_pod(objects: Mapping[tuple[str, str], Any], pod_name: str, root: Path, image: str = "memql") -> Settings:
     """Mount the secrets of a pod and expand its variables, as Kubernetes does."""
     pod = objects["StatefulSet", "memql"]["spec"]["template"]["spec"]
     assert pod["enableServiceLinks"] is False, "MEMQL_PORT would be an address"
     (container,) = pod["containers"]
-    assert container["image"] == f"memql:{__version__}"
+    assert container["image"] == f"{image}:{__version__}"
     mounts = {mount["name"]: mount for mount in container["volumeMounts"]}
     assert mounts.keys() == {"data", *(volume["name"] for volume in pod["volumes"])}
     for volume, key in (("cluster-secret", SECRET_FILE), ("metrics-token", "token")):
@@ -216,6 +234,20 @@ def test_chart_configures_three_nodes(tmp_path: Path) -> None:
     service = objects["StatefulSet", "memql"]["spec"]["serviceName"]
     assert objects["Service", service]["spec"]["clusterIP"] == "None"
     assert nodes[1].cluster.url == f"http://memql-1.{service}.agents.svc:8484"
+
+
+@requires_helm
+def test_commands_of_the_guide_configure_servers(tmp_path: Path) -> None:
+    """`helm template` takes the arguments of `helm install`, and needs no Kubernetes."""
+    servers = []
+    for number, commands in enumerate(read_guide("With Helm")):
+        script = f"cd {ROOT} && helm template {commands.partition('helm install')[2]}"
+        objects = parse_objects(read_output("sh", "-c", script))
+        servers.append(load_pod(objects, "memql-0", tmp_path / str(number), "registry.example.org/memql"))
+    single, node = servers
+    assert "memql.example.org" in accepted_hosts(single)
+    assert single.backup.target
+    assert (node.cluster.archive, node.cluster.etcd.count(":2379")) == ("s3://memql-archive/prod", 3)
 
 
 @requires_helm

@@ -18,6 +18,7 @@ from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings
 from tests.harness.chat_api import Data, chat_response, fact, fact_of_event, serve_model
 from tests.harness.embedding_api import Api, status_response
+from tests.harness.manual.pages import read_examples
 from tests.harness.repository import ROOT
 
 
@@ -141,7 +142,8 @@ def test_measure_compares_facts_with_labels(api: Api, monkeypatch: pytest.Monkey
     ]
     api.script.extend(chat_response({"facts": [reply]}) for reply in replies)
     options = ("--set", "fact_extractor=openai", "--set", f"llm.base_url={api.url}", "--format", "json")
-    result = CliRunner().invoke(app, ["model", "measure", "--first", "3", "--details", *options])
+    _, *words = shlex.split(read_examples("guides/language-model.md", "sh")[1].replace("--first 15", "--first 3"))
+    result = CliRunner().invoke(app, [*words, *options])
     assert result.exit_code == ExitCode.OK, result.output
     model, rules = json.loads(result.stdout)
     expected = {"messages": 3, "labels": 2, "found": 1, "facts": 2, "right": 1, "precision": 0.5, "rejected": 1}

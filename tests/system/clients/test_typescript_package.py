@@ -6,6 +6,7 @@ import re
 import shlex
 import shutil
 import subprocess
+from pathlib import Path
 
 import pytest
 
@@ -13,6 +14,7 @@ import memql
 from server import __version__
 from tests.client.test_user import CHAT
 from tests.harness.clients.node import find_node
+from tests.harness.manual.pages import read_examples
 from tests.harness.repository import ROOT
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 
@@ -62,5 +64,8 @@ def test_program_of_the_manual_has_types_and_runs(application):
 
 
 def test_example_runs(application):
-    shutil.copy(ROOT / "examples" / "adapters" / "vercel_agent.mjs", application)
+    """The manual shows two of its lines."""
+    example = shutil.copy(ROOT / "examples" / "adapters" / "vercel_agent.mjs", application)
+    (excerpt,) = read_examples("reference/typescript.md", "js")
+    assert [line for line in excerpt.splitlines() if line not in Path(example).read_text()] == []
     assert "Ann is allergic to peanuts" in run(application, "node", "vercel_agent.mjs")

@@ -1,5 +1,5 @@
-"""Tests of the GraphQL manual and of the pages about tasks and about many users: each operation in them is sent to a
-server, and must return the response that the page shows.
+"""Tests of the pages with GraphQL: each operation in them is sent to a server, and must return the response that the
+page shows. If it shows none, the operation must succeed.
 
 How the pages are read:
 
@@ -9,7 +9,7 @@ How the pages are read:
 - A block ```json directly after it is its response: `data`, or the whole response if that has errors. Ids, cursors,
   positions, recording times and scores differ between runs and are not compared; `…` matches any text within a line.
 - The operations run in order on one server, so that one can read what an earlier one wrote. Those of the GraphQL
-  reference have the demo data.
+  reference and about search have the demo data.
 - Commands and the files that they need are tested by `test_readme`, as in the README.
 
 pytest tests/system/documentation/test_graphql_manual.py --rewrite
@@ -24,13 +24,15 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from graphql import OperationType, parse
 
 from tests.harness.repository import ROOT
 from tests.system.documentation.test_memql_manual import demonstration as demonstration_fixture
 from tests.system.documentation.test_memql_manual import serve_in_process
 from tests.system.documentation.test_readme import find_missing_line
 
-MANUAL, USERS, TASKS = (ROOT / "docs" / name for name in ("reference/graphql.md", "guides/users.md", "guides/tasks.md"))
+PAGES_WITH_DEMO = ("reference/graphql.md", "guides/search.md")
+PAGES = (*PAGES_WITH_DEMO, "guides/users.md", "guides/tasks.md", "guides/language-model.md", "reference/security.md")
 OPERATION = re.compile(
     r"^```graphql\n(?P<text>.*?)^```\n(?:\n?```json\n(?P<response>.*?)^```\n)?", re.MULTILINE | re.DOTALL
 )
@@ -41,21 +43,22 @@ demonstration = demonstration_fixture
 """The fixture of `test_manual`, made available in this module."""
 
 
-@pytest.mark.parametrize("path", [MANUAL, USERS, TASKS], ids=lambda path: path.name)
+@pytest.mark.parametrize("name", PAGES)
 def test_every_operation_returns_the_documented_response(
-    path: Path, demonstration: Path, tmp_path: Path, request: pytest.FixtureRequest
+    name: str, demonstration: Path, tmp_path: Path, request: pytest.FixtureRequest
 ) -> None:
     """The operations are sent one after another, as by a reader who follows the page."""
-    data = tmp_path / "data"
-    if path == MANUAL:
+    path, data = ROOT / "docs" / name, tmp_path / "data"
+    if name in PAGES_WITH_DEMO:
         shutil.copytree(demonstration, data)
     else:
         (data / "tenants" / "demo").mkdir(parents=True)
     page = path.read_text("utf-8")
     parts, offset = [], 0
+    assert OPERATION.search(page)
     for block, response in asyncio.run(_run_operations(page, data)):
         if block["response"] is None:
-            assert "errors" not in response, f"{block['text']}\n{response}"
+            assert _is_success(response), f"{block['text']}\n{response}"
             continue
         output = f"{_format_response(response)}\n"
         if not request.config.getoption("--rewrite"):
@@ -77,7 +80,8 @@ async def _run_operations(page: str, data: Path) -> list[tuple[re.Match[str], di
             variables = {
                 variable["name"]: json.loads(variable["value"]) for variable in VARIABLE.finditer(block["text"])
             }
-            body = {"query": block["text"], "variables": variables}
+            operation = block["text"] if block["response"] else _select_types(block["text"])
+            body = {"query": operation, "variables": variables}
             headers = {header["name"].lower(): header["value"] for header in HEADER.finditer(block["text"])}
             if principal := headers.get("authorization"):
                 headers["authorization"] = f"Bearer {secrets[principal]}"
@@ -86,6 +90,25 @@ async def _run_operations(page: str, data: Path) -> list[tuple[re.Match[str], di
                 secrets[new_key["key"]["principal"]] = new_key["secret"]
             results.append((block, response))
     return results
+
+
+def _select_types(operation: str) -> str:
+    """Return an operation in which each mutation also returns the type of its result."""
+    mutations = (
+        each for each in parse(operation).definitions if getattr(each, "operation", None) is OperationType.MUTATION
+    )
+    for field in reversed([field for mutation in mutations for field in mutation.selection_set.selections]):
+        offset = field.selection_set.loc.start + 1
+        operation = f"{operation[:offset]} __typename {operation[offset:]}"
+    return operation
+
+
+def _is_success(response: dict[str, Any]) -> bool:
+    """A refused mutation has no errors: its result has another type than a payload."""
+    if "errors" in response:
+        return False
+    types = (result.get("__typename") for result in response["data"].values() if isinstance(result, dict))
+    return all(name.endswith("Payload") for name in types if name)
 
 
 def _format_response(response: dict[str, Any]) -> str:

@@ -1,0 +1,158 @@
+"""Examples of the guides that need something of the reader: files to import, a user to erase, a collector of traces, or
+an application with MCP. Each test provides that, and runs the example as the page shows it."""
+
+import json
+import os
+import shlex
+import subprocess
+from collections.abc import Iterator
+from pathlib import Path
+
+import httpx2
+import pytest
+from mcp import Client
+from mcp.client.stdio import StdioServerParameters
+from mcp.client.streamable_http import streamable_http_client
+
+import memql
+from tests.harness.import_samples import SAMPLES, build
+from tests.harness.manual.pages import read_examples
+from tests.harness.repository import ROOT
+from tests.harness.servers.opened_directory import forked_program
+from tests.harness.servers.serve_command import run_server
+from tests.harness.servers.trace_collector import run_collector
+from tests.harness.waiting import MAX_SECONDS, wait_until
+
+
+class Shell:
+    """A shell in an empty home directory, with the command `memql`."""
+
+    def __init__(self, home: Path) -> None:
+        self.home, self.data = home, home / "data"
+        command = home / "bin" / "memql"
+        command.parent.mkdir()
+        command.write_text(f'#!/bin/sh\nexec {shlex.join(forked_program())} "$@"\n')
+        command.chmod(0o755)
+        self.variables = os.environ | {
+            "HOME": str(home), "PATH": f"{command.parent}:{os.environ['PATH']}", "MEMQL_DATA": str(self.data),
+            "MEMQL_EMBEDDER": "none", "MEMQL_PORT": "0",
+        }  # fmt: skip
+
+    def run(self, commands: str) -> str:
+        result = subprocess.run(
+            ["bash", "-eo", "pipefail", "-c", commands], cwd=self.home, env=self.variables, stdin=subprocess.DEVNULL,
+            capture_output=True, text=True, timeout=MAX_SECONDS, check=False,
+        )  # fmt: skip
+        assert result.returncode == 0, f"{commands}\n{result.stdout}{result.stderr}"
+        return result.stdout
+
+    def write(self, name: str, content: bytes) -> None:
+        (self.home / name).parent.mkdir(parents=True, exist_ok=True)
+        (self.home / name).write_bytes(content)
+
+    def export(self, options: str = "") -> str:
+        return self.run(f"memql export --current {options}")
+
+
+@pytest.fixture
+def shell(tmp_path: Path) -> Shell:
+    return Shell(tmp_path)
+
+
+@pytest.fixture
+def db(shell: Shell) -> Iterator[memql.client.Database]:
+    with run_server(shell.data, crash=True), memql.open(shell.data) as database:
+        yield database
+
+
+def test_import(shell: Shell, db: memql.client.Database) -> None:
+    shell.write("slack-export.zip", build("slack.zip", SAMPLES["slack.zip"]))
+    shell.write("WhatsApp Chat - Ben.zip", build("chat.zip", {"_chat.txt": SAMPLES["whatsapp.txt"]}))
+    shell.write("notes/note.md", build("note.md", SAMPLES["note.md"]))
+    shell.write(".claude/projects/shed/1.jsonl", build("1.jsonl", SAMPLES["claude-code.jsonl"]))
+    (commands,) = read_examples("guides/import.md")
+    preview, *imports = commands.splitlines()
+    assert "Ben Okafor" in shell.run(preview)
+    assert "Ben Okafor" not in shell.export()
+    shell.run("\n".join(imports))
+    events = shell.export()
+    assert [text for text in ("it is lighter.", "Tin, says Ben.", "Order tin.") if text not in events] == []
+
+
+def test_erasure(shell: Shell, db: memql.client.Database) -> None:
+    db.user("ann").add("I keep bees.")
+    db.user("ben").add("I keep goats.")
+    (commands,) = read_examples("guides/erasure.md")
+    preview, erasure = commands.splitlines()
+    shell.run(preview)
+    assert "bees" in shell.export()
+    shell.run(erasure)
+    assert "bees" not in (events := shell.export())
+    assert "goats" in events
+
+
+def test_project_of_a_coding_agent(shell: Shell, db: memql.client.Database) -> None:
+    db.user("project:kiln-3fa2c1").add("We pin the tokenizer because its ids change.")
+    (commands,) = read_examples("guides/coding-agents.md")
+    search, erasure = commands.splitlines()
+    assert "its ids change" in shell.run(search)
+    shell.run(f"{erasure} --yes")  # In a terminal, it asks.
+    assert "its ids change" not in shell.export()
+
+
+@pytest.mark.needs_program("jq", "apt-get install jq")
+def test_export(shell: Shell, db: memql.client.Database) -> None:
+    shell.run("memql tenants create team")
+    with memql.open(shell.data, tenant="team") as team:
+        team.user("ada").remember("Ada drinks green tea.")
+    db.user("ben").remember("Ben keeps goats.")
+    move, _, list_memories = read_examples("guides/export.md")
+    shell.run(move)
+    assert "Ada drinks green tea." in shell.export("--tenant team-2")
+    assert shell.run(list_memories) == "Ben keeps goats.\n"
+
+
+def test_tracing(shell: Shell) -> None:
+    """Without an embedder, a search has no spans about vectors."""
+    commands, tree = read_examples("guides/tracing.md")
+    with run_collector() as collector:
+        script = commands.replace("http://localhost:4318", collector.url).replace("memql serve", "exec memql serve")
+        variables = shell.variables | {"OTEL_BSP_SCHEDULE_DELAY": "50"}
+        with subprocess.Popen(["sh", "-c", script], env=variables, stdout=subprocess.PIPE, text=True) as server:
+            try:
+                assert " serves " in server.stdout.readline()
+                with memql.open(shell.data) as db:
+                    db.user("ann").add("I keep bees.")
+                    db.graphql('query Search { search(input: {text: "bees"}) { edges { score } } }')
+                names = {line.strip().partition("  ")[0] for line in tree.splitlines()}
+                names -= {"embeddings all-MiniLM-L6-v2", "search by vector"}
+                wait_until(lambda: names <= {span.name for span in collector.spans})
+            finally:
+                server.terminate()
+
+
+async def assert_finds_goats(client: Client) -> None:
+    result = await client.call_tool("search", {"text": "goats"})
+    assert "Ben keeps goats." in result.content[0].text
+
+
+async def test_settings_of_mcp(shell: Shell, db: memql.client.Database) -> None:
+    local, remote = (json.loads(text)["mcpServers"]["memql"] for text in read_examples("guides/mcp.md"))
+    shell.run("memql tenants create demo")
+    key = shell.run("memql keys create model --principal local --tenant demo").strip()
+    with memql.open(shell.data, tenant="demo") as demo:
+        demo.user("local").remember("Ben keeps goats.")
+
+    command = local["command"].replace("/path/to/memql", str(ROOT))
+    assert os.access(command, os.X_OK)
+    # `./run` would install packages; `test_readme` shows that it does the same as `memql`.
+    async with Client(StdioServerParameters(command="memql", args=local["args"], env=shell.variables)) as client:
+        await assert_finds_goats(client)
+
+    headers = {name: value.replace("mk_…", key) for name, value in remote["headers"].items()}
+    url = remote["url"].replace("https://memory.example", db.url)
+    async with (
+        httpx2.AsyncClient(headers=headers, trust_env=False, timeout=MAX_SECONDS) as http,
+        Client(streamable_http_client(url, http_client=http)) as client,
+    ):
+        await assert_finds_goats(client)
