@@ -21,7 +21,8 @@ _NO_SPAN = nullcontext()
 def trace(name: str, attributes: Attributes | None = None, **options: Any) -> AbstractContextManager[None]:
     """Record the block as a span, if it is part of a request that is traced. `options` are those of `start_span`."""
     current = _CURRENT.get()
-    if current is None:
+    # Of a request that is not sampled, the SDK would still create each span, and discard it.
+    if current is None or not current[1].is_recording():
         return _NO_SPAN
     from opentelemetry.trace import set_span_in_context
 

@@ -84,6 +84,22 @@ async def test_trace_goes_on_at_the_node_that_has_the_tenant(caller, collector: 
     assert "POST /graphql > POST /graphql > query position" in collector.find_paths(TRACE_ID)
 
 
+async def test_request_that_is_not_sampled_creates_one_span_and_sends_none(caller, collector, monkeypatch) -> None:
+    provider, names = create_tracer_provider(), []
+    should_sample = provider.sampler.should_sample
+
+    def record(context, trace_id, name, *arguments):
+        names.append(name)
+        return should_sample(context, trace_id, name, *arguments)
+
+    monkeypatch.setattr(provider.sampler, "should_sample", record)
+    caller._app.state.tracer = provider.get_tracer("test")
+    caller.http.headers["traceparent"] = f"00-{TRACE_ID}-00f067aa0ba902b7-00"
+    await caller.do("remember", text="tea")
+    provider.shutdown()
+    assert (names, collector.spans) == (["POST /graphql"], [])
+
+
 async def test_line_of_a_request_says_who_did_what(caller, collector: Collector) -> None:
     stream, provider = io.StringIO(), create_tracer_provider()
     configure_logging("json", "info", stream)
