@@ -15,6 +15,7 @@ import gc
 import itertools
 import json
 import random
+import re
 import subprocess
 import sys
 import tempfile
@@ -76,6 +77,13 @@ def heap_bytes() -> int:
     return int(info.f4 + info.f7)
 
 
+def count_repeated_threads() -> int:
+    """Return the number of threads beyond the first of each kind, except those of the pool for reads. Workers start with
+    their first task, such as the first search that no client aborts, which may come at any time."""
+    kinds = [re.sub(r"\d+", "", each.name) for each in threading.enumerate() if not each.name.startswith("read")]
+    return len(kinds) - len(set(kinds))
+
+
 def serve(folder: str) -> None:
     """Run the server. For each line on standard input, print what the server holds as one line of JSON."""
     from memql.errors import Problem
@@ -102,7 +110,7 @@ def serve(folder: str) -> None:
                 "objects": len(gc.get_objects()),
                 "heap": heap_bytes(),
                 "blocks": sys.getallocatedblocks(),
-                "threads": sum(not each.name.startswith("read") for each in threading.enumerate()),
+                "threads": count_repeated_threads(),
             }
 
         async def measure_on_loop() -> dict[str, int]:
