@@ -78,7 +78,7 @@ def heap_bytes() -> int:
 
 
 def count_repeated_threads() -> int:
-    """Return the number of threads beyond the first of each kind, except those of the pool for reads. Workers start with
+    """Return the number of threads beyond the first of each kind, except those that serve reads. Workers start with
     their first task, such as the first search that no client aborts, which may come at any time."""
     kinds = [re.sub(r"\d+", "", each.name) for each in threading.enumerate() if not each.name.startswith("read")]
     return len(kinds) - len(set(kinds))
