@@ -4,6 +4,7 @@ import asyncio
 import http.client
 import os
 import re
+import select
 import signal
 import time
 from collections.abc import Iterator
@@ -222,9 +223,14 @@ def test_a_killed_process_loses_no_acknowledged_write(server: ServerProcess, con
         assert pauses[tenant] < 10
 
 
-def test_all_processes_end_with_the_supervisor(server: ServerProcess) -> None:
-    """So another server can use the data directory at once."""
+def test_all_processes_end_with_the_supervisor(server: ServerProcess, connections: list[Connection]) -> None:
+    """So another server can use the data directory. Linux takes a moment to end them, in which a forked server would
+    start and find its port taken."""
+    processes = [os.pidfd_open(connection.find_process()) for connection in connections]
     server.kill()
+    for process in processes:
+        assert select.select([process], [], [], MAX_SECONDS)[0], "a process still runs"
+        os.close(process)
     server.start()
     for tenant in TENANTS:
         with closing(Connection(server)) as connection:
