@@ -104,7 +104,7 @@ def restore(
         if rehearse:
             rows = _rehearse(options.settings, sources, server["keys"])
         else:
-            rows = run_client(_allow_local_access(options.loaded_settings), "restore", restore_all)
+            rows = run_client(_waive_key_if_empty(options.loaded_settings), "restore", restore_all)
     except RefusedError as error:
         exit_with_problems(error.refusal.problems)
     print_rows(rows, output_format)
@@ -135,11 +135,14 @@ def _restore_keys(settings: "Settings", keys: dict[str, str]) -> None:
         )
 
 
-def _allow_local_access(loaded: "LoadedSettings") -> "LoadedSettings":
-    """Return the settings with which this command needs no key if it opens the data directory itself. An empty one has
-    no `admin.key`, and the command writes its files anyway. A running server decides by its own settings."""
+def _waive_key_if_empty(loaded: "LoadedSettings") -> "LoadedSettings":
+    """Return settings with which this command needs no key if it opens a data directory without tenants: that has no
+    `admin.key` yet, and nothing to protect. A running server decides by its own settings."""
+    from server.backup_schedule import has_tenants
     from server.config.settings import LoadedSettings
 
+    if has_tenants(loaded.settings.data):
+        return loaded
     auth = loaded.settings.auth.model_copy(update={"local": True})
     return LoadedSettings(loaded.settings.model_copy(update={"auth": auth}), loaded.origins)
 

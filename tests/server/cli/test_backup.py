@@ -116,11 +116,12 @@ def test_backup_of_another_data_directory_leaves_keys_and_tenant_names(tmp_path:
 
 
 def test_restore_to_an_empty_directory_needs_no_key(tmp_path: Path) -> None:
-    """Other commands still need one with `auth.local = false`."""
+    """With `auth.local = false`, other commands still need one, and so does a restore once there are tenants."""
     place, options = tmp_path / "backup", ("--data", tmp_path / "new", "--set", "auth.local=false")
     run_json("backup", place, "--data", create_data(tmp_path / "data"))
     assert [row["tenant"] for row in run_json("restore", place, *options)] == ["team"]
     assert "UNAUTHENTICATED" in run("tenants", "list", *options).stderr
+    assert "UNAUTHENTICATED" in run("restore", place, "--replace", *options).stderr
 
 
 def test_restore_says_that_it_leaves_existing_keys(tmp_path: Path) -> None:
