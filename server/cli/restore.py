@@ -62,12 +62,15 @@ def restore(
     from engine.backup.tenant_restore import RestoreSource
     from engine.refusals import RefusedError
     from engine.tenant.registry import refuse_replacement
+    from engine.tenant.tenant_source import check_tenant_name
     from memql.errors import Refusal
 
     if to and not tenant:
         raise typer.BadParameter("name the tenant to restore with --tenant", param_hint="--to")
     if rehearse and (to or replace):
         raise typer.BadParameter("it changes no tenant, so leave out --to and --replace", param_hint="--rehearse")
+    if tenant and (refusal := check_tenant_name(tenant)):
+        exit_with_problems(refusal.problems)
     end = _parse_end(as_of, is_single=tenant is not None)
     try:
         storage = open_storage(choose_place(place, options.settings))

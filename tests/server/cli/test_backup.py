@@ -124,6 +124,12 @@ def test_restore_to_an_empty_directory_needs_no_key(tmp_path: Path) -> None:
     assert "UNAUTHENTICATED" in run("restore", place, "--replace", *options).stderr
 
 
+def test_restore_refuses_a_path_as_the_name_of_a_tenant(tmp_path: Path) -> None:
+    run_json("backup", tmp_path / "backup", "--data", create_data(tmp_path / "data"))
+    result = run("restore", tmp_path / "backup", "--rehearse", "--tenant", "../server", "--data", tmp_path / "data")
+    assert (result.exit_code, "BAD_TENANT" in result.stderr) == (ExitCode.FAILED, True)
+
+
 def test_restore_says_that_it_leaves_existing_keys(tmp_path: Path) -> None:
     """One start of a server is enough for a data directory to have some."""
     run_json("backup", tmp_path / "backup", "--data", create_data(tmp_path / "data"))
