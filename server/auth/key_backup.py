@@ -11,14 +11,30 @@ from contextlib import closing
 from pathlib import Path
 
 from engine.durable_files import create_data_directory
+from engine.refusals import RefusedError
+from memql.errors import unavailable
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE, check_keys_format, create_private_file
 
 
 def read_key_files(data: Path) -> dict[str, str]:
     """Return the files of the key store by name, in base64; none if no key was created yet. A server may use them.
-    Raises `RefusedError` if a newer release wrote them."""
+    Raises `RefusedError` if they can't be read, or if a newer release wrote them."""
     if not (data / KEYS_FILE).exists():
         return {}
+    try:
+        files = {KEYS_FILE: _copy_database(data), SECRET_FILE: (data / SECRET_FILE).read_bytes()}
+    except (sqlite3.Error, OSError):
+        message = f"the API keys and accounts can't be read from {KEYS_FILE} and {SECRET_FILE}"
+        hint = (
+            "check their permissions; if one is damaged or missing, restore a backup to an empty directory, "
+            "stop the server, and replace the files `keys.*` with the restored ones"
+        )
+        raise RefusedError(unavailable("KEYS_UNREADABLE", message, hint)) from None
+    return {name: base64.b64encode(content).decode() for name, content in files.items()}
+
+
+def _copy_database(data: Path) -> bytes:
+    """Return the database of the keys, without sessions, logins and invitations."""
     uri = f"{(data / KEYS_FILE).absolute().as_uri()}?mode=ro"
     with closing(sqlite3.connect(uri, uri=True)) as source, closing(sqlite3.connect(":memory:")) as copy:
         check_keys_format(source)
@@ -27,8 +43,7 @@ def read_key_files(data: Path) -> dict[str, str]:
             copy.execute("UPDATE accounts SET invitation_digest = NULL, invitation_expires_at = NULL")
         # VACUUM also removes the deleted content.
         copy.executescript("DROP TABLE IF EXISTS sessions; DROP TABLE IF EXISTS logins; VACUUM")
-        files = {KEYS_FILE: copy.serialize(), SECRET_FILE: (data / SECRET_FILE).read_bytes()}
-    return {name: base64.b64encode(content).decode() for name, content in files.items()}
+        return copy.serialize()
 
 
 def restore_key_files(data: Path, files: Mapping[str, str]) -> bool:

@@ -77,20 +77,13 @@ def choose_place(place: str | None, settings: "Settings") -> str:
 def _back_up_server(settings: "Settings", storage: "BackupStorage") -> None:
     """Back up the names of the tenants and the API keys. Raises `RefusedError` if the place has those of another data
     directory: a backup keeps only their last version, which may be all that is left after the loss of a disk."""
-    import sqlite3
-
     from engine.backup.manifest import read_document, write_document
     from engine.refusals import RefusedError
-    from memql.errors import conflict, unavailable
-    from server.auth.credential_database import KEYS_FILE, SECRET_FILE
+    from memql.errors import conflict
+    from server.auth.credential_database import SECRET_FILE
     from server.auth.key_backup import read_key_files
 
-    try:
-        keys = read_key_files(settings.data)
-    except (sqlite3.Error, OSError):
-        message = f"the API keys and accounts were not backed up: {KEYS_FILE} or {SECRET_FILE} can't be read"
-        hint = "check that both exist, their permissions, and the state of the disk"
-        raise RefusedError(unavailable("KEYS_UNREADABLE", message, hint)) from None
+    keys = read_key_files(settings.data)
     previous = read_document(storage, SERVER_FOLDER)
     if previous and previous[1]["keys"].get(SECRET_FILE) not in (None, keys.get(SECRET_FILE)):
         message = f"{storage} has the API keys and accounts of another data directory, so these were not backed up"

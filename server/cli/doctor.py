@@ -25,7 +25,7 @@ def doctor(
 ) -> None:
     """Check settings, models, disk, permissions, keys, access, backups, proxy and etcd, and say what to do.
 
-    Run it as the server's user, with its settings and variables. It changes nothing, and a server may be running. A
+    Run it as the server's user, with its settings and variables. It changes no data, and a server may be running. A
     model behind an API is called once.
 
     Exit codes: 0 no problem, but perhaps warnings · 1 a problem was found.

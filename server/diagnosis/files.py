@@ -3,7 +3,6 @@
 import os
 import shlex
 import shutil
-import sqlite3
 import stat
 from collections.abc import Iterator
 from contextlib import suppress
@@ -90,10 +89,7 @@ def check_keys(settings: Settings) -> Iterator[Finding]:
     try:
         has_keys = bool(read_key_files(settings.data))
     except RefusedError as error:
-        yield describe_problem(error.refusal.problems[0], "use the release that wrote them")
-    except (sqlite3.Error, FileNotFoundError):
-        remedy = f"restore a backup to an empty directory, stop the server, and replace {KEYS_FILE}* and {SECRET_FILE}"
-        yield Finding("problem", f"{KEYS_FILE} is damaged, or {SECRET_FILE} is missing", remedy)
+        yield describe_problem(error.refusal.problems[0], "correct it")
     else:
         if has_keys:
             yield Finding("ok", "the API keys and accounts can be read")
