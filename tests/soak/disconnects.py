@@ -15,7 +15,6 @@ import gc
 import itertools
 import json
 import random
-import re
 import subprocess
 import sys
 import tempfile
@@ -77,13 +76,6 @@ def heap_bytes() -> int:
     return int(info.f4 + info.f7)
 
 
-def count_repeated_threads() -> int:
-    """Return the number of threads beyond the first of each kind, except those that serve reads. Workers start with
-    their first task, such as the first search that no client aborts, which may come at any time."""
-    kinds = [re.sub(r"\d+", "", each.name) for each in threading.enumerate() if not each.name.startswith("read")]
-    return len(kinds) - len(set(kinds))
-
-
 def serve(folder: str) -> None:
     """Run the server. For each line on standard input, print what the server holds as one line of JSON."""
     from memql.errors import Problem
@@ -110,7 +102,7 @@ def serve(folder: str) -> None:
                 "objects": len(gc.get_objects()),
                 "heap": heap_bytes(),
                 "blocks": sys.getallocatedblocks(),
-                "threads": count_repeated_threads(),
+                "threads": sum(not each.name.startswith("read") for each in threading.enumerate()),
             }
 
         async def measure_on_loop() -> dict[str, int]:
@@ -283,6 +275,8 @@ async def run(connections: int, concurrency: int, seed: int = 7) -> list[str]:
         for server in servers:
             async with httpx.AsyncClient() as http:
                 await execute(http, server.url, 'mutation { remember(input: {text: "tea"}) { __typename } }')
+                # The first search starts the thread that records use. The clients may abort all of theirs for a while.
+                await execute(http, server.url, '{ search(input: {text: "tea"}) { nodes { id } } }')
             if checks_memory:
                 await write_tasks(server.url, CACHED_RECORDS)
         measurements: list[list[dict[str, int]]] = []
