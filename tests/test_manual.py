@@ -15,7 +15,7 @@ from graphql import build_schema, parse, validate
 from memql.errors import Refusal
 from server.config.settings import Settings, load_settings
 from tests.harness.manual.generated_blocks import BLOCK, CONTENTS, GENERATORS, update_page
-from tests.harness.manual.pages import find_examples, find_headings, find_links
+from tests.harness.manual.pages import Example, find_examples, find_headings, find_links
 from tests.harness.repository import ROOT
 from tests.test_tidy import TEXT_SUFFIXES, files, report
 
@@ -86,18 +86,13 @@ def test_every_page_can_be_reached_from_the_index() -> None:
     report(f"no link leads to {path}: add it to docs/README.md" for path in PAGES if path.resolve() not in reached)
 
 
-def list_examples(language: str) -> list:
-    return [
-        pytest.param(example.text, id=f"{path.stem}: {example.section}")
-        for path in PAGES
-        for example in find_examples(path.read_text("utf-8"))
-        if example.language == language
-    ]
+def list_examples(language: str) -> list[Example]:
+    return [each for path in PAGES for each in find_examples(path.read_text("utf-8")) if each.language == language]
 
 
-@pytest.mark.parametrize("text", list_examples("toml"))
-def test_settings_of_the_manual_load(text: str, tmp_path: Path) -> None:
-    (tmp_path / "memql.toml").write_text(text, "utf-8")
+@pytest.mark.parametrize("example", list_examples("toml"), ids=lambda example: example.section)
+def test_settings_of_the_manual_load(example: Example, tmp_path: Path) -> None:
+    (tmp_path / "memql.toml").write_text(example.text, "utf-8")
     loaded = load_settings({}, {}, tmp_path)
     assert not isinstance(loaded, Refusal), loaded
     assert loaded.settings != Settings()
@@ -106,7 +101,7 @@ def test_settings_of_the_manual_load(text: str, tmp_path: Path) -> None:
 def test_operations_of_the_manual_are_valid() -> None:
     """Also those that no test sends, such as subscriptions."""
     schema = build_schema((ROOT / "schema.graphql").read_text("utf-8"))
-    texts = [parameter.values[0] for parameter in list_examples("graphql")]
+    texts = [example.text for example in list_examples("graphql")]
     assert texts
     report(f"{error.message}:\n{text}" for text in texts for error in validate(schema, parse(text)))
 
