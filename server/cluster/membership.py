@@ -21,8 +21,10 @@ from server.cluster.keys import ClusterKeys, encode_number
 from server.cluster.leader import elect_leader
 from server.cluster.placement import place_shards
 
-STOP_SECONDS = 15.0
+_STOP_SECONDS = 15.0
 """Longest time that a node needs to give all shards away."""
+_NOTICE_SECONDS = 0.5
+"""Time in which the other nodes learn of a new owner. Until then, they send requests to the former one."""
 _HANDOVER_SECONDS = 10.0
 """Time that writing requests have to finish before another node takes over their tenant."""
 _READ_SECONDS = 0.05
@@ -143,8 +145,8 @@ class Membership:
         """The node that owns each shard, as of the last update."""
         self.pins: Mapping[int, str] = {}
         """The node to which an operator has moved some shards, as of the last update."""
-        self.successors: Collection[str] = ()
-        """The other nodes that can take over shards, as of the last update."""
+        self._has_successor = False
+        """Whether another node can take over shards, as of the last update."""
         self.handovers: Mapping[int, Handover] = {}
         """The shards that are about to get another owner, as of the last update."""
 
@@ -203,7 +205,7 @@ class Membership:
         owners = {int(pair.key.removeprefix(self._keys.owners), 16): pair for pair in state.responses[1]}
         drained_nodes = {pair.key.removeprefix(self._keys.drains).decode() for pair in state.responses[2]}
         self.urls = {node: pair.value.decode() for node, pair in nodes.items()}
-        self.successors = nodes.keys() - drained_nodes - {self._node}
+        self._has_successor = bool(nodes.keys() - drained_nodes - {self._node})
         self.leader = elect_leader(nodes, drained_nodes)
         self.owners = {shard: pair.value.decode() for shard, pair in owners.items()}
         self._update_ownerships(owners, lease)
@@ -341,6 +343,30 @@ class Membership:
             key = self._keys.drains + self._node.encode()
             result = self._etcd.transact((Condition(key, 0),), (Put(key, b"", self._lease.id),))
             self._drained_at = result.revision if result.succeeded else self._drained_at
+
+    def give_shards_away(self) -> None:
+        """Drain this node, and wait until no other one sends requests to it. Return at once if no node can take its
+        shards. Another thread must go on calling `update`."""
+        deadline = self._clock.monotonic() + _STOP_SECONDS
+        self.drain()
+        last_owned_at = self._clock.monotonic()
+        while self._clock.monotonic() < last_owned_at + _NOTICE_SECONDS:
+            if self.owned_shards:
+                # A node may have started or been resumed since the last update, as in a rolling restart.
+                if not (self._has_successor or self._read_successors()):
+                    return
+                last_owned_at = min(self._clock.monotonic(), deadline)
+            self._clock.sleep(_FAST_UPDATE_SECONDS)
+
+    def _read_successors(self) -> set[str]:
+        """Read which other nodes can take over shards now."""
+        prefixes = self._keys.nodes, self._keys.drains
+        state = self._etcd.transact((), tuple(Get(prefix, prefix_end(prefix)) for prefix in prefixes))
+        nodes, drained_nodes = (
+            {pair.key.removeprefix(prefix).decode() for pair in pairs}
+            for prefix, pairs in zip(prefixes, state.responses, strict=True)
+        )
+        return nodes - drained_nodes - {self._node}
 
     def resume(self) -> None:
         """Take shards again after `drain`, unless an operator has drained the node, too."""

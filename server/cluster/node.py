@@ -30,7 +30,7 @@ from server.cluster.etcd import EtcdDeniedError, EtcdError, EtcdFullError, Put
 from server.cluster.keys import ClusterKeys
 from server.cluster.log.format_version import check_log_format, record_log_format
 from server.cluster.member_file import Member, find_member
-from server.cluster.membership import STOP_SECONDS, Membership
+from server.cluster.membership import Membership
 from server.cluster.operations.administration import EtcdAdministration
 from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
 from server.cluster.secure_connections import connect_to_etcd
@@ -39,14 +39,13 @@ from server.cluster.tenants import ClusterTenants
 from server.config.settings import Settings
 
 _POLL_SECONDS = 0.05
-"""Time between two attempts to reach etcd, and between two looks at shards that this node gives away."""
+"""Time between two attempts to reach etcd."""
 _MIN_UPDATE_SECONDS = 0.02
 """Shortest time between two updates of the membership, however many requests wait for an owner."""
 _KEY_SECONDS = 0.5
 """Time between two looks at the API keys. A revoked key is accepted that long."""
 _REPORT_SECONDS = 5.0
 _PERMISSION_SECONDS = 30.0
-_NOTICE_SECONDS = 0.5
 _PROBE_FILE = "disk.probe"
 _MIN_FREE_BYTES = 16 * 1024**2
 """Free space below which the disk counts as full."""
@@ -211,19 +210,9 @@ class ClusterNode:
         """Give all shards to the other nodes before this one stops, and close the copies of their tenants. Requests are
         still accepted, and forwarded."""
         with suppress(EtcdError):
-            self._give_shards_away()
+            self._membership.give_shards_away()
         if self._copies:
             self._copies.close()
-
-    def _give_shards_away(self) -> None:
-        deadline = self._clock.monotonic() + STOP_SECONDS
-        self._membership.drain()
-        while self._membership.owned_shards and self._clock.monotonic() < deadline:
-            if not self._membership.successors:
-                return
-            self._clock.sleep(_POLL_SECONDS)
-        # Until the other nodes know the new owners, they send requests to this one.
-        self._clock.sleep(_NOTICE_SECONDS)
 
     def close(self) -> None:
         """Leave the cluster. All tenants must be closed."""

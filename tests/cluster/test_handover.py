@@ -120,6 +120,36 @@ def test_next_owner_opens_a_tenant_before_it_gets_it(create_node: Callable[[str]
     second.registry.release("t")
 
 
+def test_stopping_node_hands_over_to_one_that_it_has_not_noticed(create_node, clock) -> None:
+    """As in a rolling restart. It then stays for a moment, since other nodes still send requests to it."""
+    first = create_node("a")
+    first.open()
+    first.registry.release("t")
+    second = create_node("b")
+    idle_times = []
+
+    def update(seconds):
+        clock.skipped_seconds += seconds
+        first.update()
+        second.update()
+        if not first.membership.owned_shards:
+            idle_times.append(clock.monotonic())
+
+    with patch.object(clock, "sleep", update):
+        first.membership.give_shards_away()
+    assert second.membership.owned_shards == KEYS.shard_count
+    assert clock.monotonic() - idle_times[0] > 0.25, "the time between two updates of a node"
+
+
+def test_stopping_node_does_not_wait_for_a_drained_one(create_node, clock) -> None:
+    first, second = create_node("a"), create_node("b")
+    second.membership.drain()
+    with patch.object(clock, "sleep") as sleep:
+        first.membership.give_shards_away()
+    sleep.assert_not_called()
+    assert first.membership.owned_shards == KEYS.shard_count
+
+
 def test_damaged_journal_is_restored_from_the_log(create_node: Callable[[str], ManualNode], tmp_path: Path) -> None:
     node = create_node("a")
     tenant = node.open()
