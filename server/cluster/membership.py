@@ -217,6 +217,7 @@ class Membership:
         if self._node not in nodes or nodes[self._node].lease != lease.id:
             key = self._keys.nodes + self._node.encode()
             self._etcd.transact((), (Put(key, self._url.encode(), lease.id),))
+            self.urls = {**self.urls, self._node: self._url}
         # If all nodes are drained, they keep their shards.
         serving_nodes = leases.keys() - drained_nodes or leases.keys()
         placement = place_shards(serving_nodes, self.owners, self.pins, self._keys.shard_count)
@@ -383,6 +384,7 @@ class Membership:
             "owned_shards": self.owned_shards,
             "unowned_shards": self._keys.shard_count - len(self.owners),
             "has_lease": self.has_lease,
+            "has_joined": self._node in self.urls,
             "longest_renewal_interval": round(self.longest_interval, 3),
         }
 

@@ -164,6 +164,8 @@ class ClusterNode:
         """Renew the lease four times in its duration, however long that takes. A failure is repeated at once."""
         next_time = self._clock.monotonic() + self._settings.cluster.lease_seconds / 4 - _POLL_SECONDS
         self._membership.renew()
+        if not self._membership.urls:  # It joins with its first update after that.
+            self._is_update_requested.set()
         self._is_closing.wait(next_time - self._clock.monotonic())
 
     def _update(self) -> None:

@@ -78,6 +78,9 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
     cluster = tenants.registry.cluster_status()
     if cluster and not cluster["has_lease"]:
         reasons.append("this node has no lease in etcd")
+    elif cluster and not cluster["has_joined"]:
+        # A rolling restart stops the next node as soon as this one is ready, and that has to find it.
+        reasons.append("this node has not joined the cluster yet")
     return {
         "status": "damaged" if reasons else "ready",
         "reasons": reasons,

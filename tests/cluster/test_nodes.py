@@ -8,6 +8,7 @@ import subprocess
 import sys
 import time
 from collections.abc import AsyncIterator, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import AsyncExitStack, suppress
 from typing import Any
 
@@ -221,6 +222,24 @@ async def test_drained_node_fails_no_request(servers: list[ServerProcess]) -> No
     assert code == 1
     assert f"{other.data.name} does not respond" in output
     other.start()
+
+
+def test_rolling_restart_fails_no_write(servers: list[ServerProcess]) -> None:
+    """Each node is stopped as soon as the one before is ready again."""
+    count_query = "{ memories(first: 1) { totalCount } }"
+    count = execute(servers[0], count_query)["memories"]["totalCount"]
+    with httpx.Client(timeout=30) as http, ThreadPoolExecutor(1) as pool:
+        for stopping, entry in (servers, reversed(servers)):
+            while (readiness := http.get(entry.url.replace("graphql", "readyz"))).status_code != 200:
+                time.sleep(0.01)
+            assert entry.data.name in readiness.json()["cluster"]["nodes"]
+            stop = pool.submit(stopping.stop)
+            while not stop.done():
+                execute(entry, REMEMBER, text=f"note {count} of a rolling restart")
+                count += 1
+            stop.result()
+            stopping.start()
+    assert execute(servers[0], count_query)["memories"]["totalCount"] == count
 
 
 def run_command(server: ServerProcess, *arguments: str) -> tuple[int, str]:
