@@ -13,7 +13,7 @@ from pathlib import Path
 import structlog
 
 from engine.backup.backup_log import read_backup_log
-from engine.backup.storage import StorageError, open_storage
+from engine.backup.storage import StorageError, find_local_path, open_storage
 from engine.clock import Clock
 from memql.errors import Problem
 from server.auth.credential_database import SECRET_FILE
@@ -35,11 +35,10 @@ def find_backup_problems(settings: Settings) -> list[Problem]:
     if settings.cluster.etcd:
         message, hint = "a node of a cluster has only some tenants", "remove it, and copy `cluster.archive` instead"
         return [Problem("SETTING_INVALID", message, "backup.target", hint)]
-    if target.startswith("file://") or "://" not in target:
-        path = Path(target.removeprefix("file://")).expanduser()
-        if not path.is_absolute() or path.resolve().is_relative_to(settings.data.resolve()):
-            message = f"`{target}` is not an absolute path outside of the data directory"
-            return [Problem("SETTING_INVALID", message, "backup.target", "choose one on another disk, or a bucket")]
+    path = find_local_path(target)
+    if path and (not path.is_absolute() or path.resolve().is_relative_to(settings.data.resolve())):
+        message = f"`{target}` is not an absolute path outside of the data directory"
+        return [Problem("SETTING_INVALID", message, "backup.target", "choose one on another disk, or a bucket")]
     try:
         open_storage(target)
     except StorageError as error:
@@ -47,16 +46,18 @@ def find_backup_problems(settings: Settings) -> list[Problem]:
     return []
 
 
-def find_backup_age(data: Path, clock: Clock) -> float | None:
-    """Return the seconds since the last backup of all tenants, to any place; None if there was none."""
-    backups = read_backup_log(data)
+def find_backup_age(data: Path, target: str, clock: Clock) -> float | None:
+    """Return the seconds since the last backup of all tenants; None if there was none. With a target, only backups to
+    it count: one to another place must not hide that the scheduled ones fail."""
+    place = str(find_local_path(target) or target)
+    backups = [entry for entry in read_backup_log(data) if not target or entry.place == place]
     return (clock.now() - backups[0].created_at) / 1e6 if backups else None
 
 
-def find_unprotected_seconds(data: Path, clock: Clock) -> float:
+def find_unprotected_seconds(data: Path, target: str, clock: Clock) -> float:
     """Return the age of the last backup. Without one it is that of the data directory, so that an alert also fires if
     the first backup never succeeds."""
-    age = find_backup_age(data, clock)
+    age = find_backup_age(data, target, clock)
     if age is None and has_tenants(data) and (data / SECRET_FILE).exists():
         age = clock.now() / 1e6 - (data / SECRET_FILE).stat().st_mtime
     return age or 0.0
@@ -87,9 +88,8 @@ class BackupSchedule:
         self._thread.join()
 
     def _run(self) -> None:
-        place = str(open_storage(self._target))
-        last = next((entry.created_at for entry in read_backup_log(self._data) if entry.place == place), 0)
-        delay = min(self._interval - (self._clock.now() - last) / 1e6, self._interval)
+        age = find_backup_age(self._data, self._target, self._clock)
+        delay = 0 if age is None else min(self._interval - age, self._interval)
         while not self._is_closing.wait(max(delay, 0)):
             is_done = has_tenants(self._data) and self._back_up()
             delay = self._interval if is_done else min(self._interval, _RETRY_SECONDS)

@@ -48,11 +48,17 @@ class BackupStorage(Protocol):
         ...
 
 
+def find_local_path(location: str) -> Path | None:
+    """Return the directory that a location names; None if it is the URL of an object store."""
+    is_local = location.startswith("file://") or "://" not in location
+    return Path(location.removeprefix("file://")).expanduser() if is_local else None
+
+
 def open_storage(location: str) -> BackupStorage:
     """Return the storage at a path, or at a URL such as `s3://bucket/folder`. Credentials and the address of an object
     store come from its usual environment variables."""
-    if location.startswith("file://") or "://" not in location:
-        return DirectoryStorage(Path(location.removeprefix("file://")).expanduser().absolute())
+    if path := find_local_path(location):
+        return DirectoryStorage(path.absolute())
     if location.startswith(("s3://", "s3a://")) and (variable := find_invalid_variable(os.environ)):
         raise StorageError(invalid("BACKUP_LOCATION", f"the value of {variable[0]} is not valid", *variable))
     from obstore.exceptions import BaseError

@@ -121,7 +121,8 @@ def check_tenants(settings: Settings) -> Iterator[Finding]:
 
 
 def check_backups(settings: Settings) -> Iterator[Finding]:
-    backup, age = settings.backup, find_backup_age(settings.data, SystemClock())
+    backup = settings.backup
+    age = find_backup_age(settings.data, backup.target, SystemClock())
     if settings.cluster.etcd:
         return
     if age is None and not backup.target:

@@ -136,10 +136,8 @@ class MetricsEndpoint:
         total, _, free = shutil.disk_usage(data if data.exists() else data.anchor or ".")
         yield GaugeMetricFamily("memql_disk_free_bytes", "Free space on the disk of the data directory.", free)
         yield GaugeMetricFamily("memql_disk_total_bytes", "Size of that disk.", total)
-        age, interval = (
-            find_unprotected_seconds(data, registry.clock),
-            60 * backup.interval_minutes * bool(backup.target),
-        )
+        age = find_unprotected_seconds(data, backup.target, registry.clock)
+        interval = 60 * backup.interval_minutes * bool(backup.target)
         yield GaugeMetricFamily("memql_backup_age_seconds", "Time since the last backup of all tenants.", age)
         yield GaugeMetricFamily("memql_backup_interval_seconds", "Time between two backups; 0 without any.", interval)
 

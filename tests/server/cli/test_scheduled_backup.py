@@ -7,9 +7,11 @@ import httpx
 import pytest
 
 from engine.backup.backup_log import read_backup_log
-from server.backup_schedule import find_backup_problems
+from engine.clock import SystemClock
+from server.backup_schedule import find_backup_age, find_backup_problems
 from server.cli.options import ExitCode
 from server.config.settings import Settings
+from server.diagnosis.files import check_backups
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.waiting import MAX_SECONDS
 from tests.server.cli.test_backup import REMEMBER, read_texts, run, run_json
@@ -35,6 +37,20 @@ def test_scheduled_backup_restores_on_an_empty_directory(tmp_path: Path) -> None
     run_json("restore", "--data", tmp_path / "new", MEMQL_BACKUP__TARGET=str(target))
     assert read_texts(tmp_path / "new", "default") == ["tea"]
     assert (tmp_path / "new").stat().st_mode & 0o777 == 0o700
+
+
+@pytest.mark.parametrize("spelling", ["{}", "{}/", "file://{}"])
+def test_backup_to_another_place_does_not_count_for_the_target(tmp_path: Path, spelling: str) -> None:
+    data, target = tmp_path / "data", spelling.format(tmp_path / "scheduled")
+    run("query", "REMEMBER (:Memory {text: 'tea'})", "--data", data)
+    run_json("backup", tmp_path / "manual", "--data", data)
+    assert find_backup_age(data, "", SystemClock()) is not None
+    assert find_backup_age(data, target, SystemClock()) is None
+    (finding,) = check_backups(Settings(data=data, backup={"target": target}))
+    assert finding.message == f"there is no backup in {target} yet"
+
+    run_json("backup", target, "--data", data)
+    assert 0 < find_backup_age(data, target, SystemClock()) < MAX_SECONDS
 
 
 def test_rehearsal_changes_nothing_and_finds_damage(tmp_path: Path) -> None:
