@@ -346,14 +346,15 @@ class Membership:
             self._drained_at = result.revision if result.succeeded else self._drained_at
 
     def give_shards_away(self) -> None:
-        """Drain this node, and wait until no other one sends requests to it. Return at once if no node can take its
-        shards. Another thread must go on calling `update`."""
+        """Drain this node, and wait until the others have its shards and have had time to notice. Return at once if no
+        node can take them. Another thread must go on calling `update`."""
         deadline = self._clock.monotonic() + _STOP_SECONDS
         self.drain()
         last_owned_at = self._clock.monotonic()
         while self._clock.monotonic() < last_owned_at + _NOTICE_SECONDS:
             if self.owned_shards:
-                # A node may have started or been resumed since the last update, as in a rolling restart.
+                # A node may have started or been resumed since the last update, as in a rolling restart. etcd is asked
+                # only then, since one failed request would end the handover.
                 if not (self._has_successor or self._read_successors()):
                     return
                 last_owned_at = min(self._clock.monotonic(), deadline)
