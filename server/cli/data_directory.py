@@ -2,7 +2,7 @@
 
 import os
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import closing, contextmanager, suppress
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -34,6 +34,18 @@ def lock_directory(settings: "Settings", command: str, url: str = "") -> Iterato
         exit_with_problems([str(lock)])
     with closing(lock):
         yield
+
+
+def create_data_directory_above(settings: "Settings", model_directory: Path) -> None:
+    """Create the data directory that a model is installed in, if any. As a mere parent of the model it would be
+    readable by everybody, and so would its later tenants."""
+    from engine.durable_files import create_data_directory
+    from server.config.settings import default_data_directory
+
+    for data in (settings.data, default_data_directory()):
+        if model_directory.absolute().is_relative_to(data.absolute()):
+            with suppress(OSError):  # The installation fails for the same reason, and reports it.
+                create_data_directory(data)
 
 
 def find_tenants(settings: "Settings", tenant_name: str | None = None) -> dict[str, Path]:

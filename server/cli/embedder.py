@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
+from server.cli.data_directory import create_data_directory_above
 from server.cli.options import SettingsOptions, exit_with_problems
 from server.cli.output import FormatOption, abbreviate_home, create_progress_bar, print_rows
 
@@ -50,6 +51,7 @@ def install_embedder(
     if not check_installation(directory, model):
         typer.echo(f"{model.title} is installed.", err=True)
         return
+    create_data_directory_above(options.settings, directory)
     with _show_progress(model.title) as on_progress:
         refusal = install(directory, on_progress, source, model)
     if refusal:

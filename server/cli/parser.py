@@ -7,6 +7,7 @@ from typing import Annotated
 
 import typer
 
+from server.cli.data_directory import create_data_directory_above
 from server.cli.model import AuthorOption, TextArgument, print_facts
 from server.cli.options import SettingsOptions, exit_with_problems
 from server.cli.output import FormatOption, abbreviate_home
@@ -43,6 +44,7 @@ def install_parser(
     if is_usable:
         typer.echo("The parser is installed.", err=True)
         return
+    create_data_directory_above(settings, settings.parser_directory)
     if refusal := install(settings.parser_directory, lambda step: typer.echo(f"Parser: {step}", err=True), source):
         exit_with_problems(refusal.problems)
     typer.echo(f"The parser is installed in {abbreviate_home(settings.parser_directory)}.", err=True)

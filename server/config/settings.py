@@ -54,17 +54,19 @@ def _find_console() -> Path:
     return installed_console if installed_console.is_dir() else package.parent / "web" / "dist"
 
 
+def default_data_directory() -> Path:
+    return user_data_path("memql", appauthor=False)
+
+
 class Embedding(BaseModel):
     """Location of the embedder, and limits on a remote one."""
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 
-    minilm_directory: Path = Field(
-        default_factory=lambda: user_data_path("memql", appauthor=False) / "models" / "all-minilm-l6-v2"
-    )
+    minilm_directory: Path = Field(default_factory=lambda: default_data_directory() / "models" / "all-minilm-l6-v2")
     """Directory of the MiniLM model, where `memql embedder install` puts it. All data directories share it."""
     multilingual_directory: Path = Field(
-        default_factory=lambda: user_data_path("memql", appauthor=False) / "models" / "multilingual-minilm-l12-v2"
+        default_factory=lambda: default_data_directory() / "models" / "multilingual-minilm-l12-v2"
     )
     """Directory of the model that embedder = multilingual uses."""
     threads: int = Field(0, ge=0, le=256)
@@ -117,7 +119,7 @@ class Settings(BaseSettings):
 
     model_config = SettingsConfigDict(frozen=True, extra="forbid", env_prefix="MEMQL_", env_nested_delimiter="__")
 
-    data: Path = Field(default_factory=lambda: user_data_path("memql", appauthor=False))
+    data: Path = Field(default_factory=default_data_directory)
     """Directory of all tenants; the default is the system's directory for application data of the user."""
     host: str = Field("127.0.0.1", min_length=1)
     """Address to listen on. One that other machines can reach requires `hosts`, and TLS or `auth.plain_http`; every
@@ -151,9 +153,7 @@ class Settings(BaseSettings):
     fact_extractor: Literal["auto", "parser", "rules", "openai"] = "auto"
     """What finds the facts in events: a parser for English, rules that find far fewer, or a language model. auto is the
     parser if its model is installed, and rules otherwise. Only openai sends texts to another machine."""
-    parser_directory: Path = Field(
-        default_factory=lambda: user_data_path("memql", appauthor=False) / "models" / "en-core-web-sm"
-    )
+    parser_directory: Path = Field(default_factory=lambda: default_data_directory() / "models" / "en-core-web-sm")
     """Directory of the parser's model, where `memql parser install` puts it. All data directories share it."""
     log_format: Literal["auto", "console", "json"] = "auto"
     """Format of log lines; auto is console on a terminal and JSON otherwise."""

@@ -45,6 +45,16 @@ def test_a_folder_without_the_model_is_refused(tmp_path, name, problem):
     assert problem in result.stderr
 
 
+@pytest.mark.parametrize("command", ["parser", "embedder"])
+def test_installing_a_model_leaves_the_data_directory_private(tmp_path, command):
+    """Models are in the default data directory, and are installed before the first start of a server."""
+    arguments = [command, "install", "--from", str(tmp_path / "nowhere"), "--set", f"data={tmp_path / 'other'}"]
+    variables = {name: None for name in os.environ if name.startswith("MEMQL_")} | {"XDG_DATA_HOME": str(tmp_path)}
+    CliRunner().invoke(app, arguments, env=variables)
+    assert (tmp_path / "memql" / "models").is_dir()
+    assert (tmp_path / "memql").stat().st_mode & 0o777 == 0o700
+
+
 @needs_parser
 @pytest.mark.slow
 def test_a_damaged_copy_replaces_nothing(tmp_path):
