@@ -22,6 +22,7 @@ from graphql import build_schema, print_schema
 from starlette.routing import WebSocketRoute
 
 import memql
+import memql.client
 from memql import functions
 from memql.error_codes import CODES
 from memql.errors import Reason
@@ -202,18 +203,36 @@ def _list_json_schema(name, schema, definitions) -> Iterator[str]:
 
 
 def list_python_names() -> Iterator[str]:
-    """Yield the functions and classes that `import memql` offers, with their parameters and public methods."""
+    """Yield the functions and classes that `memql`, its client and its adapters offer, with their parameters and public
+    methods."""
     for name in sorted({*dir(memql), *getattr(memql, "__all__", ())}):
         value = getattr(memql, name)
         is_own = getattr(value, "__module__", "").partition(".")[0] in ("memql", "engine", "server")
         if is_own and not name.startswith("_") and not isinstance(value, ModuleType):
             yield from _list_callable(f"memql.{name}", value)
+    for name in memql.client.__all__:
+        # Programs get the objects of the other classes from the client.
+        yield from _list_callable(f"memql.client.{name}", getattr(memql.client, name), is_called=name == "Retries")
+    yield from _list_adapters()
 
 
-def _list_callable(name, value) -> Iterator[str]:
+def _list_adapters() -> Iterator[str]:
+    """Yield the adapters with the parameters of their constructors. Their frameworks are not installed, so the source
+    is read."""
+    for path in sorted((ROOT / "memql" / "adapters").glob("*.py")):
+        for node in ast.parse(path.read_text("utf-8")).body:
+            if isinstance(node, ast.ClassDef) and node.name.startswith("MemQL"):
+                yield (name := f"memql.adapters.{path.stem}.{node.name}")
+                for method in node.body:
+                    if isinstance(method, ast.FunctionDef) and method.name == "__init__":
+                        yield from (f"{name}: {each.arg}" for each in (*method.args.args[1:], *method.args.kwonlyargs))
+
+
+def _list_callable(name, value, *, is_called=True) -> Iterator[str]:
     yield name
     function = value.__init__ if inspect.isclass(value) else value
-    parameters = inspect.signature(function).parameters.values() if inspect.isfunction(function) else ()
+    has_parameters = is_called and (inspect.isfunction(function) or inspect.ismethod(function))
+    parameters = inspect.signature(function).parameters.values() if has_parameters else ()
     for number, parameter in enumerate((each for each in parameters if each.name != "self"), 1):
         is_variadic = parameter.kind in (parameter.VAR_POSITIONAL, parameter.VAR_KEYWORD)
         yield _line(f"{name}: {parameter.name}", parameter.default is parameter.empty and not is_variadic)

@@ -1,6 +1,7 @@
 """Record the interfaces and the stored files of this tree as a release: `python -m tests.releases.record`.
 
-It creates the folder of `server.__version__` beside this file, and needs `etcd`. A recorded release is never rewritten.
+It creates the folder of `server.__version__` beside this file, and needs `etcd` and Node.js. A recorded release is
+never rewritten.
 """
 
 import asyncio
@@ -22,11 +23,12 @@ from server.cluster.etcd_client import EtcdClient
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, run_etcd
-from tests.releases import interfaces, sample_data
+from tests.releases import client_packages, interfaces, sample_data
 from tests.releases.release_files import FOLDER, KEY_PREFIX, ask
 from tests.server.conftest import Caller, run_server
 
 _ME = "{ me { principal kind role scopes owners tenant } }"
+_ACCOUNTS = "{ accounts { name principal role owners disabled hasPassword createdAt createdBy } }"
 _KEYS = "{ keys { id name principal role scopes createdAt createdBy expiresAt revokedAt follows } }"
 
 
@@ -42,6 +44,7 @@ def main() -> None:
         draft.mkdir()
         asyncio.run(record_interfaces(draft, work))
         record_client(draft)
+        record_applications(draft, work / "clients")
         asyncio.run(record_data(draft, work))
         asyncio.run(record_cluster(draft, work))
         shutil.copytree(draft, release)
@@ -63,6 +66,16 @@ def record_client(release: Path) -> None:
     shutil.copy(FOLDER / "client_program.py", release)
 
 
+def record_applications(release: Path, clients: Path) -> None:
+    """Keep the programs that use the Python and TypeScript clients, and the clients themselves."""
+    client_packages.install_python_client(clients)
+    client_packages.install_typescript_client(clients)
+    client_packages.compile_application(FOLDER / "application.mts", clients)
+    pack(clients, release / "clients.tar.xz")
+    for name in ("application.py", "application.mts"):
+        shutil.copy(FOLDER / name, release)
+
+
 async def record_data(release: Path, work: Path) -> None:
     """Write a data directory with two tenants, its backup, an export of one tenant, and the answers."""
     data = work / "data"
@@ -74,6 +87,9 @@ async def record_data(release: Path, work: Path) -> None:
         await caller.ask('mutation { createTenant(input: {name: "second"}) { __typename } }')
         await caller.ask('mutation { remember(input: {text: "The cellar is dry."}) { __typename } }', "second")
         keys = await sample_data.create_keys(caller)
+        await sample_data.create_accounts(caller)
+        async with caller.listening() as url:
+            await sample_data.add_chats(url)
         await caller.ask("{ position(waitForMemories: true) }")
     async with run_server(data, HashEmbedder()) as caller:
         answers = await answer_questions(caller, keys)
@@ -103,6 +119,7 @@ async def record_cluster(release: Path, work: Path) -> None:
             caller = Caller(http, tenants=None)
             await sample_data.write_items(caller)  # Its erasure moves all records to the archive.
             await caller.do("remember", text="This record is only in etcd.")
+            await sample_data.create_accounts(caller)
             answers = await answer_questions(caller, await sample_data.create_keys(caller), has_embedder=False)
         node.kill()
         state = client.transact((), (Get(b"/memql/", prefix_end(b"/memql/")),))
@@ -116,7 +133,7 @@ async def record_cluster(release: Path, work: Path) -> None:
 
 
 async def answer_questions(caller: Caller, keys: dict[str, str], *, has_embedder: bool = True):
-    """Return the questions about the default tenant and about these keys, each with its answer."""
+    """Return the questions about the default tenant, these keys and the accounts, each with its answer."""
     position = (await caller.ask("{ position }"))["position"]
     questions = {
         "tenant": sample_data.list_questions(position, has_embedder=has_embedder),
@@ -124,10 +141,18 @@ async def answer_questions(caller: Caller, keys: dict[str, str], *, has_embedder
             {"name": "list of keys", "query": _KEYS},
             *({"name": f"{name} key", "query": _ME, "key": key.removeprefix(KEY_PREFIX)} for name, key in keys.items()),
         ],
+        "accounts": [
+            {"name": "list of accounts", "query": _ACCOUNTS},
+            *(
+                {"name": f"{name} account", "query": _ME, "login": {"name": name, "password": sample_data.PASSWORD}}
+                for name in ("active", "disabled")
+            ),
+        ],
     }
-    for question in (*questions["tenant"], *questions["keys"]):
+    refused = "revoked key", "rotated key", "disabled account"
+    for question in (*questions["tenant"], *questions["keys"], *questions["accounts"]):
         question["answer"] = await ask(caller.http, question)
-        assert ("error" in question["answer"]) == (question["name"] in ("revoked key", "rotated key")), question
+        assert ("error" in question["answer"]) == (question["name"] in refused), question
     return questions
 
 

@@ -7,6 +7,7 @@ from pathlib import Path
 
 FOLDER = Path(__file__).parent
 RELEASES = sorted(path for path in FOLDER.glob("[0-9]*") if path.is_dir())
+RELEASES_WITH_CLIENTS = [path for path in RELEASES if path.name != "0.1.0"]
 KEY_PREFIX = "mk_"
 """Keys are recorded without it, since scanners for leaked credentials look for it."""
 
@@ -28,6 +29,11 @@ async def ask(http, question):
     headers = {f"x-memql-{name}": question[name] for name in ("tenant", "principal") if name in question}
     if "key" in question:
         headers["authorization"] = f"Bearer {KEY_PREFIX}{question['key']}"
+    if "login" in question:
+        tokens = (await http.post("/auth/login", json=question["login"])).json()
+        if "errors" in tokens:
+            return {"error": tokens["errors"][0]["extensions"]["code"]}
+        headers["authorization"] = f"Bearer {tokens['accessToken']}"
     request = {"query": question["query"], "variables": question.get("variables", {})}
     body = (await http.post("/graphql", json=request, headers=headers)).json()
     return {"error": body["errors"][0]["extensions"]["code"]} if "errors" in body else body["data"]

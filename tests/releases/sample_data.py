@@ -3,12 +3,16 @@
 The sentences are model-written, and the people in them are invented.
 """
 
+import memql
 from engine.clock import SystemClock
 from server.auth.api_key_format import ID_BYTES, SECRET_BYTES
+from server.graphql_calls import build_mutation
 
 ERASED_WORD = "zanzibarite"
 """Only the erased event has this word."""
 REPEATED_WRITE = {"text": "The ferry leaves at seven.", "idempotencyKey": "ferry"}
+PASSWORD = "only for these samples"
+CHAT = [("user", "I am allergic to nuts."), ("assistant", "Noted."), ("user", "I live in Porto.")]
 
 _ITEMS = """
     items(first: 200, lifecycle: [CURRENT, ENDED, FORGOTTEN, UPCOMING]) {
@@ -29,6 +33,12 @@ _CATALOG = f"""
         predicates {{ name category functional }}
     }}
 """
+_ANSWERS = """{
+    answers {
+        nodes { id content question model feedback outdated givenItems { label cited change item { id version } } }
+    }
+}"""
+_GRANTS = "{ grants { nodes { id owner recipient organization name includesSources sharedItems { nodes { id } } } } }"
 _ROWS = "query ($query: String!) { memql(query: $query) { ... on MemqlResult { rows } } }"
 _BEST_HIT = """query ($text: String!, $weights: SearchWeights) {
     search(input: {text: $text, weights: $weights}, first: 1) { edges { node { id } } }
@@ -58,6 +68,9 @@ def list_questions(position, *, has_embedder=True):
     questions = [
         {"name": "items", "query": f"{{ {_ITEMS} }}"},
         {"name": "what Ada sees", "query": "{ items(first: 200) { nodes { id } } }", "principal": "ada"},
+        {"name": "what Bob sees", "query": "{ memories(first: 200) { nodes { id sharedBy } } }", "principal": "bob"},
+        {"name": "answers", "query": _ANSWERS, "principal": "ada"},
+        {"name": "grants", "query": _GRANTS, "principal": "ada"},
         {"name": "relations", "query": _ROWS, "variables": {"query": _RELATIONS}},
         {"name": "catalog", "query": f"{{ {_CATALOG} }}"},
         {"name": "audit log", "query": _AUDIT, "variables": {"position": position}},
@@ -118,6 +131,18 @@ async def write_items(caller):
     rule = {"name": "drafts", "query": "MATCH (m:Memory {category: 'draft'}) RETURN m"}
     await caller.do("rememberItem", kind="RetentionRule", properties=rule)
 
+    given = [{"id": tea, "label": "1"}, {"id": event_ids[0], "label": "2"}]
+    answer = await write(
+        "recordAnswer", content="Green tea [1].", question="What do I drink?", givenItems=given, owner="ada",
+        stream=stream, model="scripted", inputTokens=40, outputTokens=4,
+    )  # fmt: skip
+    await caller.do("rateAnswer", id=answer, feedback="HELPFUL")
+    await caller.do("createGrant", owner="ada", recipient="bob", labels=["Pinned"], name="drinks")
+    await caller.do("createGrant", owner="ada", recipient="dora", stream=stream, includeSources=True)
+    shed = await write("remember", text="The shed is open on Sundays.", owner="ada")
+    await caller.do("createGrant", owner="ada", organization=True, itemIds=[shed], validTo="2200-01-01T00:00:00Z")
+    await caller.do("revokeGrant", id=await write("createGrant", owner="ada", recipient="bob", kinds=["Memory"]))
+
     bakes = await write("link", kind="BAKES", source={"id": dora}, target={"id": recipe}, properties={"times": 2})
     await caller.do("correctRelation", id=bakes, set={"times": 3}, weight=0.5)
     await caller.do("forgetRelation", id=await write("link", kind="ABOUT", source={"id": goal}, target={"id": dora}))
@@ -140,13 +165,38 @@ async def write_items(caller):
     await caller.do("erase", selection={"ids": [event_ids[3]]}, reason="asked for")
 
 
+async def add_chats(url):
+    """Add messages with the Python client: of a user whose name changes, and of a group."""
+    async with memql.connect_async(url) as db:
+        await db.user("ann", name="Ann Berg").add(CHAT)
+        await db.user("ann", name="Ann Weber").add("I work at the observatory.")
+        group = ("Mia", "I live in Graz."), ("Tom", "I live in Hull.")
+        await db.user("club").add([{"role": "user", "name": name, "content": text} for name, text in group])
+
+
+async def create_accounts(caller):
+    """Create an active, a disabled and an invited account."""
+    for mutation, input_ in (
+        ("createAccount", {"name": "active", "password": PASSWORD, "principal": "ada", "owners": ["bob"]}),
+        ("createAccount", {"name": "disabled", "password": PASSWORD, "role": "READER"}),
+        ("updateAccount", {"name": "disabled", "disabled": True}),
+        ("inviteAccount", {"name": "invited", "role": "USER"}),
+    ):
+        result = await caller.ask(build_mutation(mutation, ""), input=input_)
+        assert result["answer"]["__typename"].endswith("Payload"), result
+
+
 async def create_keys(caller):
-    """Create a valid, a revoked and a rotated key. Return the texts of these, and of the successor, by name."""
+    """Create a valid, a revoked and a rotated key, and those of a service and a user. Return the texts of these, and of
+    the successor, by name."""
     payload = "{ secret key { id } }"
     create = f"mutation ($input: CreateKeyInput!) {{ createKey(input: $input) {{ ... on KeyPayload {payload} }} }}"
     keys = {}
     for name, role in (("valid", "CURATOR"), ("revoked", "MEMBER"), ("rotated", "READER")):
         input_ = {"name": name, "principal": "ada", "role": role, "kind": "USER", "owners": ["bob"]}
+        keys[name] = (await caller.ask(create, input=input_))["createKey"]
+    for name, principal in (("service", "scribe"), ("user", "bob")):
+        input_ = {"name": name, "principal": principal, "role": name.upper()}
         keys[name] = (await caller.ask(create, input=input_))["createKey"]
     await caller.ask(
         "mutation ($id: ID!) { revokeKey(input: {id: $id}) { __typename } }", id=keys["revoked"]["key"]["id"]

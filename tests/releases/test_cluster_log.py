@@ -53,7 +53,8 @@ async def test_log_opens_whole(release, tmp_path, shared_schema):
         assert await find_changed_answers(http, answers["tenant"]) == []
     with closing(KeyStore(SharedCredentials(data, CLOCK, etcd, KEYS), CLOCK, cache_size=1, max_keys=1)) as keys:
         is_valid = {each["name"]: keys.is_valid(KEY_PREFIX + each["key"]) for each in answers["keys"] if "key" in each}
-    assert is_valid == {"valid key": True, "revoked key": False, "rotated key": False, "successor key": True}
+    assert is_valid.keys() >= {"valid key", "successor key"}
+    assert [name for name in is_valid if not is_valid[name]] == ["revoked key", "rotated key"]
 
 
 def test_format_is_recorded_once():
@@ -98,7 +99,7 @@ async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_p
         async with httpx.AsyncClient(base_url=node.url.removesuffix("/graphql"), timeout=60) as http:
             # The node has added a key for its administrator, so the list of keys differs.
             questions = answers["tenant"] + [question for question in answers["keys"] if "key" in question]
-            assert await find_changed_answers(http, questions) == []
+            assert await find_changed_answers(http, questions + answers.get("accounts", [])) == []
         node.stop()
         assert client.transact((), (Get(KEYS.format),)).responses[0][0].value == encode_number(LOG_FORMAT)
 

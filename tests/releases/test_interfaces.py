@@ -1,6 +1,7 @@
 """A program that was written against a release keeps working: names may be added, but not removed or renamed."""
 
 import asyncio
+import shutil
 import sys
 from datetime import date
 
@@ -8,8 +9,8 @@ import pytest
 
 from server.graphql.schema import schema_text
 from server.graphql.schema_compatibility import find_breaks
-from tests.releases import interfaces, record
-from tests.releases.release_files import RELEASES
+from tests.releases import client_packages, interfaces, record
+from tests.releases.release_files import RELEASES, RELEASES_WITH_CLIENTS, unpack
 
 
 def check_no_breaks(release, subject, breaks):
@@ -27,9 +28,9 @@ def check_list(release, subject, current_lines):
     check_no_breaks(release, subject, interfaces.find_broken_names(released_lines, current_lines))
 
 
-def test_first_release_is_recorded():
+def test_releases_are_recorded():
     """Without any, the other tests would be skipped."""
-    assert "0.1.0" in [release.name for release in RELEASES]
+    assert {"0.1.0", "0.2.0"} <= {release.name for release in RELEASES}
 
 
 def test_schema_has_what_was_released(release):
@@ -52,14 +53,38 @@ async def test_released_routes_respond(release, open_server):
         check_list(release, "routes", await interfaces.list_routes(caller))
 
 
+async def run_program(server, *command):
+    """Run a program with the URL of a server. Return its warnings."""
+    async with server as caller, caller.listening() as url:
+        pipes = {"stdout": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.PIPE}
+        program = await asyncio.create_subprocess_exec(*command, url.removesuffix("/graphql"), **pipes)
+        output, errors = await program.communicate()
+    assert (program.returncode, output.decode()) == (0, "done\n"), errors.decode()
+    return errors.decode()
+
+
 async def test_released_client_runs(release, open_server):
     """It writes, searches, is refused and subscribes, in a process of its own."""
-    async with open_server() as caller, caller.listening() as url:
-        command = sys.executable, "-B", release / "client_program.py", url.removesuffix("/graphql")
-        pipes = {"stdout": asyncio.subprocess.PIPE, "stderr": asyncio.subprocess.STDOUT}
-        program = await asyncio.create_subprocess_exec(*command, **pipes)
-        output, _ = await program.communicate()
-    assert (program.returncode, output.decode()) == (0, "done\n")
+    assert await run_program(open_server(), sys.executable, "-B", release / "client_program.py") == ""
+
+
+@pytest.mark.parametrize("release", RELEASES_WITH_CLIENTS, ids=lambda path: path.name)
+@pytest.mark.parametrize("client", ["released", "current"])
+async def test_python_application_runs(release, client, tmp_path, open_server):
+    """Python finds the client that is beside the program first."""
+    if client == "released":
+        unpack(release / "clients.tar.xz", tmp_path)
+    else:
+        client_packages.install_python_client(tmp_path)
+    await run_program(open_server(consolidate=True), sys.executable, shutil.copy(release / "application.py", tmp_path))
+
+
+@pytest.mark.needs_program("node", "apt-get install nodejs")
+@pytest.mark.parametrize("release", RELEASES_WITH_CLIENTS, ids=lambda path: path.name)
+async def test_released_typescript_client_runs(release, tmp_path, open_server):
+    """The tests of the TypeScript package run the same program with the current client."""
+    folder = unpack(release / "clients.tar.xz", tmp_path)
+    await run_program(open_server(consolidate=True), "node", folder / "application.mjs")
 
 
 RELEASED = ["show", "show: item (required)", "show: --depth", "undo"]

@@ -45,6 +45,12 @@ async def check_tenant(caller, release, answers):
     assert await caller.do("remember", **repeated_write["input"]) == repeated_write["receipt"]
 
 
+async def check_server(caller, answers):
+    """Compare what is outside the default tenant. 0.1.0 had no accounts."""
+    questions = answers["keys"] + answers.get("accounts", []) + answers["other_tenants"]
+    assert await find_changed_answers(caller.http, questions) == []
+
+
 def check_files(data, answers):
     assert all(verify_journal(tenant).is_intact for tenant in (data / "tenants").iterdir())
     assert find_in_files(data, answers["repeated_write"]["input"]["text"]), "the search finds what was not erased"
@@ -56,7 +62,7 @@ async def test_data_directory_opens_whole(release, answers, has_stores, data, op
     unpack(release / "data.tar.xz", data, lambda name: has_stores or "/journal." in name or name.startswith("keys."))
     async with open_server(HashEmbedder()) as caller:
         await check_tenant(caller, release, answers)
-        assert await find_changed_answers(caller.http, answers["keys"] + answers["other_tenants"]) == []
+        await check_server(caller, answers)
     check_files(data, answers)
 
 
@@ -77,7 +83,7 @@ async def test_backup_is_restored_whole(release, answers, tmp_path, data, open_s
     await run_memql(data, "restore", unpack(release / "backup.tar.xz", tmp_path / "backup"))
     async with open_server(HashEmbedder()) as caller:
         await check_tenant(caller, release, answers)
-        assert await find_changed_answers(caller.http, answers["keys"] + answers["other_tenants"]) == []
+        await check_server(caller, answers)
     check_files(data, answers)
 
 

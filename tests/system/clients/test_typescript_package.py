@@ -17,8 +17,8 @@ from tests.harness.clients.node import find_node
 from tests.harness.manual.pages import read_examples
 from tests.harness.repository import ROOT
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
-
-PACKAGE = ROOT / "clients" / "typescript"
+from tests.releases.client_packages import PACKAGE, compile_application
+from tests.releases.release_files import RELEASES_WITH_CLIENTS
 
 
 @pytest.fixture(scope="module")
@@ -61,6 +61,14 @@ def test_program_of_the_manual_has_types_and_runs(application):
     options = ("--strict", "--skipLibCheck", "--module", "nodenext", "--target", "es2022")
     run(application, "node", "node_modules/typescript/bin/tsc", *options, "manual.ts")
     assert run(application, "node", "manual.js").count("Ann is allergic to peanuts") == 2
+
+
+@pytest.mark.parametrize("release", RELEASES_WITH_CLIENTS, ids=lambda path: path.name)
+def test_program_of_a_release_has_types_and_runs(application, release):
+    compile_application(release / "application.mts", application)
+    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        key = (db.path / "admin.key").read_text()
+        assert run(application, "node", "application.mjs", db.url, MEMQL_KEY=key) == "done\n"
 
 
 def test_example_runs(application):

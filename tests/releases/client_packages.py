@@ -1,0 +1,32 @@
+"""Put the Python and TypeScript clients of this tree into a folder, where a program finds them as if installed."""
+
+import shutil
+import subprocess
+from pathlib import Path
+
+from tests.harness.clients.node import find_node
+from tests.harness.repository import ROOT
+
+PACKAGE = ROOT / "clients" / "typescript"
+_TSC = PACKAGE / "node_modules" / "typescript" / "bin" / "tsc"
+
+
+def install_python_client(folder: Path) -> None:
+    shutil.copytree(
+        ROOT / "memql" / "client", folder / "memql" / "client", ignore=shutil.ignore_patterns("__pycache__")
+    )
+    shutil.copy(ROOT / "memql" / "__init__.py", folder / "memql")
+
+
+def install_typescript_client(folder: Path) -> None:
+    node, target = find_node(PACKAGE, "the TypeScript client is not recorded"), folder / "node_modules" / "memql-client"
+    subprocess.run([node, "prepare.mjs"], cwd=PACKAGE, check=True)
+    subprocess.run([node, _TSC, "--outDir", target / "dist"], cwd=PACKAGE, check=True)
+    shutil.copy(PACKAGE / "package.json", target)
+
+
+def compile_application(source: Path, folder: Path) -> None:
+    """Check the types of a program against the client in `folder`, and write its JavaScript there."""
+    options = "--strict --skipLibCheck --module nodenext --target es2022 --types node --typeRoots".split()
+    command = ["node", _TSC, *options, PACKAGE / "node_modules" / "@types", shutil.copy(source, folder)]
+    subprocess.run(command, cwd=folder, check=True)
