@@ -1,3 +1,3 @@
 """The network side of MemQL: settings, logging, GraphQL and the command line. Only the engine accesses the stores."""
 
-__version__ = "0.2.0"
+__version__ = "0.3.0"
