@@ -11,7 +11,7 @@ from collections.abc import Mapping, Sequence
 from typing import Any, Self, Unpack
 
 from llama_index.core.bridge.pydantic import Field, PrivateAttr
-from llama_index.core.llms import ChatMessage, MessageRole
+from llama_index.core.llms import ChatMessage, MessageRole, TextBlock
 from llama_index.core.memory import Memory
 from llama_index.core.memory.memory import DEFAULT_TOKEN_LIMIT
 
@@ -22,7 +22,7 @@ from .prompts import ContextOptions, Recall, recall_context
 
 class MemQLMemory(Memory):
     """LlamaIndex's `Memory`, which also records each message in MemQL, and puts the context for the user's last message
-    before the history. It is no memory block, because those get only what overflows the history."""
+    before that message. It is no memory block, because those get only what overflows the history."""
 
     user: User = Field(exclude=True)
     metadata: Mapping[str, Any] | None = None
@@ -49,7 +49,7 @@ class MemQLMemory(Memory):
         last = input or next((message for message in reversed(history) if message.role == MessageRole.USER), "")
         question = last if isinstance(last, str) else last.content or ""
         self._recall = recall = await asyncio.to_thread(recall_context, self.user, question, self.options)
-        return [ChatMessage(role="system", content=recall.text), *history] if recall.text else history
+        return _insert_context(history, recall.text) if recall.text else history
 
     async def aput(self, message: ChatMessage) -> None:
         await self._record([message])
@@ -67,8 +67,29 @@ class MemQLMemory(Memory):
             await asyncio.to_thread(recall.record_answer, spoken[-1][1], self.session_id, self.metadata)
 
 
+class _InsertedBlock(TextBlock):
+    """Text that nobody has said. It is not recorded if a program puts its message back into a memory."""
+
+
+def _insert_context(history: Sequence[ChatMessage], context: str) -> list[ChatMessage]:
+    """Return the history with the context at the start of the user's last message.
+
+    Agents add their system message later, out of a memory's reach. The chat templates of many open models refuse a
+    second one, and `ReActAgent` drops one that comes first.
+    """
+    block = _InsertedBlock(text=f"{context}\n")
+    for index, message in reversed(list(enumerate(history))):
+        if message.role == MessageRole.USER:
+            extended = message.model_copy(update={"blocks": [block, *message.blocks]})
+            return [*history[:index], extended, *history[index + 1 :]]
+    # Chat engines with a retriever append the question themselves, and some templates require alternating roles.
+    reply = ChatMessage(role=MessageRole.ASSISTANT, blocks=[_InsertedBlock(text="OK.")])
+    return [*history, ChatMessage(role=MessageRole.USER, blocks=[block]), reply]
+
+
 def _read_spoken(message: ChatMessage) -> str:
-    text = message.content or ""
+    blocks = [block for block in message.blocks if not isinstance(block, _InsertedBlock)]
+    text = message.model_copy(update={"blocks": blocks}).content or ""
     if message.role == MessageRole.USER:
         return text
     if message.role not in (MessageRole.ASSISTANT, MessageRole.MODEL):

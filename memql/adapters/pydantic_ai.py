@@ -9,11 +9,21 @@ from __future__ import annotations
 import asyncio
 import copy
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import replace
 from typing import Any, Self, Unpack
 
 from pydantic_ai import AgentRunResult, RunContext
 from pydantic_ai.capabilities import AbstractCapability
-from pydantic_ai.messages import ModelMessage, ModelResponse, TextContent, UserContent, UserPromptPart
+from pydantic_ai.messages import (
+    ModelMessage,
+    ModelRequest,
+    ModelResponse,
+    SystemPromptPart,
+    TextContent,
+    UserContent,
+    UserPromptPart,
+)
+from pydantic_ai.models import ModelRequestContext
 
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
@@ -48,6 +58,16 @@ class MemQLCapability(AbstractCapability[Any]):
     def get_instructions(self) -> Callable[[RunContext[Any]], Any]:
         return self._load_context
 
+    async def before_model_request(
+        self, ctx: RunContext[Any], request_context: ModelRequestContext
+    ) -> ModelRequestContext:
+        settings = request_context.model_settings or {}
+        # Instructions with a changing context in them would always miss the provider's prompt cache.
+        is_cached = any(value and name.endswith(("cache", "cache_instructions")) for name, value in settings.items())
+        if is_cached or not self._recall or not self._recall.text:
+            return request_context
+        return _merge_context(request_context, self._recall.text)
+
     async def after_run(self, ctx: RunContext[Any], *, result: AgentRunResult[Any]) -> AgentRunResult[Any]:
         user, messages = select_user(self._user, ctx), list(_read_spoken(result.new_messages()))
         conversation = ctx.conversation_id or DEFAULT_CONVERSATION
@@ -66,6 +86,27 @@ class MemQLCapability(AbstractCapability[Any]):
             user = select_user(self._user, ctx)
             self._recall = await asyncio.to_thread(recall_context, user, question, self._options)
         return self._recall.text
+
+
+def _merge_context(request: ModelRequestContext, context: str) -> ModelRequestContext:
+    """Move the context from its own part of the instructions to the end of the agent's instructions or system prompt.
+
+    Each part becomes a system message, and the chat templates of many open models refuse a second one.
+    """
+    all_parts = request.model_request_parameters.instruction_parts or []
+    parts, messages = [part for part in all_parts if part.content != context], list(request.messages)
+    if len(parts) == len(all_parts):
+        return request
+    if parts and parts[-1].on_change == "rewrite":  # Other parts add each of their versions to the history.
+        parts[-1] = replace(parts[-1], content=f"{parts[-1].content}\n\n{context}", dynamic=True)
+    else:
+        match messages:
+            case [ModelRequest(parts=[SystemPromptPart() as system, *others]) as first, *_]:
+                messages[0] = replace(first, parts=[replace(system, content=f"{system.content}\n\n{context}"), *others])
+            case _:
+                return request
+    parameters = replace(request.model_request_parameters, instruction_parts=parts)
+    return replace(request, messages=messages, model_request_parameters=parameters)
 
 
 def _read_spoken(messages: Sequence[ModelMessage]) -> Iterator[dict[str, Any]]:

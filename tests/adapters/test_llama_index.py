@@ -4,9 +4,10 @@ import asyncio
 import random
 
 import pytest
+from llama_index.core import Document, SummaryIndex
 from llama_index.core.agent.workflow import FunctionAgent, ReActAgent
 from llama_index.core.base.llms.types import ToolCallBlock
-from llama_index.core.chat_engine import SimpleChatEngine
+from llama_index.core.chat_engine import ContextChatEngine, SimpleChatEngine
 from llama_index.core.llms import ChatMessage
 from llama_index.core.llms.mock import MockFunctionCallingLLM
 from llama_index.core.memory import Memory
@@ -28,6 +29,7 @@ def script(answers, prompts):
     answers = iter(answers)
 
     def answer(messages, **options):
+        assert "system" not in [message.role for message in messages[1:]], "as the chat template of Qwen requires"
         prompts.append("\n".join(map(str, messages)))
         return ChatMessage(role="assistant", content=next(answers))
 
@@ -71,6 +73,26 @@ def test_synchronous_chat_engine_remembers(ann, read_quotation):
     assert "Ann lives in Porto" in read_quotation(prompts[-1])
 
 
+def test_context_reaches_the_model_behind_a_system_message_of_the_framework(ann, read_quotation):
+    async def ask():
+        await ReActAgent(llm=model).run("Where do I live?", memory=MemQLMemory.from_user(ann, "c1"))
+
+    ann.add("I live in Porto.")
+    prompts = []
+    model = script(SCRIPTS[ReActAgent][1:], prompts)
+    asyncio.run(ask())
+    retriever = SummaryIndex(nodes=[Document(text="A map.")]).as_retriever()
+    ContextChatEngine.from_defaults(retriever, llm=model, memory=MemQLMemory.from_user(ann, "c2")).chat("Where?")
+    assert ["Ann lives in Porto" in read_quotation(prompt) for prompt in prompts] == [True, True]
+
+
+def test_history_that_is_put_back_records_no_context(ann, read_recorded):
+    memory = MemQLMemory.from_user(ann, "c1")
+    memory.put(ChatMessage("I live in Porto."))
+    MemQLMemory.from_user(ann, "c2").put_messages(memory.get())
+    assert read_recorded(ann) == [("user", "I live in Porto.")] * 2
+
+
 def test_random_operations_give_the_history_of_the_plain_memory(ann):
     chance, expected = random.Random(0), []
     memory, reference = MemQLMemory.from_user(ann, "c1", token_limit=40), Memory(token_limit=40)
@@ -83,7 +105,9 @@ def test_random_operations_give_the_history_of_the_plain_memory(ann):
             getattr(each, method)(*arguments)
         expected += [f"tea {step}"] * {"put": 1, "put_messages": 2}.get(method, 0)
         assert memory.get_all() == reference.get_all()
-        assert [message for message in memory.get() if message.role != "system"] == reference.get()
+        assert [(each.role, each.blocks[-1]) for each in memory.get()] == [
+            (each.role, *each.blocks) for each in reference.get()
+        ]
     assert [event.text for event in ann.conversation("c1").events()] == expected
 
 

@@ -1,11 +1,15 @@
 """The capability, in agents of Pydantic AI with a scripted model."""
 
 import asyncio
+import json
 
+import httpx2
 import pytest
 from pydantic_ai import Agent, BinaryContent, ModelRequest, ModelResponse, TextPart, ToolCallPart, ToolReturn
 from pydantic_ai.models.function import FunctionModel
+from pydantic_ai.models.openai import OpenAIChatModel
 from pydantic_ai.models.test import TestModel
+from pydantic_ai.providers.openai import OpenAIProvider
 
 from memql.adapters.pydantic_ai import MemQLCapability
 from memql.client import AuthenticationError
@@ -66,6 +70,38 @@ def test_run_without_a_prompt_searches_for_the_last_message(ann, read_quotation)
     agent = Agent(TestModel(), capabilities=[MemQLCapability(ann)])
     result = agent.run_sync(message_history=[ModelRequest.user_text_prompt("How is the oven?")])
     assert "1200 degrees" in read_quotation(result.all_messages()[0].instructions)
+
+
+@pytest.mark.parametrize("options", [{}, {"instructions": "Be brief."}, {"system_prompt": "Be brief."}])
+def test_api_gets_one_system_message(ann, read_quotation, options):
+    """In the second turn too, with its own context alone."""
+    requests, history = [], None
+
+    def respond(request):
+        requests.append(json.loads(request.content)["messages"])
+        choice = {"index": 0, "finish_reason": "stop", "message": {"role": "assistant", "content": "There."}}
+        return httpx2.Response(
+            200, json={"id": "1", "object": "chat.completion", "created": 1, "model": "m", "choices": [choice]}
+        )
+
+    http = httpx2.AsyncClient(transport=httpx2.MockTransport(respond))
+    model = OpenAIChatModel("m", provider=OpenAIProvider(base_url="http://localhost/v1", http_client=http))
+    agent = Agent(model, capabilities=[MemQLCapability(ann)], **options)
+    ann.add("I live in Porto.")
+    for question in ("Where do I live?", "And since when?"):
+        history = agent.run_sync(question, message_history=history).all_messages()
+        (system,) = [message["content"] for message in requests[-1] if message["role"] == "system"]
+        assert ("Be brief." in system) == bool(options)
+        assert "Ann lives in Porto" in read_quotation(system)
+
+
+def test_cached_instructions_stay_apart_from_the_context(ann):
+    def answer(messages, info):
+        return ModelResponse([TextPart(info.model_request_parameters.instruction_parts[0].content)])
+
+    ann.add("I live in Porto.")
+    agent = Agent(FunctionModel(answer), instructions="Be brief.", capabilities=[MemQLCapability(ann)])
+    assert agent.run_sync("Where?", model_settings={"anthropic_cache_instructions": True}).output == "Be brief."
 
 
 def test_failure_is_raised(refused_db):

@@ -47,7 +47,7 @@ SUITES = {
     "client": Suite((), ("client_alone",)),
     "langgraph": Suite(("langgraph>=1.3.6", "langchain>=1.7"), ("langgraph", "langchain"), ("langgraph", "langchain")),
     "openai_agents": Suite(("openai-agents>=0.28",), ("openai_agents",), ("openai_agents",)),
-    "pydantic_ai": Suite(("pydantic-ai-slim>=2.82",), ("pydantic_ai",), ("pydantic_ai",)),
+    "pydantic_ai": Suite(("pydantic-ai-slim[openai]>=2.82",), ("pydantic_ai",), ("pydantic_ai",)),
     "llama_index": Suite(("llama-index-core>=0.14.26",), ("llama_index",), ("llama_index",)),
     "sdk_messages": Suite(("langchain-core", "anthropic", "google-genai"), ("sdk_messages",)),
     "data_frames": Suite(("pandas", "pyarrow", "polars", "networkx"), ("data_frames", "graph_analysis")),

@@ -31,7 +31,7 @@ export function memoryMiddleware(user: User, options: MemoryOptions = {}): Langu
   const contexts = new WeakMap<object, Context>();
 
   async function record(prompt: readonly object[], content: readonly object[]): Promise<void> {
-    // The context is a system message, which `add` leaves out.
+    // The context is in a system message, which `add` leaves out.
     await user.add([...prompt, { role: "assistant", content }], options);
     const text = readText(content);
     if (!text.trim() || content.some((part) => "type" in part && part.type === "tool-call")) return;
@@ -58,8 +58,12 @@ export function memoryMiddleware(user: User, options: MemoryOptions = {}): Langu
       last = { question, context };
       if (!context.text) return params;
       const start = prompt.findIndex(({ role }) => role !== "system");
-      const memory = { role: "system", content: quote(context.text) } as const;
-      const promptWithMemory = [...prompt.slice(0, start), memory, ...prompt.slice(start)];
+      const system = prompt[start - 1];
+      const promptWithMemory = [...prompt];
+      // The chat templates of many open models refuse a second system message.
+      if (system?.role === "system" && !endsCachedPrefix(system.providerOptions)) {
+        promptWithMemory[start - 1] = { ...system, content: `${system.content}\n\n${quote(context.text)}` };
+      } else promptWithMemory.splice(start, 0, { role: "system", content: quote(context.text) });
       contexts.set(promptWithMemory, context);
       return { ...params, prompt: promptWithMemory };
     },
@@ -91,6 +95,11 @@ export function memoryMiddleware(user: User, options: MemoryOptions = {}): Langu
       return { ...result, stream: recording };
     },
   };
+}
+
+/** Returns whether a message is marked for a prompt cache, which a changing context in it would always miss. */
+function endsCachedPrefix(providerOptions: Readonly<Record<string, object>> = {}): boolean {
+  return Object.values(providerOptions).some((options) => /cache/i.test(Object.keys(options).join()));
 }
 
 function toQuestion(text: string): string {

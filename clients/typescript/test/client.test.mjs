@@ -256,8 +256,14 @@ for (const [name, run] of Object.entries({ generateText, streamText })) {
 
     const question = [{ role: "user", content: "What should I cook?" }];
     const [step, laterStep] = (await ask(ann, "c2", question)).instructions;
-    assert.match(step[1], /Ann is allergic to peanuts/);
+    assert.equal(step.length, 1, "many open models refuse a second system message");
+    assert.match(step[0], /^You cook\.\n\n.*Ann is allergic to peanuts/s);
     assert.deepEqual(laterStep, step);
+    const providerOptions = { anthropic: { cacheControl: { type: "ephemeral" } } };
+    const cached = { role: "system", content: "You cook.", providerOptions };
+    const params = { prompt: [cached, ...question] };
+    const { prompt } = await memoryMiddleware(ann).transformParams({ params });
+    assert.deepEqual([prompt[0], prompt[1].role], [cached, "system"]);
     const answers = (await ann.answers()).filter(({ conversation }) => conversation === "c2");
     assert.deepEqual(texts(answers), ["Try the lentils."]);
     assert.match(texts(answers[0].sources.map(({ item }) => item)).join(), /allergic to peanuts/);
