@@ -12,6 +12,7 @@ from typing import IO, BinaryIO, cast
 from zipfile import ZIP_DEFLATED, ZIP_STORED, BadZipFile, ZipFile, ZipInfo
 
 from memql.errors import Problem
+from server.importers.decompression import open_member
 from server.importers.lines import RefusedInputError, create_limit_problem
 from server.importers.sources import HEAD_BYTES, ReadOptions, Source
 
@@ -81,16 +82,16 @@ class ArchiveReader:
         for chunk in _read_chunks(archive, info, _CHUNK_BYTES):
             if isinstance(chunk, Problem):
                 raise RefusedInputError(chunk)
-        with archive.open(info) as file:
+        with open_member(archive, info) as file:
             yield cast("BinaryIO", file)
 
     def _check_method(self, info: ZipInfo) -> None:
-        # The library unpacks a block of bzip2 or LZMA at once, whatever size the archive declares. No export has them.
+        # With other methods, even the first bytes of each file cost a server much time or memory. No export has them.
         if self._is_upload and info.compress_type not in (ZIP_STORED, ZIP_DEFLATED):
             raise RefusedInputError(_UNSUPPORTED)
 
     def _count_bytes(self, info: ZipInfo) -> None:
-        # The library never returns more bytes than the archive declares.
+        # `open_member` never returns more bytes than the archive declares.
         self._check_bytes(self._unpacked_bytes + info.file_size)
         self._unpacked_bytes += info.file_size
 
@@ -134,7 +135,7 @@ def _open_archive(source: IO[bytes]) -> ZipFile | Problem:
 def _read_chunks(archive: ZipFile, info: ZipInfo, size: int) -> Iterator[bytes | Problem]:
     """Yield the content of a file. A problem is the last value."""
     try:
-        with archive.open(info) as file:
+        with open_member(archive, info) as file:
             while chunk := file.read(size):
                 yield chunk
     except RuntimeError:  # also `NotImplementedError`

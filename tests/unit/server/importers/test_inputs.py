@@ -3,10 +3,14 @@
 import json
 import os
 import random
+import struct
 import time
-from zipfile import ZIP_BZIP2
+import tracemalloc
+import zlib
+from zipfile import ZIP_BZIP2, ZIP_DEFLATED, ZIP_LZMA, ZIP_STORED
 
 import orjson
+import pyarrow
 import pytest
 
 from engine.limits import Limits
@@ -124,6 +128,52 @@ def test_server_unpacks_no_method_without_a_bound():
     archive = pack({"a.md": "Tin."}, ZIP_BZIP2)
     assert summarize(read("a.zip", archive, is_upload=True)[1]) == ["UNSUPPORTED_ZIP"]
     assert summarize(read("a.zip", archive)[1]) == ["a |  |  |  | Tin."]
+
+
+ZIP_ZSTANDARD = 93
+METHODS = [ZIP_DEFLATED, ZIP_BZIP2, ZIP_LZMA, ZIP_ZSTANDARD]
+
+
+def pack_note(content, method):
+    if method != ZIP_ZSTANDARD:
+        return pack({"a.md": content}, method)
+    archive = pack({"a.md": pyarrow.compress(content, "zstd", asbytes=True)}, ZIP_STORED)
+    return declare(archive, method=method, checksum=zlib.crc32(content), size=len(content))
+
+
+def declare(archive, **values):
+    """Change what the directory of a .zip says about its last file."""
+    changed = bytearray(archive)
+    for name, value in values.items():
+        form, offset = {"method": ("<H", 10), "checksum": ("<I", 16), "size": ("<I", 24)}[name]
+        struct.pack_into(form, changed, archive.rindex(b"PK\x01\x02") + offset, value)
+    return bytes(changed)
+
+
+@pytest.mark.parametrize("method", METHODS)
+def test_each_method_is_unpacked_and_checked(method):
+    archive = pack_note(b"Tin.", method)
+    assert summarize(read("a.zip", archive)[1]) == ["a |  |  |  | Tin."]
+    assert summarize(read("a.zip", declare(archive, checksum=1))[1]) == ["DAMAGED_ZIP"]
+    for place in range(len(archive)):
+        lines = read("a.zip", archive[:place] + b"\xff" + archive[place + 1 :])[1]
+        assert [line.event["content"] for line in lines if isinstance(line, EventLine)] in ([], ["Tin."])
+
+
+@pytest.mark.parametrize("method", METHODS)
+def test_bomb_is_refused_in_little_memory(method):
+    """Also if it declares a small size, or is inside another .zip."""
+    size = 24 << 20
+    bomb = pack_note(b"a" * size, method)
+    for archive in (bomb, declare(bomb, size=100), pack({"b.zip": bomb}, ZIP_BZIP2)):
+        tracemalloc.start()
+        try:
+            (line,) = read("a.zip", archive, import_limits=ImportLimits(document_bytes=10**6))[1]
+            peak = tracemalloc.get_traced_memory()[1]
+        finally:
+            tracemalloc.stop()
+        assert line.problem
+        assert peak < size * 0.6
 
 
 # Damage
