@@ -34,6 +34,7 @@ IMPORTERS = {
     "spacy": ("engine.text.parsing",),
     "openai": ("engine.openai_api",),
     "obstore": ("engine.backup",),
+    "botocore": ("engine.backup",),
     "grpc": ("server.cluster",),
     "opentelemetry": ("engine.tracing", "server.config.trace_export", "server.http.request_spans"),
     "lark": ("memql.syntax",),

@@ -10,7 +10,8 @@ from contextlib import AbstractContextManager, closing, contextmanager, nullcont
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
 
-from engine.backup.store_errors import MISSING_BUCKET, describe_failure, find_invalid_variable
+from engine.backup.aws_profile import ProfileError, read_profile_options
+from engine.backup.store_errors import CHECK_PROFILE, MISSING_BUCKET, describe_failure, find_invalid_variable
 from engine.durable_files import create_directory, sync_directory, sync_handle
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
 from engine.refusals import RefusedError
@@ -56,16 +57,20 @@ def find_local_path(location: str) -> Path | None:
 
 def open_storage(location: str) -> BackupStorage:
     """Return the storage at a path, or at a URL such as `s3://bucket/folder`. Credentials and the address of an object
-    store come from its usual environment variables."""
+    store come from its usual environment variables, or for S3 from a profile in `~/.aws`."""
     if path := find_local_path(location):
         return DirectoryStorage(path.absolute())
-    if location.startswith(("s3://", "s3a://")) and (variable := find_invalid_variable(os.environ)):
+    is_s3 = location.startswith(("s3://", "s3a://"))
+    if is_s3 and (variable := find_invalid_variable(os.environ)):
         raise StorageError(invalid("BACKUP_LOCATION", f"the value of {variable[0]} is not valid", *variable))
     from obstore.exceptions import BaseError
     from obstore.store import from_url
 
     try:
-        return ObjectStorage(from_url(location), location)
+        return ObjectStorage(from_url(location, **(read_profile_options() if is_s3 else {})), location)
+    except ProfileError as error:
+        message = f"the AWS profile for {location} can't be used ({error})"
+        raise StorageError(unavailable("BACKUP_UNUSABLE", message, CHECK_PROFILE)) from None
     except (BaseError, ValueError):
         hint = "use a directory, or a URL such as s3://bucket/folder, gs://bucket/folder or az://container/folder"
         if location.startswith("az://"):

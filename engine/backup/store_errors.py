@@ -10,8 +10,12 @@ from collections.abc import Mapping
 _CHECK_ALL = "check the URL, the network, and the credentials, such as AWS_ACCESS_KEY_ID"
 _CHECK_ADDRESS = "check the network and the address, such as AWS_ENDPOINT"
 _CHECK_KEYS = "check the credentials, such as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
+CHECK_PROFILE = "check AWS_PROFILE and the files in ~/.aws, or sign in again with `aws sso login`"
 MISSING_BUCKET = re.compile(r"<Code>(NoSuchBucket|ContainerNotFound)<")
 _CAUSES = (
+    (r"ProfileError", "the AWS profile gives no valid credentials", CHECK_PROFILE),
+    (r"/latest/(api/token|meta-data)", "there are no credentials in variables, in ~/.aws or from a role",
+     "set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"),
     (r"BadScheme", "its address begins with http://", "use https://, or set AWS_ALLOW_HTTP=true (AZURE_ALLOW_HTTP)"),
     (MISSING_BUCKET.pattern, "the bucket does not exist", "create it, or correct the first part of the URL"),
     (r"<Code>RequestTimeTooSkewed<", "the clock of this machine is wrong", "set it"),

@@ -1,7 +1,10 @@
 """Backups in a real S3 server: also if responses get lost, and with the mistakes of a first setup."""
 
 import http.client
+import json
+import os
 import threading
+from datetime import UTC, datetime, timedelta
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
@@ -121,3 +124,48 @@ def test_node_with_an_invalid_archive_says_why_it_does_not_start(monkeypatch, tm
     result = CliRunner().invoke(app, ["serve", "--port", "0", "--data", str(tmp_path), *settings])
     assert result.exit_code == 1
     assert "BACKUP_LOCATION at AWS_ENDPOINT" in result.output
+
+
+@pytest.fixture
+def keys(s3_url, monkeypatch, tmp_path):
+    """The keys, which no variable has. A request for the role of this machine would go to the test's own server."""
+    use_endpoint(monkeypatch, s3_url)
+    monkeypatch.setenv("HOME", str(tmp_path))
+    monkeypatch.setenv("AWS_METADATA_ENDPOINT", s3_url)
+    monkeypatch.setenv("AWS_EC2_METADATA_DISABLED", "true")
+    (tmp_path / ".aws").mkdir()
+    return os.environ.pop("AWS_ACCESS_KEY_ID"), os.environ.pop("AWS_SECRET_ACCESS_KEY")
+
+
+@requires_s3
+def test_credentials_come_from_the_default_profile(keys, tmp_path) -> None:
+    (tmp_path / ".aws/credentials").write_text(
+        "[default]\naws_access_key_id={}\naws_secret_access_key={}".format(*keys)
+    )
+    assert open_storage(f"s3://{BUCKET}/profile").list_files("tenants") == []
+
+
+@requires_s3
+def test_temporary_credentials_of_a_profile_are_renewed(keys, tmp_path, monkeypatch) -> None:
+    """They expire so soon that each request needs new ones."""
+    output, expiry = tmp_path / "output", (datetime.now(UTC) + timedelta(minutes=5)).isoformat()
+    output.write_text(
+        json.dumps({"Version": 1, "AccessKeyId": keys[0], "SecretAccessKey": keys[1], "Expiration": expiry})
+    )
+    (tmp_path / ".aws/config").write_text(f"[profile work]\nregion=us-east-1\ncredential_process=cat {output}")
+    monkeypatch.setenv("AWS_PROFILE", "work")
+    monkeypatch.delenv("AWS_REGION")
+    storage = open_storage(f"s3://{BUCKET}/profile")
+    assert storage.list_files("tenants") == []
+    output.unlink()
+    with pytest.raises(StorageError, match="AWS profile gives no valid credentials"):
+        storage.list_files("tenants")
+
+
+@requires_s3
+def test_missing_credentials_are_named(keys, monkeypatch) -> None:
+    with pytest.raises(StorageError, match="there are no credentials"):
+        open_storage(f"s3://{BUCKET}/profile").list_files("tenants")
+    monkeypatch.setenv("AWS_PROFILE", "missing")
+    with pytest.raises(StorageError, match="ProfileNotFound"):
+        open_storage(f"s3://{BUCKET}/profile")
