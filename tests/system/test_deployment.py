@@ -227,6 +227,22 @@ def test_chart_configures_one_server(tmp_path: Path) -> None:
 
 
 @requires_helm
+def test_ingress_passes_imports_and_gives_invitations_a_link(tmp_path: Path) -> None:
+    size, timeout = (f"nginx.ingress.kubernetes.io/proxy-{name}" for name in ("body-size", "read-timeout"))
+    for number, (values, annotations, url) in enumerate([
+        ({}, {}, "https://a.example"),
+        ({"base_path": "memory/", "requests.body_bytes": 20_000_000}, {timeout: "900"}, "https://a.example/memory"),
+        ({"auth.public_url": "https://b.example"}, {}, "https://b.example"),
+    ]):  # fmt: skip
+        ingress = {"enabled": True, "tlsSecretName": "tls", "annotations": annotations}
+        objects = render_chart({"hosts": ["a.example", "b.example"], "ingress": ingress, "settings": values})
+        settings = load_pod(objects, "memql-0", tmp_path / str(number))
+        assert settings.auth.public_url == url
+        expected = {size: str(settings.requests.body_bytes), timeout: "300"} | annotations
+        assert objects["Ingress", "memql"]["metadata"]["annotations"] == expected
+
+
+@requires_helm
 def test_chart_configures_three_nodes(tmp_path: Path) -> None:
     objects = render_chart(CLUSTER_VALUES)
     nodes = [load_pod(objects, f"memql-{number}", tmp_path / str(number)) for number in range(3)]

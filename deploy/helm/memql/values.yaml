@@ -37,10 +37,12 @@ metrics:
     enabled: false
     labels: {}
 
-# Routes `hosts` to the service. Pods serve plain HTTP, so TLS ends here.
+# Routes `hosts` to the service. Pods serve plain HTTP, so TLS ends here. The first host is the default of
+# `auth.public_url`.
 ingress:
   enabled: false
   className: ""
+  # Added to those that let ingress-nginx pass `requests.body_bytes` and wait for 300 seconds.
   annotations: {}
   # Required: an existing secret with the certificate.
   tlsSecretName: ""

@@ -29,6 +29,13 @@
 {{- range $setting, $value := .Values.settings -}}
   {{- $_ := set $settings $setting $value -}}
 {{- end -}}
+{{- if and .Values.ingress.enabled .Values.hosts (not (hasKey $settings "auth.public_url")) -}}
+  {{- $host := first .Values.hosts -}}
+  {{- /* A server doesn't start with an address whose name it would refuse. */ -}}
+  {{- if and (has $host (splitList "," $settings.hosts)) (not (contains "*" $host)) -}}
+    {{- $_ := set $settings "auth.public_url" (printf "https://%s/%s" $host (get $settings "base_path" | trimAll "/") | trimSuffix "/") -}}
+  {{- end -}}
+{{- end -}}
 - name: POD_NAME
   valueFrom:
     fieldRef:
