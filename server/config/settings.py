@@ -145,7 +145,8 @@ class Settings(BaseSettings):
     """Create a tenant when something is written to it. By default only `memql tenants create` does, so that a mistyped
     name is an error. Turn it on if the tenants are those of an identity provider."""
     graph_engine: Literal["kuzu", "ladybug"] = "kuzu"
-    """Graph database. Ladybug, the successor of Kùzu, expands faster. A change rebuilds the graph from the journal."""
+    """Graph database. Ladybug, the successor of Kùzu, is experimental: it expands faster, but gets only patterns of
+    one relation, since it loses matches of longer ones. A change rebuilds the graph from the journal."""
     embedder: Literal["auto", "none", "minilm", "multilingual", "openai"] = "auto"
     """Embedder for semantic search: auto is MiniLM if it is installed, and none otherwise. MiniLM is for English;
     multilingual is a larger one for 50 languages. With none, search uses words only and adds a notice. Only openai

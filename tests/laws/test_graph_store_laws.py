@@ -40,7 +40,7 @@ from tests.harness.store_calls import graph_statements, with_limits
 from tests.harness.worlds.commands import ADMIN, PEOPLE
 from tests.harness.worlds.tenants import ENGINE, VALUES
 
-SEEDS = range(3, 3 + int(os.environ.get("MEMQL_EXAMPLES", "1")))
+SEEDS = range(3, 3 + int(os.environ.get("MEMQL_EXAMPLES", "2")))
 """The first has a retired item with a lasting relation to itself."""
 TEXTS = (*VALUES["string"], "tea for two", "green tea and a long text", "a\0b", "[1]", '{"a": 1}', "a\\n", " ")
 RELATION_KINDS = ("SIMILAR_TO", "ABOUT", "DERIVED_FROM", "SUPPORTS", "EXTENDS")
@@ -193,7 +193,8 @@ def compare_stores(world: RandomTenant, count: int, position: int | None = None)
 @pytest.mark.slow
 def test_store_and_cache_return_the_same_rows_in_the_same_order(world: RandomTenant) -> None:
     """Also while the store is behind the read or ahead of it, and its answer could be wrong."""
-    assert compare_stores(world, 50) >= (15 if world.tenant.stores.graph.joins_relations else 3)
+    # Ladybug gets only the patterns of one relation, so it needs more queries to answer as many.
+    assert compare_stores(world, 50 if world.tenant.stores.graph.joins_relations else 250) >= 15
     for _ in range(4):
         position = world.tenant.position
         world.rng.choice((world.add_item, world.add_relation, lambda: world.change(may_erase=False)))()
