@@ -30,6 +30,20 @@ def trace(name: str, attributes: Attributes | None = None, **options: Any) -> Ab
     return activate(tracer, tracer.start_span(name, set_span_in_context(parent), attributes=attributes, **options))
 
 
+def trace_model(
+    operation: str, model: str, attributes: Attributes | None = None, *, is_remote: bool
+) -> AbstractContextManager[None]:
+    """Record the block as a call of a model, by OpenTelemetry's conventions for generative AI."""
+    if current_span() is None:
+        return _NO_SPAN
+    from opentelemetry.trace import SpanKind
+
+    # By these conventions, the provider may be that of the protocol, whoever serves it.
+    provider, kind = ("openai", SpanKind.CLIENT) if is_remote else ("onnxruntime", SpanKind.INTERNAL)
+    names = {"gen_ai.operation.name": operation, "gen_ai.provider.name": provider, "gen_ai.request.model": model}
+    return trace(f"{operation} {model}", {**names, **(attributes or {})}, kind=kind)
+
+
 @contextmanager
 def activate(tracer: "Tracer", span: "Span") -> Iterator[None]:
     """Make a span the parent of those that the block records, and end it afterwards."""

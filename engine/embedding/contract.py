@@ -64,6 +64,5 @@ class Embedder(Protocol):
         ...
 
 
-def trace_embedding(model: str, text_count: int) -> AbstractContextManager[None]:
-    attributes = {"gen_ai.operation.name": "embeddings", "gen_ai.request.model": model}
-    return tracing.trace(f"embeddings {model}", {**attributes, "memql.texts": text_count})
+def trace_embedding(model: str, text_count: int, *, is_remote: bool = False) -> AbstractContextManager[None]:
+    return tracing.trace_model("embeddings", model, {"memql.texts": text_count}, is_remote=is_remote)

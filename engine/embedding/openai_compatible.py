@@ -141,7 +141,7 @@ class RemoteEmbedder:
     def _embed(self, prefix: str, texts: Sequence[str]) -> Vectors | Refusal:
         rows: list[Vectors] = []
         for batch in self._batches([prefix + text for text in texts]):
-            with trace_embedding(self.model, len(batch)):
+            with trace_embedding(self.model, len(batch), is_remote=True):
                 result = self._client.retry(partial(self._embed_batch, batch))
                 parts = self._recover(batch, result) if isinstance(result, Failure) else [result]
                 if isinstance(parts, Failure):

@@ -28,12 +28,14 @@ BYTES_PER_TOKEN = 3
 """For a conservative estimate of the input: English has 4 to 5 bytes a token, Chinese 3."""
 _BYTES_PER_OUTPUT_TOKEN, _EXTRA_BYTES = 32, 65_536
 """Limits for the size of a response: more than a token takes as escaped text, and more than everything else takes."""
+_SMALLEST_DATA_BYTES = 2_000
+"""About the size of a text that is divided no further, with its known facts."""
 _NAMES = ApiNames(
     title="language model API",
     code_prefix="LLM",
     table="llm",
     key_variable="MEMQL_LLM_KEY",
-    rejection_hint="check `llm.model`, and that `llm.request_characters` fit into its context",
+    rejection_hint="check `llm.model`, and that its context holds `llm.output_tokens` plus `llm.request_characters`",
 )
 
 
@@ -140,7 +142,11 @@ class LanguageModel:
 
     def _find_dialect(self, prompt: Prompt[Reply], budget: UsageBudget) -> _Dialect | Failure:
         """Return the dialect in which the server accepts a short text, or the failure if it accepts none."""
-        probe = replace(prompt, instructions="Reply with the shortest valid JSON.", data="{}")
+        # Servers such as vLLM reject a call if its input plus the limit of its output exceed their context. A probe
+        # that is smaller than any real call could pass, and all texts would be skipped as the cause.
+        size = min(len(prompt.data.encode()), _SMALLEST_DATA_BYTES + self.options.context_characters)
+        request = f"Reply with the shortest valid JSON. Ignore this padding:{' ok' * (size // BYTES_PER_TOKEN)}"
+        probe = replace(prompt, instructions=f"{prompt.instructions}\n\n{request}", data="{}")
         for dialect in sorted(_DIALECTS, key=lambda dialect: dialect is not self._dialect):
             result = self._client.retry(partial(self._send, probe, dialect, budget, is_probe=True))
             if isinstance(result, _Completion):
@@ -153,7 +159,7 @@ class LanguageModel:
     # One call
 
     def _call(self, prompt: Prompt[Reply], dialect: _Dialect, budget: UsageBudget) -> Reply | Failure:
-        with tracing.trace(f"chat {self.name}", {"gen_ai.operation.name": "chat", "gen_ai.request.model": self.name}):
+        with tracing.trace_model("chat", self.name, is_remote=True):
             completion = self._send(prompt, dialect, budget)
         if isinstance(completion, Failure):
             is_too_long = prompt.can_be_split and completion.problem.code == "LLM_LATE"
@@ -208,7 +214,10 @@ def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
     try:
         response = orjson.loads(body)
         choice = response["choices"][0]
-        text = "" if choice.get("finish_reason") == "content_filter" else choice["message"]["content"] or ""
+        is_refused = choice.get("finish_reason") == "content_filter" or choice["message"].get("refusal")
+        text = "" if is_refused else choice["message"]["content"] or ""
+        if isinstance(text, list):  # Mistral's reasoning models send their thoughts as parts of another type.
+            text = "".join(part["text"] for part in text if part["type"] == "text")
     except (orjson.JSONDecodeError, LookupError, TypeError, AttributeError):
         text = None
     if not isinstance(text, str):
@@ -222,7 +231,7 @@ def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
             usage = ModelUsage(1, input_tokens, output_tokens)
         case _:
             usage = replace(estimate, output_tokens=len(text.encode()) // BYTES_PER_TOKEN)
-    return _Completion(text, str(choice.get("finish_reason")), usage)
+    return _Completion(text, "content_filter" if is_refused else str(choice.get("finish_reason")), usage)
 
 
 def _parse_reply(completion: _Completion, reply: type[Reply]) -> Reply | Failure:

@@ -7,6 +7,7 @@ passed on.
 """
 
 import math
+import re
 import threading
 from collections.abc import Callable, Mapping
 from concurrent import futures
@@ -39,6 +40,8 @@ _ERROR_STATUSES = {
     "content_filter": 400, "invalid_request_error": 400,
 }  # fmt: skip
 """The statuses of errors that have a name instead of a number. Others count as failures of the API."""
+_BAD_KEY = re.compile(r"(?:\w+ ){0,4}(?:api[ _]key|auth key|authorization header)\b", re.IGNORECASE)
+"""Gemini responds to a bad key with status 400, and says so only in words."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -200,7 +203,8 @@ class ApiClient:
                 return self._read_body(response, max_bytes, deadline)
         except openai.APIStatusError as error:
             retry_after = _retry_after(error.response.headers, self._clock)
-            return self._explain_status(error.status_code, error.code, retry_after)
+            is_bad_key = error.status_code == 400 and _blames_key(error.body)
+            return self._explain_status(401 if is_bad_key else error.status_code, error.code, retry_after)
         except openai.APITimeoutError:
             return self._timeout_failure()
         except openai.APIConnectionError:
@@ -274,6 +278,14 @@ class ApiClient:
             return Failure(names.problem("BUSY", what, hint), can_retry=True, retry_after=retry_after)
         what = f"the {names.title} rejects the request with status {status}"
         return Failure(names.problem("REFUSED", what, names.rejection_hint), is_text_fault=True)
+
+
+def _blames_key(body: object) -> bool:
+    """Return whether the message of an error begins with words about the key. Further on, it may quote users' texts."""
+    match body:
+        case [inner] | {"error": inner} | {"message": inner}:
+            return _blames_key(inner)
+    return isinstance(body, str) and _BAD_KEY.match(body) is not None
 
 
 def _retry_after(headers: Any, clock: Clock) -> float:

@@ -131,8 +131,8 @@ def status_response(code: int, error: dict[str, Any] | None = None, **headers: s
     return lambda handler: handler.send(code, json.dumps(error_body).encode(), **headers)
 
 
-def raw_response(content: bytes) -> Responder:
-    return lambda handler: handler.send(200, content)
+def raw_response(content: bytes, status: int = 200) -> Responder:
+    return lambda handler: handler.send(status, content)
 
 
 def truncated_response(handler: RequestHandler) -> None:

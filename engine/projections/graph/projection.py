@@ -305,7 +305,8 @@ class GraphStore:
         if not self._file.is_open:
             self._open_idle_file()
         # The statement has no values: they are its parameters.
-        with tracing.trace("match in graph store", {"memql.store": self.name, "db.query.text": statement}):
+        attributes = {"memql.store": self.name, "db.system.name": self._engine, "db.query.text": statement}
+        with tracing.trace("match in graph store", attributes):
             return self._file.read(statement, parameters, deadline_ms, convert, waits=False)
 
     def _open_idle_file(self) -> None:

@@ -165,3 +165,21 @@ def test_stream_that_waits_does_not_hold_up_the_others(create_extractor, api, tm
         assert [fact.properties["text"] for fact in world.items_of_kind("Fact")] == ["Ada lives in 1."]
     finally:
         world.tenant.close()
+
+
+@pytest.mark.parametrize("missing_characters", [50, 3_000])
+def test_events_wait_if_no_call_fits_into_the_context(create_extractor, api, missing_characters):
+    """Also if the instructions alone would fit."""
+
+    def measure(request):
+        return sum(len(message["content"]) for message in request.body["messages"])
+
+    extractor, respond = create_extractor(), api.default
+    extract(extractor, TEXTS[0])
+    room = measure(api.requests[0]) - missing_characters
+    api.default = lambda handler: (status_response(400) if measure(handler.recorded_request) > room else respond)(
+        handler
+    )
+    result = extractor.extract(create_events(*TEXTS[:2]), {"evt_0", "evt_1"}, ["Ada"])
+    assert isinstance(result, Refusal)
+    assert "`llm.output_tokens`" in result.problems[0].hint

@@ -3,6 +3,7 @@
 No model runs: the replies are written here.
 """
 
+import json
 import logging
 import threading
 from collections.abc import Callable, Iterator
@@ -349,3 +350,34 @@ def test_close_ends_a_call_at_once(api: Api) -> None:
     failure = expect_failure(results[0])
     assert (failure.problem.code, failure.is_text_fault) == ("LLM_CLOSED", False)
     assert len(api.requests) == 1
+
+
+@pytest.mark.parametrize(
+    ("body", "code"),
+    [
+        ([{"error": {"code": 400, "message": "API key not valid. Please pass a valid API key."}}], "LLM_KEY"),
+        ({"error": {"message": "Please pass a valid API key"}}, "LLM_KEY"),
+        ({"error": "Incorrect API key provided"}, "LLM_KEY"),
+        ({"error": {"message": "Bad input: 'API key not valid'"}}, "LLM_REFUSED"),
+    ],
+)
+def test_bad_key_may_have_status_400(create_model: ModelFactory, api: Api, body: object, code: str) -> None:
+    api.default = raw_response(json.dumps(body).encode(), 400)
+    model = create_model()
+    assert model.complete(PROMPT, UsageBudget("segment", 9, 9_999, model.daily_budget)).problem.code == code
+
+
+def complete_with(model: LanguageModel, api: Api, message: object) -> Answer | Failure:
+    api.default = raw_response(json.dumps({"choices": [{"finish_reason": "stop", "message": message}]}).encode())
+    return model.complete(PROMPT, UsageBudget("segment", 9, 9_999, model.daily_budget))
+
+
+def test_refusal_of_the_model_is_paid_once(create_model: ModelFactory, api: Api) -> None:
+    failure = complete_with(create_model(), api, {"content": None, "refusal": "I can't help with that."})
+    assert (failure.problem.code, len(api.requests)) == ("LLM_FLAGGED", 1)
+
+
+def test_reply_may_be_a_list_of_parts(create_model: ModelFactory, api: Api) -> None:
+    thoughts = {"type": "thinking", "thinking": [{"type": "text", "text": '{"answer": 5}'}]}
+    parts = [thoughts, {"type": "text", "text": '{"answer"'}, thoughts, {"type": "text", "text": ": 4}"}]
+    assert complete_with(create_model(), api, {"content": parts, "refusal": None}) == Answer(answer=4)
