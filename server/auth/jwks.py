@@ -23,6 +23,7 @@ from engine.clock import Clock
 from memql.errors import Refusal, unavailable
 from server.config.auth_settings import Jwt, split_list
 from server.config.listener import is_local
+from server.config.trusted_certificates import create_tls_context
 from server.text_files import decode_text
 
 NO_KEYS: Mapping[str, PyJWK] = MappingProxyType({})
@@ -93,11 +94,8 @@ class JwksCache:
         source, max_bytes = self._settings.keys, self._settings.keyset_bytes
         if "://" not in source:
             return await asyncio.to_thread(_read_file, source, max_bytes)
-        # No redirects: only the configured address is trusted.
-        is_local_source = is_local(urlsplit(source).hostname or "")
-        timeout = self._settings.fetch_timeout_seconds
         async with (
-            httpx.AsyncClient(follow_redirects=False, trust_env=not is_local_source, timeout=timeout) as http,
+            create_provider_client(source, self._settings.fetch_timeout_seconds) as http,
             http.stream("GET", source) as response,
         ):
             response.raise_for_status()
@@ -127,6 +125,13 @@ class JwksCache:
             if key.algorithm_name in self._algorithms and isinstance(key.key_id, str):
                 keys[key.key_id] = key
         return keys
+
+
+def create_provider_client(url: str, timeout: float) -> httpx.AsyncClient:
+    """Return a client for one address of an identity provider. It follows no redirect: only that one is trusted."""
+    address = urlsplit(url)
+    verify = create_tls_context() if address.scheme == "https" else True
+    return httpx.AsyncClient(verify=verify, trust_env=not is_local(address.hostname or ""), timeout=timeout)
 
 
 def _is_same_key(key: PyJWK, other: PyJWK) -> bool:

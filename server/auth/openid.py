@@ -2,7 +2,8 @@
 
 The server stores nothing until somebody returns, so they may return to another process or node. Their browser has a
 random secret in a cookie, from which the state, the nonce and the code verifier are derived. The ID token is verified
-like any JWT, then by the rules of OpenID Connect, and `auth.jwt` says what its claims mean.
+like any JWT, then by the rules of OpenID Connect, and `auth.jwt` says what its claims mean. Those that it lacks are
+read from the UserInfo endpoint.
 """
 
 import asyncio
@@ -13,10 +14,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from math import inf
 from typing import Any
-from urllib.parse import urlsplit
 
 import httpx
 import orjson
+import structlog
 from authlib.oauth2.auth import ClientAuth
 from authlib.oauth2.rfc6749.parameters import prepare_grant_uri, prepare_token_request
 from authlib.oauth2.rfc7636 import create_s256_code_challenge
@@ -28,15 +29,18 @@ from engine.clock import Clock
 from memql.errors import Refusal, forbidden, unavailable
 from server.auth.attempt_limiter import InvalidCredentials
 from server.auth.identity import Identity
+from server.auth.jwks import create_provider_client
 from server.auth.jwt_tokens import TokenVerifier
-from server.auth.token_claims import ClaimMapping
+from server.auth.token_claims import ClaimMapping, find_claim
 from server.config.auth_settings import OPENID_CALLBACK_PATH, Auth, split_list
-from server.config.listener import is_local, is_trusted_address
+from server.config.listener import is_trusted_address
 
 MAX_RETURN_PATH_CHARACTERS = 1_500
 """Longest address within the console to which somebody returns. With a longer one, the cookie would be too large."""
 _SECRET_BYTES = 32
 _MAX_QUOTED_CHARACTERS = 200
+
+log = structlog.get_logger("memql")
 
 STALE_FLOW = forbidden(
     "OIDC_STATE", "this sign-in was not started in this browser, or took too long", "state", "sign in again"
@@ -88,6 +92,7 @@ class _Provider:
     names_issuer: bool
     """Whether its redirects have the parameter `iss` (RFC 9207)."""
     tokens: TokenVerifier
+    userinfo_endpoint: str | None
 
 
 class OpenIdClient:
@@ -136,15 +141,45 @@ class OpenIdClient:
             message = f"the provider sent no code: {_quote_error(response)}"
             return forbidden("OIDC_DENIED", message, "", "sign in again, or see the provider's log")
         tokens = await self._redeem_code(provider, flow, response["code"])
-        claims = tokens if isinstance(tokens, Refusal) else await self._verify_id_token(provider, flow, tokens)
+        if isinstance(tokens, Refusal):
+            return tokens
+        claims = await self._verify_id_token(provider, flow, tokens)
         if isinstance(claims, Refusal):
             return claims
+        claims = {**claims, **await self._fetch_missing_claims(provider, tokens.get("access_token"), claims)}
         identity = self._claims.create_identity(claims)
-        if self._jwt.principal_claim == "email" and claims.get("email_verified") is not True:
-            identity = "the principal is an email address that the provider has not verified (claim `email_verified`)"
+        if self._jwt.principal_claim == "email" and not _has_verified_email(claims):
+            identity = (
+                "the principal is an email address that the provider has not verified "
+                "(claim `email_verified`, or `xms_edov` at Entra)"
+            )
         if isinstance(identity, str):
-            return forbidden("OIDC_NO_ACCESS", identity, "", "change the claims at the provider, or `auth.jwt`")
+            hint = 'add the claim to the ID token or UserInfo (in Keycloak: "Add to ID token"), or change `auth.jwt`'
+            return forbidden("OIDC_NO_ACCESS", identity, "", hint)
         return identity
+
+    async def _fetch_missing_claims(
+        self, provider: _Provider, access_token: object, claims: Mapping[str, Any]
+    ) -> dict[str, object]:
+        """Return the claims of UserInfo that the settings need and the ID token lacks, by their paths.
+
+        If UserInfo fails, the ID token decides alone: some providers refuse their own access tokens there.
+        """
+        paths = self._claims.list_missing_claims(claims)
+        lacks_verification = self._jwt.principal_claim == "email" and not claims.keys() & {"email_verified", "xms_edov"}
+        is_sendable = isinstance(access_token, str) and access_token.isascii() and access_token.isprintable()
+        if not (paths or lacks_verification) or not provider.userinfo_endpoint or not is_sendable:
+            return {}
+        headers = {"authorization": f"Bearer {access_token}"}
+        userinfo = await self._request_json("GET", provider.userinfo_endpoint, headers, None)
+        if isinstance(userinfo, Refusal) or userinfo.get("sub") != claims["sub"]:
+            problem = userinfo.problems[0].message if isinstance(userinfo, Refusal) else "it describes another person"
+            log.warning("the provider's UserInfo is not used", problem=problem)
+            return {}
+        # A verification counts only for the address that it comes with.
+        if "email" in paths or (lacks_verification and userinfo.get("email") == claims["email"]):
+            paths.append("email_verified")
+        return {path: find_claim(userinfo, path) for path in paths}
 
     async def _redeem_code(self, provider: _Provider, flow: AuthorizationFlow, code: str) -> dict[str, Any] | Refusal:
         form = prepare_token_request(
@@ -206,10 +241,12 @@ class OpenIdClient:
         needs_post = isinstance(methods, list) and "client_secret_basic" not in methods
         method = "client_secret_post" if needs_post else "client_secret_basic"
         values = {"keys": document["jwks_uri"], "issuer": issuer, "audience": self._settings.client_id}
+        userinfo = document.get("userinfo_endpoint")
         return _Provider(
             document["authorization_endpoint"], document["token_endpoint"], method if self._client_secret else "none",
             document.get("authorization_response_iss_parameter_supported") is True,
             TokenVerifier(self._jwt.model_copy(update=values), self._clock, 1, setting="auth.oidc.issuer"),
+            userinfo if isinstance(userinfo, str) and is_trusted_address(userinfo) else None,
         )  # fmt: skip
 
     async def _request_json(
@@ -220,7 +257,7 @@ class OpenIdClient:
         try:
             async with (
                 asyncio.timeout(timeout),
-                httpx.AsyncClient(trust_env=not is_local(urlsplit(url).hostname or ""), timeout=timeout) as http,
+                create_provider_client(url, timeout) as http,
                 http.stream(method, url, headers={"accept": "application/json", **headers}, content=body) as response,
             ):
                 async for chunk in response.aiter_bytes():
@@ -238,6 +275,11 @@ class OpenIdClient:
         if isinstance(document, dict) and (response.is_success or (method == "POST" and response.is_client_error)):
             return document
         return _unreachable(f"{url} responded with status {response.status_code}, and not as OpenID Connect requires")
+
+
+def _has_verified_email(claims: Mapping[str, Any]) -> bool:
+    """Entra has no `email_verified`, but the optional `xms_edov`: the owner of the address's domain is verified."""
+    return claims.get("email_verified", claims.get("xms_edov")) is True
 
 
 def _unreachable(reason: str) -> Refusal:

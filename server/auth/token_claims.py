@@ -67,6 +67,20 @@ class ClaimMapping:
         acting_principal = make_principal(principal, frozenset(owners), ROLES[role], role)
         return Identity(acting_principal, ROLES[role], tenant, expires_at, f"token:{tenant}/{principal}", role, kind)
 
+    def list_missing_claims(self, claims: Mapping[str, Any]) -> list[str]:
+        """Return the paths of absent claims that are required, or that the operator has named or mapped."""
+        settings, defaults = self._settings, Jwt()
+        is_expected = (
+            (settings.principal_claim, True),
+            (settings.tenant_claim, settings.tenant_names or not settings.default_tenant),
+            (settings.role_claim, settings.role_names or not settings.default_role),
+            (settings.owners_claim, False),
+            (settings.agent_claim, False),
+        )
+        default_paths = (defaults.tenant_claim, defaults.role_claim, defaults.owners_claim, defaults.agent_claim)
+        paths = [path for path, is_needed in is_expected if is_needed or path not in default_paths]
+        return [path for path in paths if find_claim(claims, path) is None]
+
     def _find_tenant(self, value: object) -> str | None:
         """Return the tenant for the value of its claim. Only a token without the claim gets the default: one with an
         unknown value belongs to some other organization."""

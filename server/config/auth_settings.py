@@ -26,7 +26,7 @@ def split_list(text: str) -> tuple[str, ...]:
 
 class Jwt(BaseModel):
     """Tokens of an identity provider. They are accepted only if `keys` is set, which requires an issuer and an
-    audience. All settings but these three also apply to the ID tokens of `auth.oidc`."""
+    audience. All settings but these and `scopes` also apply to the ID tokens of `auth.oidc`."""
 
     model_config = ConfigDict(frozen=True, extra="forbid")
 
@@ -36,6 +36,9 @@ class Jwt(BaseModel):
     """Required value of the claim `iss`."""
     audience: str = ""
     """Required value, or member, of the claim `aud`. Tokens issued for other systems are rejected."""
+    scopes: str = ""
+    """Scopes that clients of MCP are told to request, if the provider chooses the audience by them, as Entra does. They
+    are not checked."""
     algorithms: str = "EdDSA,ES256,ES384,RS256,PS256"
     """Accepted signature algorithms. Only asymmetric ones are allowed, so that verifying keys cannot sign tokens."""
     leeway_seconds: int = Field(30, ge=0, le=300)
@@ -73,8 +76,8 @@ class Jwt(BaseModel):
     """Timeout of a fetch of the keys. Requests that wait for it then fail."""
     keyset_bytes: int = Field(262_144, ge=1_024)
     """Maximum size of the JWK set. A hundred keys take a tenth of the default."""
-    token_characters: int = Field(8_192, ge=256)
-    """Maximum length of a token."""
+    token_characters: int = Field(16_384, ge=256)
+    """Maximum length of a token. One of Entra with its maximum of 200 groups has about 12,000 characters."""
 
 
 class Passwords(BaseModel):
@@ -130,7 +133,7 @@ class Oidc(BaseModel):
     """File with the secret of the client. Default: the variable MEMQL_OIDC_CLIENT_SECRET; without either, the client is
     a public one. The secret is no setting, because settings are copied and shown."""
     scopes: str = "openid,profile,email"
-    """Scopes to request. Add those for which the provider puts the role and the tenant in the ID token."""
+    """Scopes to request. Add those for which the provider puts the role and the tenant in the ID token or UserInfo."""
     label: str = Field("single sign-on", min_length=1, max_length=60)
     """Name of the provider on the sign-in page, after "Continue with"."""
     sign_in_seconds: int = Field(600, ge=1, le=3_600)

@@ -24,7 +24,16 @@ pytestmark = pytest.mark.slow
 
 CONSOLE = "http://localhost"
 CALLBACK = f"{CONSOLE}/session/oidc/callback"
+CURATOR = {"realm": {"roles": ["Memory.Curator"]}}
+EMAIL, VERIFIED = {"email": "eve@example.org"}, {"email_verified": True}
 PEOPLE = {
+    "okta": {**EMAIL, "userinfo": {**CURATOR, **VERIFIED, "tenant": "not-asked-for"}},
+    "bare": {"userinfo": {**CURATOR, **EMAIL, **VERIFIED}},
+    "entra": {**CURATOR, **EMAIL, "xms_edov": True},
+    "many groups": {**CURATOR, **EMAIL, **VERIFIED, "groups": [f"{number:036}" for number in range(200)]},
+    "unverified": {**CURATOR, **EMAIL},
+    "other address": {**CURATOR, **EMAIL, "userinfo": {"email": "other@example.org", **VERIFIED}},
+    "contradiction": {**EMAIL, "email_verified": False, "userinfo": {**CURATOR, **VERIFIED}},
     "ada": {"realm": {"roles": ["staff", "Memory.Curator"]}, "email": "ada@example.org", "email_verified": True},
     "bob": {"realm": {"roles": ["Memory.Curator"]}, "email": "ada@example.org", "email_verified": False},
     "guest": {"realm": {"roles": ["admin"]}, "email": "guest@example.org", "email_verified": True},
@@ -99,6 +108,18 @@ async def test_claims_decide_who_signs_in(visitor: Visitor) -> None:
     caller = await visitor.find_caller()
     assert (caller["principal"], caller["tenant"], caller["role"]) == ("ada@example.org", "default", "CURATOR")
     assert list(visitor.http.cookies) == ["memql"]
+
+
+@pytest.mark.parametrize("login", ["okta", "bare", "entra", "many groups"])
+async def test_claims_are_found_where_providers_put_them(visitor: Visitor, login: str) -> None:
+    assert await visitor.sign_in(login) == "/"
+    caller = await visitor.find_caller()
+    assert (caller["principal"], caller["tenant"], caller["role"]) == ("eve@example.org", "default", "CURATOR")
+
+
+async def test_userinfo_verifies_only_its_own_address(visitor: Visitor) -> None:
+    for login in ("unverified", "other address", "contradiction"):
+        assert await visitor.sign_in(login) == "/#signInError=OIDC_NO_ACCESS", login
 
 
 async def test_response_must_belong_to_the_request_of_this_browser(visitor: Visitor) -> None:

@@ -210,7 +210,7 @@ async def test_token_cannot_choose_how_it_is_verified(open_token_server: Callabl
             assert (await send_query(forged_token))[1].startswith("this is neither a key of this server nor a token"), (
                 forged_token
             )
-        assert (await send_query("x" * 9_000))[1].startswith("this token is longer than `auth.jwt.token_characters`")
+        assert (await send_query("x" * 17_000))[1].startswith("this token is longer than `auth.jwt.token_characters`")
 
 
 async def test_unknown_key_ids_cause_few_fetches(

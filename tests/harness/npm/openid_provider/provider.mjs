@@ -7,15 +7,16 @@ import Provider from "oidc-provider";
 const { issuer, client, people } = JSON.parse(process.argv[2]);
 const { privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const SECONDS = 3600;
+const listClaims = ({ userinfo, ...claims }) => Object.keys({ ...claims, ...userinfo });
 
 const provider = new Provider(issuer, {
   clients: [client],
   jwks: { keys: [privateKey.export({ format: "jwk" })] },
   cookies: { keys: [randomUUID()] },
   pkce: { required: () => true },
-  // All claims of a person go into the ID token.
-  claims: { openid: ["sub", ...new Set(Object.values(people).flatMap(Object.keys))], profile: [], email: [] },
-  findAccount: (_, sub) => ({ accountId: sub, claims: () => ({ sub, ...people[sub] }) }),
+  // All claims of a person go into the ID token, except those in `userinfo`, which only that endpoint has.
+  claims: { openid: ["sub", ...new Set(Object.values(people).flatMap(listClaims))], profile: [], email: [] },
+  findAccount: (_, sub) => ({ accountId: sub, claims: (use) => ({ sub, ...people[sub], ...people[sub][use] }) }),
   ttl: { AccessToken: SECONDS, Grant: SECONDS, IdToken: SECONDS, Interaction: SECONDS, Session: SECONDS },
   // The built-in pages load a font from another host.
   features: { devInteractions: { enabled: false }, rpInitiatedLogout: { enabled: false } },
