@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING
 
 from memql.errors import Problem
 from server import __version__
+from server.config.auth_settings import split_list
 from server.installation import find_missing_extra
 
 if TYPE_CHECKING:
@@ -13,6 +14,7 @@ if TYPE_CHECKING:
 
 _ENDPOINTS = ("OTEL_EXPORTER_OTLP_TRACES_ENDPOINT", "OTEL_EXPORTER_OTLP_ENDPOINT")
 _PROTOCOLS = ("OTEL_EXPORTER_OTLP_TRACES_PROTOCOL", "OTEL_EXPORTER_OTLP_PROTOCOL")
+_PROPAGATORS = "OTEL_PROPAGATORS"
 _HTTP = "http/protobuf"
 
 
@@ -36,6 +38,33 @@ def find_tracing_problem(environ: Mapping[str, str] = os.environ) -> Problem | N
         hint = f"set it to {_HTTP}, and use the collector's port for HTTP, usually 4318"
         return Problem("TRACING", f"traces are not sent by {environ[variable]}", variable, hint)
     return find_missing_extra("otel", "tracing")
+
+
+def find_propagator_problem(environ: Mapping[str, str] = os.environ) -> Problem | None:
+    """Return which of the propagators that the variables name are not installed, if traces are sent."""
+    if not find_exporter(environ) or find_tracing_problem(environ) or not (missing := _split_propagators(environ)[1]):
+        return None
+    message = f"the trace headers of {', '.join(missing)} are ignored, since no such propagator is installed"
+    hint = "install its package, such as opentelemetry-propagator-b3, or remove the name"
+    return Problem("TRACING", message, _PROPAGATORS, hint)
+
+
+def remove_missing_propagators() -> None:
+    """Leave only installed propagators in the variable of this process; without any, the default applies.
+
+    Otherwise `opentelemetry.propagate` can't be imported, which the SDK of MCP does even if no traces are sent.
+    """
+    if _PROPAGATORS in os.environ:
+        os.environ[_PROPAGATORS] = ",".join(_split_propagators(os.environ)[0]) or "tracecontext,baggage"
+
+
+def _split_propagators(environ: Mapping[str, str]) -> tuple[list[str], list[str]]:
+    """Return the names of the installed propagators in the variable, and those of the others."""
+    from importlib.metadata import entry_points
+
+    installed = {name.lower(): name for name in ("none", *entry_points(group="opentelemetry_propagator").names)}
+    names = split_list(environ.get(_PROPAGATORS, "").lower())
+    return [installed[name] for name in names if name in installed], [name for name in names if name not in installed]
 
 
 def create_tracer_provider() -> "TracerProvider":

@@ -7,11 +7,12 @@ import httpx
 
 from engine.tenant.tenant_source import check_tenant_name
 from server.auth.local_access import find_key_requirement
+from server.auth.public_providers import find_open_sign_ins
 from server.auth.startup import startup_problems
 from server.backup_schedule import find_backup_problems
 from server.config.listener import is_local
 from server.config.settings import Settings
-from server.config.trace_export import find_tracing_problem
+from server.config.trace_export import find_propagator_problem, find_tracing_problem
 from server.diagnosis.finding import Finding, describe_problem
 from server.installation import find_missing_graph_engine
 from server.processes.budgets import find_process_problems
@@ -29,6 +30,8 @@ def check_settings(settings: Settings) -> Iterator[Finding]:
     if refusal := check_tenant_name(settings.tenant):
         problems += refusal.problems
     yield from [describe_problem(each, "correct it") for each in problems] or [Finding("ok", "a server can start")]
+    if problem := find_propagator_problem():
+        yield Finding("warning", f"{problem.message} (`{problem.place}`)", problem.hint)
 
 
 def check_access(settings: Settings) -> Iterator[Finding]:
@@ -37,6 +40,8 @@ def check_access(settings: Settings) -> Iterator[Finding]:
     else:
         message = "programs on this machine need no key, and may do everything"
         yield Finding("warning", message, "behind a proxy or a tunnel, or with other users here, set auth.local=false")
+    for problem in find_open_sign_ins(settings.auth):
+        yield Finding("warning", f"{problem.message} (`{problem.place}`)", problem.hint)
     has_proxy = bool(settings.hosts or settings.base_path or settings.auth.plain_http) and not settings.tls.certificate
     if has_proxy and not settings.auth.trusted_proxies:
         message = "behind a proxy, all clients count as one for the limits on failed attempts"

@@ -25,6 +25,7 @@ def trace_request(tracer: "Tracer", connection: HTTPConnection, route: str) -> I
 
     method = connection.scope["method"]
     attributes = {"http.request.method": method, "http.route": route, "memql.request_id": connection.state.request_id}
+    attributes |= {"url.path": connection.scope["path"], "url.scheme": connection.scope["scheme"]}
     span = tracer.start_span(f"{method} {route}", extract(connection.headers, Context()), SpanKind.SERVER, attributes)
     structlog.contextvars.bind_contextvars(trace_id=format_trace_id(span.get_span_context().trace_id))
     with tracing.activate(tracer, span):

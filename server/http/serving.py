@@ -18,7 +18,13 @@ from server.backup_schedule import BackupSchedule
 from server.config.embedder_choice import create_embedder, warm_up
 from server.config.listener import trusted_proxy_networks
 from server.config.settings import LoadedSettings
-from server.config.trace_export import create_tracer_provider, find_exporter, find_tracing_problem
+from server.config.trace_export import (
+    create_tracer_provider,
+    find_exporter,
+    find_propagator_problem,
+    find_tracing_problem,
+    remove_missing_propagators,
+)
 from server.graphql.schema import Schema
 from server.graphql.subscriptions.operation_stream import OperationStreams
 from server.http.app import make_app_from_settings
@@ -98,6 +104,9 @@ def serve(
     gc.set_threshold(200_000, 50, 100)
     process, node = (peers, None) if isinstance(peers, ServerProcess) else (None, peers)
     settings, clock = process.settings if process else loaded_settings.settings, SystemClock()
+    if problem := find_propagator_problem():
+        structlog.get_logger(__name__).warning("a propagator is missing", problem=str(problem))
+    remove_missing_propagators()
     embedder = create_embedder(settings, clock)
     app = make_app_from_settings(settings, clock, embedder, schema=schema, peers=peers)
     background = ExitStack()

@@ -8,6 +8,7 @@ from dataclasses import replace
 import httpx
 import pytest
 
+import memql
 from engine.clock import SystemClock
 from engine.embedding.openai_compatible import RemoteEmbedder
 from engine.environment import Environment
@@ -19,6 +20,7 @@ from server.config.embedder_choice import create_embedder
 from server.config.log_format import configure_logging
 from server.config.settings import Settings
 from server.config.trace_export import create_tracer_provider, find_exporter, find_tracing_problem
+from server.diagnosis.network import check_settings
 from server.http.app import make_app
 from tests.harness.chat_api import chat_response
 from tests.harness.embedding_api import WIDTH, serve_api
@@ -64,6 +66,12 @@ async def test_request_continues_its_trace_down_to_stores_and_models(open_server
         "mutation Ask > chat m",
         "query memql > read > run plan",
     }
+    for name in ("chat m", f"embeddings {embedder.model}"):
+        call = next(span for span in collector.spans if span.name == name)
+        assert call.kind == call.SPAN_KIND_CLIENT
+        assert "gen_ai.provider.name" in {each.key for each in call.attributes}
+    request = next(span for span in collector.spans if span.name == "POST /graphql")
+    assert {"url.path", "url.scheme"} <= {each.key for each in request.attributes}
     (failure,) = [span for span in collector.spans if span.name == "query Missing"]
     assert {each.key: each.value.string_value for each in failure.attributes}["error.type"] == "NOT_FOUND"
     assert SECRET.encode() not in b"".join(collector.bodies)
@@ -135,3 +143,15 @@ async def test_line_of_a_request_says_who_did_what(caller, collector: Collector)
 def test_standard_variables_select_the_exporter(variables, exporter, problem_place) -> None:
     problem = find_tracing_problem(variables)
     assert (find_exporter(variables), problem and problem.place) == (exporter, problem_place)
+
+
+@pytest.mark.slow
+def test_missing_propagator_is_left_out_with_a_warning(collector: Collector, monkeypatch, tmp_path) -> None:
+    monkeypatch.setenv("OTEL_PROPAGATORS", "tracecontext, baggage,b3,")
+    with memql.open(tmp_path, settings={"embedder": "none"}) as db:
+        headers = {"authorization": f"Bearer {(tmp_path / 'admin.key').read_text().strip()}", **TRACEPARENT}
+        with httpx.Client(base_url=db.url, headers=headers, timeout=60, trust_env=False) as http:
+            assert http.post("/graphql", json={"query": "{ position }"}).status_code == 200
+            assert "result" in http.post("/mcp", json={"jsonrpc": "2.0", "id": 1, "method": "tools/list"}).json()
+    assert "headers of b3 are ignored" in (tmp_path / "server.log").read_text()
+    assert [each.status for each in check_settings(Settings()) if "b3" in each.message] == ["warning"]
