@@ -87,10 +87,13 @@ class Extraction:
 class FactExtractor(Protocol):
     """Finds the facts that a part of a stream tells."""
 
-    method: str
-    """The method and its version, such as `rules 1`. It is recorded with the run of consolidation."""
     is_slow: bool
     """Whether it may take seconds or be unavailable. Facts are then found after the memories."""
+
+    @property
+    def method(self) -> str:
+        """The method and its version, such as `rules 1`. It is recorded with the run of consolidation."""
+        ...
 
     def extract(
         self,

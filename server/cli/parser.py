@@ -12,6 +12,8 @@ from server.cli.model import AuthorOption, TextArgument, print_facts
 from server.cli.options import SettingsOptions, exit_with_problems
 from server.cli.output import FormatOption, abbreviate_home
 
+_TIMEOUT_SECONDS = 15
+
 
 def install_parser(
     options: SettingsOptions,
@@ -25,9 +27,10 @@ def install_parser(
 ) -> None:
     """Install the model of the parser, which finds names and facts in English texts on this machine.
 
-    It is spaCy's en_core_web_sm (13 MB). It is taken from the Python package of that name, from Hugging Face, or from
-    conda-forge if micromamba, mamba or conda is on PATH. Prints the directory of the model. Without a network, copy the
-    model's folder to this machine, and pass it to [bold]--from[/bold].
+    It is spaCy's en_core_web_sm 3.8.0 (13 MB), checked by digests. It is taken from the Python package of that name,
+    from its makers' release on GitHub, or from conda-forge if micromamba, mamba or conda is on PATH, and replaces
+    another version. If all fail, an older version comes from Hugging Face. Prints the directory of the model. Without a
+    network, copy the model's folder to this machine, and pass it to [bold]--from[/bold].
 
     [bold]memql parser install --from ~/models/en_core_web_sm-3.8.0[/bold]
     """
@@ -36,18 +39,47 @@ def install_parser(
         return
     from engine.text.parsing.model_install import find_model, install
     from engine.text.parsing.parser import Parser
+    from server.config.fact_extractor_choice import describe_untested_parser
+    from server.installation import program_name
 
     model = None if source else find_model(settings.parser_directory)
-    is_usable = model is not None and Parser(model).load() is None
+    is_usable = model is not None and not Parser(model).untested_model and Parser(model).load() is None
     typer.echo(model if is_usable else settings.parser_directory)
     sys.stdout.flush()
     if is_usable:
         typer.echo("The parser is installed.", err=True)
         return
     create_data_directory_above(settings, settings.parser_directory)
-    if refusal := install(settings.parser_directory, lambda step: typer.echo(f"Parser: {step}", err=True), source):
+    if refusal := install(
+        settings.parser_directory, lambda step: typer.echo(f"Parser: {step}", err=True), _download, source
+    ):
         exit_with_problems(refusal.problems)
     typer.echo(f"The parser is installed in {abbreviate_home(settings.parser_directory)}.", err=True)
+    if warning := describe_untested_parser(Parser(settings.parser_directory)):
+        typer.echo(f"Warning: {warning}.", err=True)
+    typer.echo(
+        f"If you have messages already, start the server again and run `{program_name()} consolidate`.", err=True
+    )
+
+
+def _download(url: str, max_bytes: int) -> bytes | str:
+    import httpx
+
+    from server.config.trusted_certificates import create_tls_context
+
+    content = bytearray()
+    try:
+        context = create_tls_context()
+        with httpx.stream("GET", url, follow_redirects=True, timeout=_TIMEOUT_SECONDS, verify=context) as response:
+            if not response.is_success:
+                return f"status {response.status_code}"
+            for chunk in response.iter_bytes():
+                content += chunk
+                if len(content) > max_bytes:
+                    return f"more than {max_bytes:,} bytes"
+    except (httpx.HTTPError, ImportError, ValueError) as error:  # The last two are for unsupported proxies.
+        return type(error).__name__
+    return bytes(content)
 
 
 def try_parser(

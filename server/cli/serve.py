@@ -76,6 +76,7 @@ def serve(
     command = "serve" if until_unused is None else f"serve --until-unused {until_unused:g}"
     with closing(listener), lock_directory(settings, command, url):
         from engine.tenant.tenant_source import check_tenant_name
+        from server.auth.public_providers import find_open_sign_ins
         from server.cluster.member_file import join_cluster
         from server.config import log_format
         from server.graphql.schema import make_schema
@@ -116,6 +117,7 @@ def serve(
                 f"MemQL {__version__} serves {url}/graphql\n"
                 f"data in {abbreviate_home(settings.data)}\n"
                 + _describe_access(key_requirement, key_file)
+                + "".join(f"warning: {each.message}: {each.hint}\n" for each in find_open_sign_ins(settings.auth))
                 + (f"open {url}/ in a browser for the web console\n" if app.has_console(settings) else "")
                 + _describe_missing_embedder(settings)
                 + _describe_missing_parser(settings)
@@ -176,13 +178,17 @@ def _describe_missing_embedder(settings: "Settings") -> str:
 
 
 def _describe_missing_parser(settings: "Settings") -> str:
-    """Return a line that says how to install the parser's model, or nothing if it is installed or not used."""
+    """Return a line that says how to install the parser's tested model, or nothing if it is installed or not used."""
     from engine.text.parsing.model_install import find_model
-    from server.installation import program_name
+    from engine.text.parsing.parser import Parser
+    from server.config.fact_extractor_choice import describe_parser_remedy, describe_untested_parser
 
-    if settings.fact_extractor == "rules" or find_model(settings.parser_directory):
+    if settings.fact_extractor == "rules":
         return ""
+    remedy = describe_parser_remedy()
+    if model := find_model(settings.parser_directory):
+        warning = describe_untested_parser(Parser(model))
+        return f"{warning}: {remedy}\n" if warning else ""
     consequences = {"auto": "rules find only a few facts", "parser": "events don't become memories"}
     consequence = consequences.get(settings.fact_extractor, "names get no categories")
-    remedy = f"run `{program_name()} parser install` (13 MB), then start the server again"
     return f"the parser's model is not installed, so {consequence}: {remedy}\n"

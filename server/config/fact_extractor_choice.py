@@ -9,6 +9,7 @@ from dataclasses import fields
 from typing import TYPE_CHECKING
 
 from server.config.embedder_choice import find_key
+from server.installation import program_name
 
 if TYPE_CHECKING:
     from engine.clock import Clock
@@ -18,6 +19,11 @@ if TYPE_CHECKING:
     from server.config.settings import Settings
 
 MISSING_PARSER = "the parser's model is not installed: run `memql parser install`"
+MISSING_PARSER_NOTICE = (
+    "the server has no parser and finds only a few facts: `memql parser install`, start it again, and "
+    "`memql consolidate` reads the earlier messages"
+)
+"""A notice of searches. Clients recognize it by its first five words."""
 
 
 def create_parser(settings: "Settings") -> "Parser | None":
@@ -32,6 +38,23 @@ def create_parser(settings: "Settings") -> "Parser | None":
     if directory is None and settings.fact_extractor != "parser":
         return None
     return Parser(directory or settings.parser_directory)
+
+
+def describe_untested_parser(parser: "Parser") -> str | None:
+    """Return a warning if the parser's model is not the tested one."""
+    from engine.text.parsing.model_files import TESTED_VERSION
+
+    model = parser.untested_model
+    return model and f"the parser's model is {model}, which may miss facts that the tested {TESTED_VERSION} finds"
+
+
+def describe_parser_remedy() -> str:
+    """Return what to do about a missing or untested model."""
+    program = program_name()
+    return (
+        f"run `{program} parser install` (13 MB), start the server again, "
+        f"and read earlier messages with `{program} consolidate`"
+    )
 
 
 def choose_fact_extractor(settings: "Settings", clock: "Clock", parser: "Parser | None") -> "FactExtractor":

@@ -5,7 +5,12 @@ from collections.abc import Iterator
 from engine.clock import SystemClock
 from memql.errors import Refusal
 from server.config.embedder_choice import create_embedder, end_requests
-from server.config.fact_extractor_choice import create_fact_extractor, create_parser
+from server.config.fact_extractor_choice import (
+    create_fact_extractor,
+    create_parser,
+    describe_parser_remedy,
+    describe_untested_parser,
+)
 from server.config.settings import Settings
 from server.diagnosis.finding import Finding, describe_problem
 from server.installation import program_name
@@ -30,12 +35,14 @@ def check_embedder(settings: Settings) -> Iterator[Finding]:
 
 
 def check_parser(settings: Settings) -> Iterator[Finding]:
-    parser, install = create_parser(settings), f"run `{program_name()} parser install`"
+    parser, install = create_parser(settings), describe_parser_remedy()
     if parser is None:
         message = "there is no parser, and rules find only a few facts"
         yield Finding("ok", message) if settings.fact_extractor == "rules" else Finding("warning", message, install)
     elif isinstance(result := parser.parse([_SENTENCE]), Refusal):
         yield describe_problem(result.problems[0], install)
+    elif warning := describe_untested_parser(parser):
+        yield Finding("warning", warning, install)
     else:
         yield Finding("ok", "the parser reads sentences")
 

@@ -45,6 +45,8 @@ class TenantAccess:
         self.open_failures: dict[str, Refusal] = {}
         self.settings = LoadedSettings(Settings(), {})
         """The settings of the process."""
+        self.notices: tuple[str, ...] = ()
+        """What every search says about this server."""
         self.cluster: Cluster | None = None
         """The cluster to which this server belongs."""
         self.process: ServerProcess | None = None

@@ -24,11 +24,14 @@ _THING_PRONOUN = re.compile(r"\b(?:it|them) (?:now|any ?more|these days)\b", re.
 class ParserFactExtractor:
     """Implements `FactExtractor` with a dependency parser for English. Safe to use from any thread."""
 
-    method = "parser 1"
     is_slow = False
 
     def __init__(self, parser: Parser) -> None:
         self.parser = parser
+
+    @property
+    def method(self) -> str:
+        return ", ".join(filter(None, ["parser 1", self.parser.untested_model]))
 
     def extract(
         self,

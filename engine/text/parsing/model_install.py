@@ -1,45 +1,53 @@
 """Find and install the parser's model, spaCy's `en_core_web_sm`.
 
-Its makers don't publish it on PyPI, where anybody could take its name. It comes from the package of that name if it is
-installed, from its makers' repository on Hugging Face, or from conda-forge. All files are tested before they are moved
-into place, `meta.json` last, so an interrupted installation counts as none.
+Its makers don't publish it on PyPI, where anybody could take its name. The tested version comes from the installed
+package, its makers' release or conda-forge, and is checked by digests. Hugging Face has an older one, and is the last
+resort. All files are tested before they are moved into place, `meta.json` last, so an interrupted installation counts
+as none.
 """
 
 import fcntl
-import json
+import io
 import logging
 import shutil
 import subprocess
+import tarfile
 from collections.abc import Callable
+from functools import partial
+from hashlib import sha256
 from importlib.util import find_spec
 from pathlib import Path
+from typing import TypeAlias
 
 from engine.durable_files import sync_directory, sync_handle
+from engine.text.parsing.model_files import FILES, PACKAGE, TESTED_VERSION, has_model, identify_version
 from engine.text.parsing.parser import Parser
 from memql.errors import Refusal, unavailable
 
-PACKAGE = "en_core_web_sm"
+Download: TypeAlias = Callable[[str, int], bytes | str]
+"""Returns the content at a URL, of at most so many bytes, or why that has failed."""
+
+_RELEASE = f"{PACKAGE}-{TESTED_VERSION}"
+RELEASE_URL = f"https://github.com/explosion/spacy-models/releases/download/{_RELEASE}/{_RELEASE}.tar.gz"
+RELEASE_DIGEST = "14a2f31bc476af87019819ea8c9948fabdfd473a442edd6b1cba62bf0c2c0f55"
+"""SHA-256, as published in the folder `meta` of that repository. conda-forge builds its package from the same file."""
+_MAX_RELEASE_BYTES = 32 << 20
 REPOSITORY = f"spacy/{PACKAGE}"
-CONDA_PACKAGE = f"spacy-model-{PACKAGE}=3.8"
+CONDA_PACKAGE = f"spacy-model-{PACKAGE}={TESTED_VERSION}"
 CONDA_PROGRAMS = ("micromamba", "mamba", "conda")
 CONDA_SECONDS = 600
-FILES = (
-    "attribute_ruler/patterns", "lemmatizer/lookups/lookups.bin", "ner/cfg", "ner/model", "ner/moves", "parser/cfg",
-    "parser/model", "parser/moves", "tagger/cfg", "tagger/model", "tok2vec/cfg", "tok2vec/model", "vocab/key2row",
-    "vocab/lookups.bin", "vocab/strings.json", "vocab/vectors", "vocab/vectors.cfg", "tokenizer", "config.cfg",
-    "meta.json",
-)  # fmt: skip
-"""The files that the parser needs, in the order in which they are installed."""
 _WORK, _LOCK = ".installing", ".install.lock"
 _MANUAL_HINT = "or provide the model's folder: `memql parser install --from PATH`"
 
 
 def find_model(directory: Path) -> Path | None:
     """Return the folder of the model: `directory` if it is installed there, or else that of the Python package."""
-    return directory if _has_model(directory) else _find_package()
+    return directory if has_model(directory) else _find_package()
 
 
-def install(directory: Path, on_step: Callable[[str], None], source: Path | None = None) -> Refusal | None:
+def install(
+    directory: Path, on_step: Callable[[str], None], download: Download, source: Path | None = None
+) -> Refusal | None:
     """Install the model in `directory`, from the folder `source` or else from the first place that has it. It replaces
     one that is there, and waits for other installations."""
     work = directory / _WORK
@@ -49,7 +57,7 @@ def install(directory: Path, on_step: Callable[[str], None], source: Path | None
             fcntl.flock(lock, fcntl.LOCK_EX)
             shutil.rmtree(work, ignore_errors=True)
             try:
-                folder = _check_source(source) if source else _fetch(work, on_step)
+                folder = _check_source(source) if source else _fetch(directory, on_step, download)
                 return folder if isinstance(folder, Refusal) else _install_folder(folder, directory, on_step)
             finally:
                 shutil.rmtree(work, ignore_errors=True)
@@ -58,20 +66,11 @@ def install(directory: Path, on_step: Callable[[str], None], source: Path | None
         return unavailable("PARSER_NOT_WRITTEN", message, "it needs 30 MB in the folder that `parser_directory` names")
 
 
-def _has_model(folder: Path) -> bool:
-    try:
-        description = json.loads((folder / "meta.json").read_bytes())
-        name = f"{description['lang']}_{description['name']}"
-    except (OSError, ValueError, LookupError, TypeError):
-        return False
-    return name == PACKAGE and all((folder / file).is_file() for file in FILES)
-
-
 def _search_folder(folder: Path) -> Path | None:
     """Return the folder of the model in a package, an unpacked download or an environment of conda."""
     patterns = (f"{PACKAGE}-*", f"{PACKAGE}/{PACKAGE}-*", f"*/{PACKAGE}/{PACKAGE}-*", f"lib/*/*/{PACKAGE}/{PACKAGE}-*")
     candidates = [folder, *(path for pattern in patterns for path in sorted(folder.glob(pattern)))]
-    return next(filter(_has_model, candidates), None)
+    return next(filter(has_model, candidates), None)
 
 
 def _find_package() -> Path | None:
@@ -85,17 +84,40 @@ def _check_source(source: Path) -> Path | Refusal:
     return _search_folder(source) or unavailable("PARSER_NOT_FOUND", f"{source} {problem}", hint)
 
 
-def _fetch(work: Path, on_step: Callable[[str], None]) -> Path | Refusal:
-    """Return a folder with the model, or why none of its places has it."""
-    if folder := _find_package():
-        return folder
-    problems = []
-    for download in (_download_from_hub, _download_from_conda):
-        result = download(work / download.__name__, on_step)
-        if isinstance(result, Path):
+def _fetch(directory: Path, on_step: Callable[[str], None], download: Download) -> Path | Refusal:
+    """Return a folder with the tested model, or else with another version, or why no place has one."""
+    package, work, problems = _find_package(), directory / _WORK, []
+    if package and identify_version(package) == TESTED_VERSION:
+        return package
+    for name, fetch in (("GitHub", partial(_download_release, download)), ("conda-forge", _download_from_conda)):
+        result = fetch(work / name, on_step)
+        if isinstance(result, Path) and identify_version(result) == TESTED_VERSION:
             return result
-        problems.append(result)
-    return unavailable("PARSER_UNREACHABLE", "; ".join(problems), f"check the network and try again, {_MANUAL_HINT}")
+        problems.append(result if isinstance(result, str) else f"the files from {name} have wrong digests")
+        on_step(problems[-1])
+    if (installed := find_model(directory)) and Parser(installed).load() is None:
+        return installed
+    result = _download_from_hub(work / "hub", on_step)
+    if isinstance(result, Path):
+        return result
+    hint = f"check the network and try again, {_MANUAL_HINT}"
+    return unavailable("PARSER_UNREACHABLE", "; ".join([*problems, result]), hint)
+
+
+def _download_release(download: Download, folder: Path, on_step: Callable[[str], None]) -> Path | str:
+    on_step(f"downloading {RELEASE_URL} (13 MB)")
+    content = download(RELEASE_URL, _MAX_RELEASE_BYTES)
+    if isinstance(content, str):
+        return f"the release on GitHub can't be downloaded ({content})"
+    if sha256(content).hexdigest() != RELEASE_DIGEST:
+        return "the download from GitHub has a wrong digest"
+    with tarfile.open(fileobj=io.BytesIO(content)) as archive:
+        for member in archive:
+            name = member.name.partition(f"/{_RELEASE}/")[2]
+            if name in FILES and (file := archive.extractfile(member)):
+                (folder / name).parent.mkdir(parents=True, exist_ok=True)
+                (folder / name).write_bytes(file.read())
+    return folder
 
 
 def _download_from_hub(folder: Path, on_step: Callable[[str], None]) -> Path | str:
@@ -112,7 +134,7 @@ def _download_from_hub(folder: Path, on_step: Callable[[str], None]) -> Path | s
             huggingface_hub.hf_hub_download(REPOSITORY, name, local_dir=folder, token=False)
     except Exception as error:  # The client passes on the errors of the packages that it uses.
         return f"{endpoint} can't be reached, or lacks {REPOSITORY} ({type(error.__cause__ or error).__name__})"
-    return folder if _has_model(folder) else f"{endpoint} has another model as {REPOSITORY}"
+    return folder if has_model(folder) else f"{endpoint} has another model as {REPOSITORY}"
 
 
 def _download_from_conda(prefix: Path, on_step: Callable[[str], None]) -> Path | str:

@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
+from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
 from engine.text.parsing.paragraphs import MAX_PARAGRAPH_CHARACTERS, is_english, split_paragraphs
 from engine.text.parsing.tree import ParsedText, Sentence, Token
 from memql.errors import Refusal, unavailable
@@ -31,11 +32,18 @@ class Parser:
         self.directory = directory
         self.problem: Refusal | None = None
         """Why the model could not be loaded the last time."""
+        self._version: str | None = None
         self._pipeline: Language | None = None
         self._dictionary: frozenset[str] = frozenset()
         self._lock = threading.Lock()
         self._parsed: WeakValueDictionary[str, ParsedText] = WeakValueDictionary()
         """The results that a caller still has. So the steps of one batch share them, and no text stays after it."""
+
+    @property
+    def untested_model(self) -> str | None:
+        """The name and version of the model; None if it is the tested one, or missing."""
+        self._version = self._version or identify_version(self.directory)
+        return None if self._version in (None, TESTED_VERSION) else f"{PACKAGE} {self._version}"
 
     def load(self) -> Refusal | None:
         """Load the model unless it is loaded, which takes some seconds and 150 MB."""
@@ -44,11 +52,12 @@ class Parser:
                 try:
                     import spacy
 
-                    # The model on Hugging Face is older than spaCy, which reads it all the same.
+                    # spaCy reads older models all the same, and `untested_model` names them.
                     warnings.filterwarnings("ignore", r"\[W095\]")
                     pipeline = spacy.load(self.directory, exclude=["senter"])
                     index = pipeline.get_pipe("lemmatizer").lookups.get_table("lemma_index")  # type: ignore[attr-defined]
                     self._dictionary = frozenset(word for part in ("noun", "verb", "adj") for word in index[part])
+                    self._version = identify_version(self.directory)  # It may have been replaced since the start.
                     self._pipeline, self.problem = pipeline, None
                 except Exception as error:  # spaCy passes on the errors of whatever reads a damaged file.
                     cause = f"{type(error).__name__}: {str(error).partition(chr(10))[0][:200]}"

@@ -185,7 +185,7 @@ async def prepare_read(
         options, notices = await context.wait_for_recent_memories(options)
         refers_to_events |= not (input_.kinds is None and input_.where is None and input_.near is None)
         options = replace(options, omits_events=bool(notices) and not refers_to_events)
-    return options, notices
+    return options, [*notices, *context.tenants.notices]
 
 
 def search_page(
