@@ -4,7 +4,9 @@ import asyncio
 import os
 import signal
 from contextlib import AsyncExitStack, closing
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Annotated, Any, Literal
+
+import typer
 
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 
@@ -14,41 +16,54 @@ if TYPE_CHECKING:
     from server.cli.connection import Client
 
 
-def serve_mcp(connection: ConnectionOptions) -> None:
+def serve_mcp(
+    connection: ConnectionOptions,
+    results: Annotated[
+        Literal["text", "structured"] | None,
+        typer.Option(
+            help="Whether results are text alone, for a model, or also structured, for a program. "
+            "Default: text for Claude Code, VS Code and Codex."
+        ),
+    ] = None,
+) -> None:
     """Give a language model access to the memory, by the Model Context Protocol (MCP).
 
     Applications such as Claude Desktop, Cursor and VS Code start this command and talk to it by standard input and
     output. Add it to their settings as an MCP server, with the absolute path of this program:
 
-    [bold]{"mcpServers": {"memql": {"command": "/path/to/memql", "args": ["mcp"]}}}[/bold]
+    [bold]{"mcpServers": {"memql": {"command": "/path/to/memql", "args": ["mcp", "--results", "text"]}}}[/bold]
+
+    In the file mcp.json of VS Code, the outer key is "servers" instead.
 
     It uses the server of the data directory, or the one at --url. If none is running, it starts one, which ends with
     its last user. A server offers the same tools at /mcp.
     """
+    from server.config.trace_export import remove_missing_propagators
     from server.installation import find_missing_extra
 
     if problem := find_missing_extra("mcp", "`memql mcp`"):
         exit_with_problems([problem])
     import anyio
 
+    remove_missing_propagators()
     # The application ends this process by closing its input, or by a signal.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     try:
-        refusal = anyio.run(_serve, connection)
+        refusal = anyio.run(_serve, connection, results)
     except KeyboardInterrupt:
         return
     if refusal:
         exit_with_problems(refusal.problems)
 
 
-async def _serve(connection: ConnectionOptions) -> "Refusal | None":
+async def _serve(connection: ConnectionOptions, result_form: str | None) -> "Refusal | None":
     from server.mcp.tools import create_mcp_server
 
     async with AsyncExitStack() as stack:
         session = _Session(connection, stack)
         if refusal := await session.connect():
             return refusal
-        serving = asyncio.create_task(create_mcp_server(session.execute).run_stdio_async())
+        serving = asyncio.create_task(create_mcp_server(session.execute, result_form).run_stdio_async())
         stop = asyncio.Event()
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
             asyncio.get_running_loop().add_signal_handler(number, stop.set)

@@ -37,7 +37,7 @@ from server.auth.startup import open_key_store
 from server.cluster.contract import Cluster
 from server.config.auth_settings import split_list
 from server.config.embedder_choice import end_requests
-from server.config.fact_extractor_choice import choose_fact_extractor, create_parser
+from server.config.fact_extractor_choice import MISSING_PARSER_NOTICE, choose_fact_extractor, create_parser
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.schema import INTERNAL_ERROR, Schema
@@ -49,6 +49,7 @@ from server.http.health import livez, readyz
 from server.http.mcp_http import McpEndpoint
 from server.http.metrics import MetricsEndpoint, RequestStatistics
 from server.http.request_spans import TRACED_PATHS, trace_request
+from server.http.resource_metadata import create_metadata_routes
 from server.http.responses import error_response
 from server.http.sign_in import create_sign_in_routes
 from server.processes.server_process import ServerProcess
@@ -122,7 +123,8 @@ def make_app(
         routes=[
             Route("/graphql", endpoint),
             WebSocketRoute("/graphql", endpoint),
-            Route("/mcp", McpEndpoint(endpoint, settings.requests), methods=["POST"]),
+            Route("/mcp", McpEndpoint(endpoint, settings), methods=["POST"]),
+            *create_metadata_routes(settings),
             Route("/livez", livez),
             Route("/readyz", readyz),
             Route("/metrics", metrics.respond),
@@ -146,7 +148,7 @@ def make_app(
                 "authorization", "content-type", "x-request-id", TENANT_HEADER, PRINCIPAL_HEADER, STALENESS_HEADER,
                 "mcp-protocol-version", "mcp-method", "mcp-name", "traceparent", "tracestate",
             ],
-            expose_headers=["x-request-id", "retry-after"],
+            expose_headers=["x-request-id", "retry-after", "www-authenticate"],
         )  # fmt: skip
     app.add_middleware(
         RequestMiddleware, clock=clock, names=accepted_hosts(settings), origins=frozenset(origins),
@@ -338,4 +340,7 @@ def make_app_from_settings(
         peers.tenants if peers else None,
         is_shared=isinstance(peers, ServerProcess),
     )
-    return make_app(settings, registry, clock, schema=schema, in_process=in_process, peers=peers)
+    app = make_app(settings, registry, clock, schema=schema, in_process=in_process, peers=peers)
+    if parser is None and settings.fact_extractor == "auto":
+        app.state.tenants.notices = (MISSING_PARSER_NOTICE,)
+    return app

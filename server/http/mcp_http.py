@@ -15,11 +15,12 @@ from starlette.responses import Response
 from starlette.types import Receive, Scope, Send
 
 from memql.errors import Refusal
-from server.config.request_limits import RequestLimits
+from server.config.settings import Settings
 from server.graphql_calls import read_data
 from server.http.graphql_http import Endpoint
 from server.http.inner_requests import post_for_caller, replay_body
 from server.http.request_body import BodyLimitError, RequestBody
+from server.http.resource_metadata import create_challenge
 from server.http.responses import error_response, refusal_response
 from server.installation import find_missing_extra
 
@@ -31,9 +32,9 @@ _caller: ContextVar[tuple[Endpoint, Scope]] = ContextVar("caller")
 
 
 class McpEndpoint:
-    def __init__(self, graphql: Endpoint, limits: RequestLimits) -> None:
+    def __init__(self, graphql: Endpoint, settings: Settings) -> None:
         self._graphql = graphql
-        self._limits = limits
+        self._settings = settings
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         body = RequestBody(receive, self._graphql.body_limiter)
@@ -55,7 +56,12 @@ class McpEndpoint:
         request_id = request.state.request_id
         caller = await self._graphql.identify(request)
         if isinstance(caller, Refusal):
-            return refusal_response(caller, request_id)
+            response = refusal_response(caller, request_id)
+            if response.status_code == 401:
+                response.headers["www-authenticate"] = create_challenge(self._settings, request)
+            return response
+        if request.query_params.get("results") not in (None, "text", "structured"):
+            return error_response(400, "INVALID_VALUE", "`results` is text or structured", request_id, place="results")
         if problem := find_missing_extra("mcp", "`/mcp`"):
             return error_response(501, problem.code, f"{problem.message}, which its operator must install", request_id)
         return None
@@ -67,7 +73,7 @@ class McpEndpoint:
         server.streamable_http_app(
             json_response=True,
             stateless_http=True,
-            max_request_body_size=self._limits.body_bytes,
+            max_request_body_size=self._settings.requests.body_bytes,
             # `RequestMiddleware` has checked the host and the origin, against the settings.
             transport_security=TransportSecuritySettings(enable_dns_rebinding_protection=False),
         )

@@ -16,6 +16,7 @@ from server.auth.identity import Scope
 from server.graphql_calls import ERROR_FIELDS, build_mutation, parse_refusal
 from server.mcp import analytics
 from server.mcp.hints import describe_refusal, reword
+from server.mcp.result_forms import ResultForms
 from server.mcp.results import (
     AnswerResult,
     ProfileResult,
@@ -135,10 +136,11 @@ class Message(StrictArguments):
     )
 
 
-def create_mcp_server(execute: Executor) -> MCPServer[Any]:
-    """Return a server whose tools send their requests to `execute`."""
+def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPServer[Any]:
+    """Return a server whose tools send their requests to `execute`. `result_form` is that of `ResultForms`."""
     server = StrictServer("memql", title="MemQL", instructions=INSTRUCTIONS, version=__version__, log_level="WARNING")
     server.synonyms = SYNONYMS
+    server.middleware.append(ResultForms(result_form))
     reads = ToolAnnotations(read_only_hint=True, open_world_hint=False)
     adds = ToolAnnotations(read_only_hint=False, destructive_hint=False, open_world_hint=False)
     changes = ToolAnnotations(read_only_hint=False, destructive_hint=True, open_world_hint=False)

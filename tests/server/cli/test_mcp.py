@@ -13,7 +13,7 @@ import orjson
 import pytest
 from mcp import Client, MCPError
 from mcp.client.stdio import StdioServerParameters
-from mcp.types import INVALID_PARAMS, TextContent, TextResourceContents
+from mcp.types import INVALID_PARAMS, Implementation, TextContent, TextResourceContents
 
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
 from server.mcp.tools import create_mcp_server
@@ -47,12 +47,12 @@ class Application:
 
 
 @asynccontextmanager
-async def start_application(data: Path, *options: str) -> AsyncIterator[Application]:
+async def start_application(data: Path, *options: str, name: str = "program") -> AsyncIterator[Application]:
     arguments = ["-P", "-m", "server.cli", "mcp", "--data", str(data), "--set", "embedder=none", *options]
     # A search must find what was just recorded, also if the machine is busy.
     environment = {"PYTHONPATH": str(ROOT), "MEMQL_LIMITS__RECENT_MEMORY_WAIT_MS": "60000"}
     command = StdioServerParameters(command=sys.executable, args=arguments, env=environment)
-    async with Client(command) as client:
+    async with Client(command, client_info=Implementation(name=name, version="1")) as client:
         yield Application(client)
 
 
@@ -173,3 +173,12 @@ def test_signal_ends_the_command_and_its_server_while_the_input_is_open(tmp_path
     lock = DirectoryLock.acquire(tmp_path, "test")
     assert not isinstance(lock, DirectoryInUse), "the server has ended"
     lock.close()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("name", "options"), [("claude-code", ()), ("other", ("--results", "text"))])
+async def test_model_gets_the_text_once(tmp_path: Path, name: str, options: tuple[str, ...]) -> None:
+    async with start_application(tmp_path, "--set", "port=0", *options, name=name) as application:
+        await application.client.call_tool("remember", {"text": "The quagga grazes."})
+        result = await application.client.call_tool("search", {"text": "quagga"})
+    assert result.model_dump_json().count("The quagga grazes.") == 1

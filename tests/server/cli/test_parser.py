@@ -1,10 +1,12 @@
 """The parser that the settings choose, and the commands that install and try it."""
 
+import io
 import json
 import os
 import shutil
 import subprocess
 import sys
+import tarfile
 import threading
 from hashlib import sha256
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
@@ -12,11 +14,14 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 import pytest
 from typer.testing import CliRunner
 
+import memql
 from engine.clock import SystemClock
+from engine.text.parsing import model_install
 from engine.text.parsing.model_install import FILES, find_model
 from server.cli.main import app
 from server.config.fact_extractor_choice import choose_fact_extractor, create_parser
 from server.config.settings import Settings
+from server.diagnosis.models import check_parser
 from tests.harness.parser_model import PARSER_MODEL, needs_parser
 from tests.harness.repository import ROOT
 
@@ -93,7 +98,7 @@ class Hub(BaseHTTPRequestHandler):
 @pytest.mark.slow
 @pytest.mark.parametrize("has_model", [True, False])
 def test_the_model_is_downloaded_from_the_hub(tmp_path, has_model):
-    """If that fails and there is no conda, the message has both causes."""
+    """It is the last resort. If it fails too, the message has all causes."""
     with ThreadingHTTPServer(("127.0.0.1", 0), Hub) as hub:
         hub.has_model = has_model
         threading.Thread(target=hub.serve_forever, daemon=True).start()
@@ -101,9 +106,80 @@ def test_the_model_is_downloaded_from_the_hub(tmp_path, has_model):
             "HF_ENDPOINT": f"http://127.0.0.1:{hub.server_port}", "HF_HUB_DISABLE_TELEMETRY": "1",
             "HOME": str(tmp_path), "PATH": "", "MEMQL_PARSER_DIRECTORY": str(tmp_path / "model"),
         }  # fmt: skip
-        command = [sys.executable, "-m", "server.cli", "parser", "install"]
+        program = (
+            "import os, runpy; from engine.text.parsing import model_install; "
+            "model_install.RELEASE_URL = os.environ['HF_ENDPOINT']; runpy.run_module('server.cli', run_name='__main__')"
+        )
+        command = [sys.executable, "-c", program, "parser", "install"]
         result = subprocess.run(command, cwd=ROOT, env=environ, capture_output=True, text=True, check=False)
         hub.shutdown()
     assert (result.returncode == 0, find_model(tmp_path / "model") is not None) == (has_model, has_model), result.stderr
     if not has_model:
-        assert all(words in result.stderr for words in ("PARSER_UNREACHABLE", "lacks spacy/", "micromamba", "--from"))
+        assert all(
+            words in result.stderr
+            for words in ("PARSER_UNREACHABLE", "status 403", "lacks spacy/", "micromamba", "--from")
+        )
+
+
+@pytest.fixture
+def older_model(tmp_path):
+    folder = shutil.copytree(PARSER_MODEL, tmp_path / "older")
+    (folder / "meta.json").write_text(json.dumps(json.loads((folder / "meta.json").read_text()) | {"version": "3.7.1"}))
+    return folder
+
+
+def read_method(directory):
+    settings = Settings(parser_directory=directory, fact_extractor="auto")
+    return choose_fact_extractor(settings, SystemClock(), create_parser(settings)).method
+
+
+@needs_parser
+@pytest.mark.slow
+def test_another_version_is_named(older_model):
+    assert read_method(older_model) == f"{read_method(PARSER_MODEL)}, en_core_web_sm 3.7.1"
+    (finding,) = check_parser(Settings(parser_directory=older_model, fact_extractor="auto"))
+    assert (finding.status, "3.7.1" in finding.message, "consolidate" in finding.remedy) == ("warning", True, True)
+    shutil.copy(PARSER_MODEL / "meta.json", older_model)
+    (older_model / "ner" / "model").write_bytes(b"other weights")
+    assert read_method(older_model).endswith("3.8.0 (modified)")
+
+
+class Release(Hub):
+    """Redirects to the server's `archive`, as GitHub does."""
+
+    def do_GET(self):
+        self.send_response(200 if self.path == "/asset" else 302)
+        self.send_header("location", "/asset")
+        self.end_headers()
+        self.wfile.write(self.server.archive if self.path == "/asset" else b"")
+
+
+@needs_parser
+@pytest.mark.slow
+@pytest.mark.parametrize("is_genuine", [True, False])
+def test_the_release_replaces_another_version_if_its_digest_is_right(older_model, monkeypatch, is_genuine):
+    content = io.BytesIO()
+    with tarfile.open(fileobj=content, mode="w:gz", compresslevel=0) as archive:
+        archive.add(PARSER_MODEL, "en_core_web_sm-3.8.0/en_core_web_sm/en_core_web_sm-3.8.0")
+    with ThreadingHTTPServer(("127.0.0.1", 0), Release) as server:
+        server.archive = content.getvalue()
+        monkeypatch.setenv("PATH", "")
+        monkeypatch.setenv("no_proxy", "*")
+        monkeypatch.setattr(model_install, "RELEASE_URL", f"http://127.0.0.1:{server.server_port}/release")
+        if is_genuine:
+            monkeypatch.setattr(model_install, "RELEASE_DIGEST", sha256(server.archive).hexdigest())
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        result = run(older_model, "parser", "install")
+        server.shutdown()
+    assert result.exit_code == 0, result.stderr
+    assert ("en_core_web_sm" not in read_method(older_model)) == is_genuine
+    assert [words in result.stderr for words in ("wrong digest", "3.7.1")] == [not is_genuine] * 2
+
+
+@pytest.mark.slow
+def test_searches_announce_a_missing_parser(tmp_path):
+    settings = {"embedder": "none", "fact_extractor": "auto", "parser_directory": str(tmp_path)}
+    with memql.open(settings=settings) as db:
+        data = db.graphql('{ search(input: {text: "a"}) { notices } promptContext(input: {text: "a"}) { notices } }')
+    for result in data.values():
+        assert any("memql parser install" in each and "memql consolidate" in each for each in result["notices"])

@@ -9,6 +9,7 @@ import httpx2
 import pytest
 from mcp import Client
 from mcp.client.streamable_http import streamable_http_client
+from mcp.types import Implementation
 
 import memql
 from server.mcp.tools import SYNONYMS
@@ -92,6 +93,26 @@ async def test_results_are_structured(admin, mode, tenant):
         assert (await model.call("recent", since="2026-06-01T00:00:00Z"))["items"] == [newest]
         assert (await model.call("recent", stream="c1"))["items"] == [older]
         assert (await model.call("query", memql="MATCH (m:Memory) RETURN count(*) AS n"))["rows"] == [{"n": 2}]
+
+
+@pytest.mark.parametrize(
+    ("query", "name", "agent", "mode", "is_text"),
+    [
+        ("", "Visual Studio Code - Insiders", "node", "auto", True),
+        ("", "claude-code", "claude-code/2.1.0 (cli)", "legacy", True),
+        ("?results=text", "other", "node", "legacy", True),
+        ("?results=structured", "claude-code", "node", "auto", False),
+    ],
+)
+async def test_model_gets_the_text_once(admin, query, name, agent, mode, is_text):
+    headers = {"authorization": f"Bearer {create_key(admin, 'model', 'USER')}", "user-agent": agent}
+    async with httpx2.AsyncClient(headers=headers, trust_env=False, timeout=60) as http:
+        transport = streamable_http_client(f"{admin.url}/mcp{query}", http_client=http)
+        async with Client(transport, mode=mode, client_info=Implementation(name=name, version="1")) as client:
+            assert {tool.output_schema is None for tool in (await client.list_tools()).tools} == {is_text}
+            result = await client.call_tool("query", {"memql": "RETURN 'quagga' AS animal"})
+        assert (await http.post(f"{admin.url}/mcp?results=txt", json={})).status_code == 400
+    assert result.model_dump_json().count("quagga") == (1 if is_text else 3)
 
 
 def wait_for_memories(admin, tenant):
