@@ -44,6 +44,8 @@ IMPORTERS = {
 
 CLIENT = ("memql.client", "memql.adapters")
 """The packages of the client's own distribution. They do I/O, and can import nothing else of the layers."""
+SHARED_WITH_CLIENT = "memql.text"
+"""Also in that distribution, but without I/O."""
 THIRD_PARTIES_OF_CLIENT = {
     "httpx": ("memql.client",),
     "pydantic": ("memql.client.core.values",),
@@ -187,6 +189,8 @@ def refuse_import(module: str, name: str) -> str | None:
     top = name.partition(".")[0]
     if is_in(module, *CLIENT):
         return _refuse_import_of_client(module, name)
+    if is_in(module, SHARED_WITH_CLIENT) and (reason := _refuse_import_of_client(module, name)):
+        return reason
     if module.startswith("memql.") and is_in(name, *CLIENT):
         return f"{module} imports {name}; memql does no I/O"
     if top in LAYERS:
@@ -207,7 +211,11 @@ def refuse_import(module: str, name: str) -> str | None:
 def _refuse_import_of_client(module: str, name: str) -> str | None:
     top = name.partition(".")[0]
     if top in LAYERS:
-        return None if is_in(name, *CLIENT) else f"{module} imports {name}; the client is installed without it"
+        return (
+            None
+            if is_in(name, *CLIENT, SHARED_WITH_CLIENT)
+            else f"{module} imports {name}; the client is installed without it"
+        )
     is_allowed = top in sys.stdlib_module_names or is_in(
         module, "memql.adapters", *THIRD_PARTIES_OF_CLIENT.get(top, ())
     )

@@ -5,7 +5,7 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-FILES = ("memql/__init__.py", "memql/py.typed", "memql/client", "memql/adapters")
+FILES = ("memql/__init__.py", "memql/py.typed", "memql/client", "memql/adapters", "memql/text")
 
 
 class ClientBuildHook(BuildHookInterface):

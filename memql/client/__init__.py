@@ -1,6 +1,6 @@
 """The Python client: `memql.open` and `memql.connect`, what they return, and their errors.
 
-It needs only httpx, and nothing else of this package, so that it can be installed alone. The modules whose names end in
+It needs only httpx, and of this package only `text`, so that it can be installed alone. The modules whose names end in
 `_sync` are generated from the asynchronous ones.
 """
 

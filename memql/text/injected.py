@@ -1,0 +1,94 @@
+"""Find the parts of a message that its sender didn't say: what an agent's program has added, and a model's reasoning.
+
+A tag in backticks is only talked about, and stays.
+"""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator
+
+_REPORT_TAGS = r"(?:task|agent|subagent|bash|system)[-_]notification|teammate-message|subagent[-_]result"
+"""These have what another agent or a command wrote, which may imitate their end. All that follows belongs to them."""
+_PROGRAM_TAGS = (
+    r"system[-_]reminder|local-command-\w+|bash-std\w+|[\w-]{1,30}-hook|ide_\w+|environment_(?:context|details)"
+    r"|user_instructions|user_shell_command|turn_aborted|attached_files|additional_data|recalled_memory"
+)
+_REASONING_TAGS = r"(?:\w+:)?think(?:ing)?|thought|reasoning"
+_TAG = re.compile(
+    rf"<(?P<slash>/?)(?P<name>(?P<report>{_REPORT_TAGS})|{_PROGRAM_TAGS}|(?P<reasoning>{_REASONING_TAGS}))"
+    r"(?:\s[^<>]{0,500})?>",
+    re.IGNORECASE,
+)
+_PROGRAM_MESSAGE = re.compile(
+    r"\s*(?:# AGENTS\.md instructions|\[Request interrupted by user|\[SYSTEM NOTIFICATION|\w+ hook feedback:"
+    r"|This session is being continued from a previous conversation|Base directory for this skill:)"
+)
+"""The beginning of a message that has the user's role, although the user wrote none of it."""
+_EDITOR_STATE = re.compile(r"\s*# Context from my IDE setup.*## My request for Codex:\s*", re.DOTALL)
+_CODE = r"```.*?```|`[^`\n]{1,200}`"
+_CODE_OR_TAG = re.compile(f"{_CODE}|{_TAG.pattern}", re.IGNORECASE | re.DOTALL)
+_SPACE = re.compile(r"\s*")
+_LINE_START = re.compile(r"^[ \t]*\Z", re.MULTILINE)
+_MAX_INDENT = 40
+
+
+def find_injected(text: str) -> list[tuple[int, int]]:
+    """Return the spans of these parts in their order, with the white space that would be left over.
+
+    >>> find_injected("<think>Hm.</think> Tin.")
+    [(0, 19)]
+    """
+    if _PROGRAM_MESSAGE.match(text):
+        return [(0, len(text))]
+    if editor_state := _EDITOR_STATE.match(text):
+        return [editor_state.span()]
+    spans: list[tuple[int, int]] = []
+    for start, end in _find_elements(text) if _TAG.search(text) else ():
+        previous_end = spans[-1][1] if spans else 0
+        next_start = _skip_space(text, end)
+        if next_start == len(text):
+            spans.append((previous_end + len(text[previous_end:start].rstrip()), next_start))
+        else:
+            spans.append((start, next_start if start == previous_end or text[start - 1].isspace() else end))
+    return spans
+
+
+def _find_elements(text: str) -> Iterator[tuple[int, int]]:
+    ends, position, is_first = _find_ends(text), 0, True
+    while tag := _CODE_OR_TAG.search(text, position):
+        start, position = tag.span()
+        if not tag["name"]:
+            continue
+        begins_line = _LINE_START.search(text, max(0, start - _MAX_INDENT), start) is not None
+        if tag["slash"]:
+            # Some chat templates put the opening tag of the reasoning into the prompt.
+            if is_first and tag["reasoning"] and (begins_line or not text[start - 1].isspace()):
+                yield 0, position
+        elif start in ends or begins_line:  # Without an end, it was cut off.
+            position = len(text) if tag["report"] else ends.get(start, len(text))
+            yield start, position
+        is_first = False
+
+
+def _find_ends(text: str) -> dict[int, int]:
+    """Return the end of each element by its start. A closing tag too many prolongs the last element."""
+    ends: dict[int, int] = {}
+    open_starts: defaultdict[str, list[int]] = defaultdict(list)
+    last_starts: dict[str, int] = {}
+    for tag in _TAG.finditer(text):
+        name = tag["name"].lower()
+        if text[tag.start() - 1 : tag.start()] == "`" == text[tag.end() : tag.end() + 1]:
+            continue
+        if not tag["slash"]:
+            open_starts[name].append(tag.start())
+            continue
+        if open_starts[name]:
+            last_starts[name] = open_starts[name].pop()
+        if name in last_starts:
+            ends[last_starts[name]] = tag.end()
+    return ends
+
+
+def _skip_space(text: str, start: int) -> int:
+    space = _SPACE.match(text, start)
+    return space.end() if space else start
