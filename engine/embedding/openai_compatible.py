@@ -25,6 +25,7 @@ from engine.embedding.contract import trace_embedding
 from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
 from memql.errors import Problem, Reason, Refusal
+from memql.text.cleaning import clean_text
 
 log = structlog.get_logger(__name__)
 
@@ -140,7 +141,7 @@ class RemoteEmbedder:
 
     def _embed(self, prefix: str, texts: Sequence[str]) -> Vectors | Refusal:
         rows: list[Vectors] = []
-        for batch in self._batches([prefix + text for text in texts]):
+        for batch in self._batches([prefix + clean_text(text).text for text in texts]):
             with trace_embedding(self.model, len(batch), is_remote=True):
                 result = self._client.retry(partial(self._embed_batch, batch))
                 parts = self._recover(batch, result) if isinstance(result, Failure) else [result]

@@ -21,6 +21,7 @@ from engine.openai_api.client import ApiClient, ApiOptions
 from engine.openai_api.failure import ApiNames, Failure
 from engine.text.fact_extractor import ModelUsage
 from memql.errors import Refusal
+from memql.text.cleaning import clean_json, clean_text
 
 Reply = TypeVar("Reply", bound=BaseModel)
 
@@ -128,6 +129,7 @@ class LanguageModel:
 
     def complete(self, prompt: Prompt[Reply], budget: UsageBudget) -> Reply | Failure:
         """Return the reply to a prompt. A failure is the fault of the text if the API answers a probe meanwhile."""
+        prompt = replace(prompt, instructions=clean_text(prompt.instructions).text, data=clean_json(prompt.data))
         dialect = self._dialect
         result = self._client.retry(partial(self._call, prompt, dialect, budget))
         if not isinstance(result, Failure) or not (result.problem.code in _UNCLEAR_CODES or result.is_forbidden):

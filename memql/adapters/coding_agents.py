@@ -24,6 +24,8 @@ from datetime import UTC, datetime
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 
+from memql.text.cleaning import clean_message
+
 if TYPE_CHECKING:
     from memql.client import User
 
@@ -41,7 +43,8 @@ _COMMAND = (sys.executable, "-P", "-m", "memql.adapters.coding_agents")
 
 @dataclass(frozen=True, slots=True)
 class HookEvent:
-    """An event of either agent. `role` is that of `text`; None at the start of a session."""
+    """An event of either agent. `role` is that of `text`; None at the start of a session. `text` has no secrets, and
+    nothing that the agent's program has added. `generation` is Cursor's ID of the turn."""
 
     agent: str
     name: str
@@ -49,6 +52,7 @@ class HookEvent:
     folder: Path
     role: str | None
     text: str
+    generation: str = ""
 
     @classmethod
     def parse(cls, fields: Mapping[str, Any]) -> HookEvent | None:
@@ -62,7 +66,8 @@ class HookEvent:
         # Claude Code's `cwd` follows the agent's `cd`, and Cursor's is that of its settings.
         roots = fields.get("workspace_roots") or [os.environ.get("CLAUDE_PROJECT_DIR") or fields.get("cwd") or "."]
         session = fields.get("conversation_id") or fields.get("session_id") or "session"
-        return cls(agent, str(name), str(session), Path(str(roots[0])), role, str(text or ""))
+        text, generation = clean_message(str(text or "")).text, str(fields.get("generation_id") or "")
+        return cls(agent, str(name), str(session), Path(str(roots[0])), role, text, generation)
 
 
 def name_project(folder: Path) -> str:
@@ -105,12 +110,14 @@ class _Turn:
             project = options.project or name_project(event.folder)
             with self._connect(project) as user:
                 # In the background, this loads the models for the next prompt.
-                if event.role == "user" or options.background:
+                if (event.role == "user" and event.text.strip()) or options.background:
                     self.context = quote(self._search(user, project, to_question(event.text) or project))
                 elif event.role is None:
                     self.context = quote(self._summarize(user, project))
                 if event.role and event.text.strip():
-                    message = {"role": event.role, "content": event.text, "time": self.time}
+                    # Cursor also runs the hooks of Claude Code, so the same event may come twice.
+                    identity = {"id": event.generation} if event.generation else {"time": self.time}
+                    message = {"role": event.role, "content": event.text, **identity}
                     user.add(message, conversation=event.session, metadata={"project": project, "agent": event.agent})
         except (ClientError, OSError, ValueError) as error:
             is_refused = isinstance(error, OperationError) and not isinstance(error, UnavailableError)
@@ -144,10 +151,12 @@ class _Turn:
         return user.context(question, max_tokens=self._options.max_tokens, where=self._filter(project)).text
 
     def _summarize(self, user: User, project: str) -> str:
-        memories = user.memories(where=self._filter(project), limit=RECENT_MEMORIES, newest_first=True)
+        where = {**self._filter(project), "owner": user.id}  # What others have shared was not said here.
+        memories = user.memories(where=where, limit=RECENT_MEMORIES, newest_first=True)
         lines = [
-            f"> {each.valid_from:%Y-%m-%d} {each.role or 'note'}: {' '.join(each.text.split())[:RECENT_CHARACTERS]}"
+            f"> {each.valid_from:%Y-%m-%d} {each.role or 'note'}: {text[:RECENT_CHARACTERS]}"
             for each in reversed(memories)
+            if (text := " ".join(clean_message(each.text).text.split()))
         ]
         return "\n".join(filter(None, [user.profile().text, "Last said:" if lines else "", *lines]))
 

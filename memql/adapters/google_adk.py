@@ -24,6 +24,7 @@ from google.genai.types import Content, Part
 from memql.client import Database, Hit, Item, User
 from memql.client.messages import replace_surrogates
 from memql.client.user_sync import DEFAULT_CONVERSATION
+from memql.text.cleaning import clean_message
 
 from .prompts import PendingRecalls, Recall, escape_tag, to_question
 
@@ -172,4 +173,4 @@ def _to_entry(hit: Hit) -> MemoryEntry:
 
 def _to_content(text: str, role: str) -> Content:
     # `preload_memory` quotes the entries in this tag.
-    return Content(role=role, parts=[Part(text=escape_tag(text, "PAST_CONVERSATIONS"))])
+    return Content(role=role, parts=[Part(text=escape_tag(clean_message(text).text, "PAST_CONVERSATIONS"))])

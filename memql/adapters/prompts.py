@@ -13,6 +13,7 @@ from typing import Any, TypeAlias, TypedDict, TypeVar
 from memql.client import ConflictError, NotFoundError, User
 from memql.client.messages import replace_surrogates
 from memql.client.variables import Where
+from memql.text.cleaning import clean_message, clean_text
 
 QUESTION_CHARACTERS = 2_000
 """Of a longer message, such as a pasted document, the start and the end are searched for."""
@@ -95,12 +96,12 @@ def recall_context(user: User, question: str, options: ContextOptions) -> Recall
 
 def quote(text: str) -> str:
     """Return a text from the memory as a quotation for a prompt; "" if it is empty."""
-    return f"{_PREFACE}\n<{_TAG}>\n{escape_tag(text, _TAG)}\n</{_TAG}>" if text else ""
+    return f"{_PREFACE}\n<{_TAG}>\n{escape_tag(clean_text(text).text, _TAG)}\n</{_TAG}>" if text else ""
 
 
 def to_question(message: str) -> str:
-    """Return a message as a text that the server accepts for a search."""
-    text, half = replace_surrogates(message).strip(), QUESTION_CHARACTERS // 2
+    """Return a message as a text that the server accepts for a search, and that its memory would have."""
+    text, half = clean_message(replace_surrogates(message)).text.strip(), QUESTION_CHARACTERS // 2
     return text if len(text) <= QUESTION_CHARACTERS else f"{text[:half]} {text[-half:]}"
 
 

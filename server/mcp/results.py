@@ -7,6 +7,7 @@ import orjson
 from mcp.types import CallToolResult, TextContent
 from pydantic import BaseModel, ConfigDict, Field
 
+from memql.text.cleaning import clean_text, clean_value
 from server.mcp.hints import reword
 
 
@@ -75,14 +76,19 @@ class WriteResult(_JsonText):
 
 
 def to_result(fields: Mapping[str, Any], text: str | None = None) -> CallToolResult:
-    """Return the result of a tool. Its text is by default the fields as JSON."""
-    return CallToolResult(content=[TextContent(text=text or to_json(fields))], structured_content=dict(fields))
+    """Return the result of a tool, without secrets. Its text is by default the fields as JSON."""
+    return _create_result(clean_value(dict(fields)), text and clean_text(text).text)
+
+
+def _create_result(fields: dict[str, Any], text: str | None) -> CallToolResult:
+    return CallToolResult(content=[TextContent(text=text or to_json(fields))], structured_content=fields)
 
 
 def to_result_with_json(fields: Mapping[str, Any]) -> CallToolResult:
     """Return the result of a tool of 0.1.0, whose structured content was the text alone, under the name `result`."""
+    fields = clean_value(dict(fields))
     text = to_json(fields)
-    return to_result({**fields, "result": text}, text)
+    return _create_result({**fields, "result": text}, text)
 
 
 def to_search_result(context: Mapping[str, Any]) -> CallToolResult:

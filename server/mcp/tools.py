@@ -11,6 +11,7 @@ from pydantic import Field
 
 from engine.model.references import parse_reference
 from memql.errors import Reason, Refusal
+from memql.text.cleaning import clean_value
 from server import __version__
 from server.auth.identity import Scope
 from server.graphql_calls import ERROR_FIELDS, build_mutation, parse_refusal
@@ -374,7 +375,7 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
     async def read_resource(item: str) -> str:
         """An item with its history, relations and sources."""
         try:
-            return to_json(await read_item(item))
+            return to_json(clean_value(await read_item(item)))
         except _MissingItemError as error:
             raise ResourceNotFoundError(str(error)) from None
         except ToolError as error:

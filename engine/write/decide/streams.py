@@ -16,6 +16,7 @@ from engine.write.decide.decision import Decision, DecisionView, find_owner
 from engine.write.decide.external_keys import find_key_holder
 from engine.write.decide.validation import MAX_PROBLEMS, Validator
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
+from memql.text.cleaning import clean_json, clean_message, clean_text
 from memql.types.values import FOREVER, Value
 
 
@@ -211,6 +212,14 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
 
 
 def _has_other_content(event: ItemRecorded | ItemState, properties: dict[str, Value]) -> bool:
-    """Return whether an existing event has another content, payload, role or author."""
-    names = ("content", "payload", "role", "author")
-    return any(event.properties.get(name) != properties.get(name) for name in names)
+    """Return whether an existing event has another content, payload, role or author. A masked copy is the same event:
+    it may have been recorded before its sender masked secrets."""
+    old = event.properties
+    changed = {name for name in ("content", "payload", "role", "author") if old.get(name) != properties.get(name)}
+    if "content" in changed and properties["content"] in (
+        clean(str(old.get("content"))).text for clean in (clean_text, clean_message)
+    ):
+        changed.remove("content")
+    if "payload" in changed and properties.get("payload") == clean_json(str(old.get("payload"))):
+        changed.remove("payload")
+    return bool(changed)

@@ -1,12 +1,14 @@
 """Read the transcripts of Claude Code and Codex: each session is a stream, with its prompts and answers.
 
 Tool calls and their results are left out. They are most of a transcript, and mostly copies of files and of the output
-of commands, with whatever secrets these contain.
+of commands, with whatever secrets these contain. Those in prompts and answers are masked.
 """
 
 import re
 from collections.abc import Iterator
 
+from memql.text.cleaning import clean_message
+from memql.text.injected import find_injected
 from server.importers.conversations import Conversation
 from server.importers.fields import get_object, get_text, require_text
 from server.importers.json_objects import ObjectLine
@@ -17,14 +19,7 @@ from server.importers.times import format_timestamp
 
 _BOOKKEEPING = Skipped("entries that are no messages")
 _INJECTED = Skipped("messages that the agent's program has added")
-_INJECTED_TEXT = re.compile(
-    r"\s*(?:<(?:local-command-\w+|bash-std\w+|system-reminder|task-notification|environment_context|user_instructions"
-    r"|turn_aborted|user_shell_command|ide_\w+)>|# AGENTS\.md instructions|\[Request interrupted by user)"
-)
-"""The beginning of a text that has the user's role, although the user didn't write it."""
 _COMMAND_TAG = re.compile(r"<command-(name|args)>([^<]*)</command-")
-_CODEX_REQUEST = "## My request for Codex:"
-"""In an editor, Codex puts the open files before this line, and the prompt after it."""
 _TITLE_CHARACTERS = 60
 
 
@@ -100,7 +95,7 @@ def read_codex(source: Source, options: ReadOptions) -> Iterator[Record]:
 
 
 def _read_content(content: object, role: str) -> tuple[str, list[Skipped]]:
-    """Return what the user or the agent has written, and what is left out."""
+    """Return what the user or the agent has written, without secrets, and what is left out."""
     parts = content if isinstance(content, list) else [content or ""]
     own_parts = [part for part in parts if role != "user" or not _is_injected(part)]
     text, skipped = join_content(own_parts, keeps_tools=False)
@@ -109,11 +104,9 @@ def _read_content(content: object, role: str) -> tuple[str, list[Skipped]]:
         if not tags.get("args", "").strip():
             return "", [Skipped("commands without a prompt")]
         text = f"{tags.get('name', '')} {tags['args']}"
-    elif text.startswith("# Context from my IDE setup"):
-        text = text.partition(_CODEX_REQUEST)[2] or text
-    return text.strip(), skipped + [_INJECTED] * (len(parts) - len(own_parts))
+    return clean_message(text).text.strip(), skipped + [_INJECTED] * (len(parts) - len(own_parts))
 
 
 def _is_injected(part: object) -> bool:
     text = part.get("text") if isinstance(part, dict) else part
-    return isinstance(text, str) and _INJECTED_TEXT.match(text) is not None
+    return isinstance(text, str) and bool(find_injected(text)) and not clean_message(text).text.strip()
