@@ -180,3 +180,7 @@ class Erased:
     ids: tuple[str, ...]
     is_purged: bool
     """Whether no file holds the content any more. If not, the server continues by itself."""
+    remaining_sources: tuple[str, ...] = ()
+    """The IDs of the messages from which the erased items came, at most 100. They stay until you `erase` them too."""
+    notice: str = ""
+    """Says so if there are any."""

@@ -24,6 +24,7 @@ DEFAULT_CONVERSATION = "default"
 ANSWER_PAGE_SIZE = 20
 """Each answer comes with its sources."""
 GRANT_PAGE_SIZE = 50
+_SOURCES_NOTICE = "the messages that said it remain; to erase them too, pass `remaining_sources` to `erase`"
 _NEWEST_FIRST = [{"field": "RECORDED_AT", "direction": "DESC"}]
 
 
@@ -139,7 +140,9 @@ class User(Queries):
             count = len(erased)
             erased |= dict.fromkeys(receipt["ids"])
             if receipt["remaining"]["isEmpty"] or len(erased) == count:
-                return Erased(tuple(erased), receipt["purged"])
+                effects = receipt["remaining"]["effects"]
+                sources = tuple(effect["node"]["id"] for effect in effects if effect["reason"] == "SOURCE")
+                return Erased(tuple(erased), receipt["purged"], sources, _SOURCES_NOTICE if sources else "")
 
     # Reading
 

@@ -213,6 +213,8 @@ def _print_notes(erasure: _Erasure) -> ExitCode:
     print_note(f"erased at position {erasure.position}" if is_new else "nothing was left to erase")
     if effects and not has_forbidden_items:
         print_note(f"note: {len(effects):,} items stay that may repeat it; the same command with --dry-run lists them")
+    if sources := [effect["node"]["id"] for effect in effects if effect["reason"] == "SOURCE"]:
+        print_note(f"note: its sources stay; to erase them too: memql erase {' '.join(sources)}")
     if has_forbidden_items:
         print_note("note: what others derived from it stays, because you may not erase it; ask an administrator")
     if erasure.unpurged_places:

@@ -115,7 +115,7 @@ export const operations = {
   rememberItem: mutation("rememberItem", `... on RememberItemPayload { item { ${VERSION} } }`),
   correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
   forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
-  erase: mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty } }"),
+  erase: mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }"),
   recordAnswer: mutation("recordAnswer", "... on RecordAnswerPayload { ids }"),
   rateAnswer: mutation("rateAnswer", "... on RateAnswerPayload { position }"),
   createGrant: mutation("createGrant", `... on CreateGrantPayload { grant { ${GRANT} } }`),

@@ -93,6 +93,10 @@ export interface Erased {
   readonly ids: readonly string[];
   /** Whether no file holds the content any more. If not, the server continues by itself. */
   readonly isPurged: boolean;
+  /** The IDs of the messages from which the erased items came, at most 100. They stay until you `erase` them too. */
+  readonly remainingSources: readonly string[];
+  /** Says so if there are any. */
+  readonly notice: string;
 }
 
 // The responses of the server

@@ -91,10 +91,13 @@ export interface AnswerListOptions {
 const ANSWER_PAGE_SIZE = 20;
 const GRANT_PAGE_SIZE = 50;
 
+const SOURCES_NOTICE =
+  "the messages that said it remain; to erase them too, pass `remainingSources` to `erase`";
+
 type ErasureJson = {
   ids: string[];
   purged: boolean;
-  remaining: { isEmpty: boolean };
+  remaining: { isEmpty: boolean; effects: { reason: string; node: { id: string } }[] };
 };
 
 /** The memory of one user or agent. It shows their own items and the organization's, and changes only their own. */
@@ -174,8 +177,15 @@ export class User extends Queries {
       const receipt = await this.connection.execute<ErasureJson>(operations.erase, { input: { selection } });
       const count = erased.size;
       for (const id of receipt.ids) erased.add(id);
-      if (receipt.remaining.isEmpty || erased.size === count)
-        return { ids: [...erased], isPurged: receipt.purged };
+      if (receipt.remaining.isEmpty || erased.size === count) {
+        const sources = receipt.remaining.effects.filter(({ reason }) => reason === "SOURCE");
+        return {
+          ids: [...erased],
+          isPurged: receipt.purged,
+          remainingSources: sources.map(({ node }) => node.id),
+          notice: sources.length > 0 ? SOURCES_NOTICE : "",
+        };
+      }
     }
   }
 

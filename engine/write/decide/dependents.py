@@ -174,7 +174,7 @@ class _Cascade:
                 yield item
         if (event := find_quoted_event(self.after, source)) and not event.retired:
             for item in self._read_derived(event):
-                if _is_extracted(item) and not self._is_supported(item, event):
+                if restates_event(item) and not self._is_supported(item, event):
                     yield item
 
     def _read_derived(self, source: ItemState) -> Iterator[ItemState]:
@@ -206,7 +206,7 @@ class _Cascade:
             if not self._is_reworded(source):
                 return True
             original, correction = _text(self.after, self._before.item_by_root(source.root)), _text(self.after, source)
-        elif not _is_extracted(item) or _is_told(self.after, source, span):
+        elif not restates_event(item) or _is_told(self.after, source, span):
             return True
         elif (memory := _find_memory(self.after, source)) and not memory.retired:
             original, correction = _text(self.after, source), _text(self.after, memory)
@@ -238,7 +238,7 @@ def _is_quotation(item: ItemState) -> bool:
     return item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS
 
 
-def _is_extracted(item: ItemState) -> bool:
+def restates_event(item: ItemState) -> bool:
     """Return whether the item restates a sentence of its event, as the event's memory does."""
     is_open_proposal = item.kind == "Proposal" and not item.properties.get("decision")
     return item.kind == "Fact" or is_open_proposal or _is_quotation(item)

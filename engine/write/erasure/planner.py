@@ -6,7 +6,7 @@ the texts that name them (`entity_content`), and what one statement wrote follow
 items are considered, whoever sees them. Anything else that the principal may not erase stays, and the plan says so.
 """
 
-from collections.abc import Iterator, Set
+from collections.abc import Iterator, Mapping, Set
 from dataclasses import replace
 from functools import partial
 
@@ -19,12 +19,13 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.text.gazetteer import external_key, is_extracted
-from engine.write.decide.dependents import QUOTING_METHODS
+from engine.write.decide.dependents import QUOTING_METHODS, restates_event
 from engine.write.erasure.answers import find_quoting_answers
 from engine.write.erasure.entity_content import QUOTING_PROPERTIES, reduce_entity
 from engine.write.erasure.origins import find_origins
 from engine.write.erasure.plan import ErasedItem, ErasurePlan, ReducedEntity, RetainedItem, RetentionCause
 from engine.write.erasure.remaining_names import RemainingNames
+from engine.write.erasure.same_sentence import find_restating_facts, find_unquoted_events
 from engine.write.erasure.selection import ErasureSelection, select_items
 from engine.write.erasure.stored_items import StoredItems, remaining_roots
 from memql.catalog.catalog import LASTING
@@ -40,7 +41,8 @@ def plan_erasure(
     planner = _Planner(data, principal, selection)
     selected = selection.roots[:max_items]
     planner.erase_selected(selected, keep_mentioned_entities=command.keep_mentioned_entities)
-    planner.erase_derived(selected if len(selected) else selection.erased_before)
+    restating = planner.erase_restating_facts(selected)
+    planner.erase_derived(np.concatenate([selected, restating]) if len(selected) else selection.erased_before)
     if not command.derived_from_erased:
         planner.retain_sources(np.concatenate([selected, selection.erased_before]))
     return planner.create_plan()
@@ -77,6 +79,14 @@ class _Planner:
             else:
                 self._erase(ErasedItem(items[root], "selected"))
 
+    def erase_restating_facts(self, roots: Numbers) -> Numbers:
+        """Erase the facts that repeat selected ones from the same sentence. Return them."""
+        origins = dict(find_restating_facts(self._data, roots, self._is_erased))
+        facts = [fact for fact in self._data.items(origins).values() if self._may_erase(fact)]
+        for fact in facts:
+            self._erase(ErasedItem(fact, "derived", origins[fact.root]))
+        return np.array([fact.root for fact in facts], np.int64)
+
     def _erase(self, erased_item: ErasedItem) -> None:
         root = erased_item.item.root
         self._erased[root], self._is_erased[root] = erased_item, True
@@ -98,17 +108,22 @@ class _Planner:
     # Items with sources
 
     def _erase_dependents(self, roots: Numbers) -> Numbers:
-        """Erase the items that were derived from `roots` and have no other source. Return them."""
+        """Erase the items that were derived from `roots` and have no other source. Return them. For what restates an
+        event, that event is no source any more once its memory is erased."""
         sources, targets = self._data.current_relations(roots, "DERIVED_FROM")
         is_derived = np.isin(targets, roots)
         origins = dict(zip(sources[is_derived].tolist(), targets[is_derived].tolist(), strict=True))
-        dependents = remaining_roots(sources[is_derived], self._is_erased)
+        memories = find_unquoted_events(self._data, targets, self._is_erased)
+        origins = self._find_restatements(memories) | origins
+        dependents = remaining_roots(np.array(list(origins), np.int64), self._is_erased)
         dependents = dependents[~self._data.are_of_kind(dependents, "Entity")]
         sources, targets = self._data.current_relations(dependents, "DERIVED_FROM")
         supported_roots = frozenset(sources[~self._is_erased[targets]].tolist())
+        is_unquoted = np.isin(targets, list(find_unquoted_events(self._data, targets, self._is_erased)))
+        told_roots = frozenset(sources[~self._is_erased[targets] & ~is_unquoted].tolist())
         erased_roots: list[int] = []
         for root, item in self._data.items(dependents).items():
-            if root in supported_roots and not self._quotes_erased_item(item):
+            if root in (told_roots if restates_event(item) else supported_roots) and not self._quotes_erased_item(item):
                 self._retained[root] = "other_sources", origins[root]
             elif not self._may_erase(item):
                 self._retained[root] = "not_permitted", origins[root]
@@ -116,6 +131,13 @@ class _Planner:
                 self._erase(ErasedItem(item, "derived", origins[root]))
                 erased_roots.append(root)
         return np.array(erased_roots, np.int64)
+
+    def _find_restatements(self, memories: Mapping[int, int]) -> dict[int, int]:
+        """Return the items that restate events, each with the memory of its event. `memories` are by event."""
+        sources, events = self._data.current_relations(memories, "DERIVED_FROM")
+        items = self._data.items(sources)
+        pairs = zip(sources.tolist(), events.tolist(), strict=True)
+        return {root: memories[event] for root, event in pairs if event in memories and restates_event(items[root])}
 
     def _erase_proposals(self, roots: Numbers) -> Numbers:
         """Erase the accepted proposals that wrote these items, since they have the same content. Return them."""
