@@ -25,3 +25,4 @@ class Environment:
     extractor: FactExtractor = field(default_factory=RuleFactExtractor)
     parser: Parser | None = None
     """Finds the names in texts, whatever finds their facts."""
+    mask_stored_secrets: bool = False

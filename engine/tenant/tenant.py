@@ -11,7 +11,7 @@ import structlog
 from engine import tracing
 from engine.cancellation import current_cancellation, run_in_thread
 from engine.clock import Clock
-from engine.durable_files import create_directory, sync_directories
+from engine.durable_files import create_directory, sync_directories, sync_directory
 from engine.environment import Environment
 from engine.graph_view.layout_cache import LayoutCache
 from engine.journal.feed import Feed
@@ -48,6 +48,7 @@ from engine.tenant.readiness import Readiness
 from engine.tenant.tenant_source import OpenedLog
 from engine.worker import WorkerStatus
 from engine.write.command_embedding import embed_command, needs_embedding
+from engine.write.command_masking import mask_command
 from engine.write.commit_thread import CommitThread
 from engine.write.committer import Committer
 from engine.write.decide.decision import Decision
@@ -61,6 +62,9 @@ from memql.errors import Refusal, unavailable
 T = TypeVar("T")
 
 log = structlog.get_logger(__name__)
+
+PURGE_MARKER = "purge-pending"
+"""An empty file in the directory of a tenant whose stores may hold erased content."""
 
 
 def _trace_commit(command: Command) -> AbstractContextManager[None]:
@@ -79,6 +83,7 @@ class Tenant:
         self.embedder = environment.embedder
         self.extractor = environment.extractor
         self.parser = environment.parser
+        self._masks_secrets = environment.mask_stored_secrets
         self.log = log
         self.journal = journal = log.journal
         self.columns = Columns(index, journal.position)
@@ -174,7 +179,14 @@ class Tenant:
         self.record_feed.publish(records)
         self.readiness.on_commit(records)
         if records[0].erases_content:
+            self._mark_for_purge()
             discard_erased_rollback_copy(self.directory, self.journal)
+
+    def _mark_for_purge(self) -> None:
+        """Let the next process finish the purge, if this one doesn't. A cluster keeps track of that in etcd."""
+        if self.log is self.journal and not (marker := self.directory / PURGE_MARKER).exists():
+            marker.touch()
+            sync_directory(self.directory)
 
     def _ids(self, roots: Sequence[int]) -> list[str]:
         with self.journal.read_connection() as db:
@@ -193,7 +205,7 @@ class Tenant:
 
     def write_sync(self, command: Command, principal: Principal, key: str | None = None) -> Receipt | Refusal:
         """Write a command. Return the receipt of its durable record, or a refusal. Blocks the calling thread."""
-        full_command = embed_command(command, self.catalog, self.embedder, self.limits)
+        full_command = embed_command(self._mask(command), self.catalog, self.embedder, self.limits)
         if isinstance(full_command, Refusal):
             return full_command
         try:
@@ -202,6 +214,9 @@ class Tenant:
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
         return self._erase_searches(command, result) if isinstance(command, EraseItem) else result
+
+    def _mask(self, command: Command) -> Command:
+        return mask_command(command) if self._masks_secrets else command
 
     def _erase_searches(self, command: EraseItem, result: Receipt | Refusal) -> Receipt | Refusal:
         """Complete an erasure by owner with the counts of their searches, also if they have no items."""
@@ -260,7 +275,7 @@ class Tenant:
     def find_previous(self, command: Command, principal: Principal, key: str) -> Record | Refusal | None:
         """Return the record of the same request, if it was already made with that idempotency key."""
         try:
-            return self.committer.find_previous(CommandRequest(command, principal, key))
+            return self.committer.find_previous(CommandRequest(self._mask(command), principal, key))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
 
@@ -281,12 +296,16 @@ class Tenant:
         """Write several commands with their idempotency keys, decided in this order and committed together. Embeddings
         are not added. Blocks the calling thread."""
         try:
-            return self.committer.write_batch([CommandRequest(command, principal, key) for command, key in commands])
+            return self.committer.write_batch(
+                [CommandRequest(self._mask(command), principal, key) for command, key in commands]
+            )
         except JOURNAL_READ_ERRORS as error:
             return [self._report_damage(error)] * len(commands)
 
     async def write(self, command: Command, principal: Principal, key: str | None = None) -> Receipt | Refusal:
         """Write a command like `write_sync`, without blocking. Concurrent commands are committed together."""
+        if self._masks_secrets:
+            command = await asyncio.to_thread(mask_command, command)
         full_command: Command | Refusal = command
         if self.embedder and needs_embedding(command, self.catalog, self.limits):
             full_command = await asyncio.to_thread(embed_command, command, self.catalog, self.embedder, self.limits)
@@ -448,6 +467,8 @@ class Tenant:
             with suppress(RefusedError):  # So that the next start does not take them for missed erasures.
                 self.search_counts.flush()
         self._column_writer.close()
+        if (marker := self.directory / PURGE_MARKER).exists() and "files" not in self.purge_files():
+            marker.unlink()
         for worker in self._workers.values():
             worker.close()
         self.log.close()

@@ -156,6 +156,9 @@ class Settings(BaseSettings):
     parser if its model is installed, and rules otherwise. Only openai sends texts to another machine."""
     parser_directory: Path = Field(default_factory=lambda: default_data_directory() / "models" / "en-core-web-sm")
     """Directory of the parser's model, where `memql parser install` puts it. All data directories share it."""
+    mask_stored_secrets: bool = False
+    """Whether keys, tokens and passwords are masked in events and answers before they are stored, which can't be
+    undone. They are always masked in what is derived from them, in contexts, and in what goes to a model's API."""
     log_format: Literal["auto", "console", "json"] = "auto"
     """Format of log lines; auto is console on a terminal and JSON otherwise."""
     log_level: Literal["debug", "info", "warning", "error"] = "info"

@@ -116,6 +116,8 @@ def make_app(
             await endpoint.streams.close(0)
             await endpoint.forwarder.close()
             end_requests(registry.embedder, registry.extractor)
+            if app.state.pending_purges:
+                await asyncio.to_thread(app.state.pending_purges.close)
             await asyncio.to_thread(registry.close)
             await asyncio.to_thread(keys.close)
 
@@ -136,7 +138,7 @@ def make_app(
     )
     app.state.tenants, app.state.settings, app.state.authenticate = tenants, settings, authenticator
     app.state.streams, app.state.metrics = endpoint.streams, metrics
-    app.state.tracer = None
+    app.state.tracer = app.state.pending_purges = None
     app.state.console = None if in_process else Console(settings.console, clock)
     origins = split_list(settings.auth.origins)
     if origins:
@@ -336,6 +338,7 @@ def make_app_from_settings(
             consolidate=True,
             extractor=choose_fact_extractor(settings, clock, parser),
             parser=parser,
+            mask_stored_secrets=settings.mask_stored_secrets,
         ),
         peers.tenants if peers else None,
         is_shared=isinstance(peers, ServerProcess),

@@ -13,6 +13,7 @@ import structlog
 import uvicorn
 
 from engine.clock import SystemClock
+from engine.tenant.pending_purges import PendingPurges
 from server import __version__
 from server.backup_schedule import BackupSchedule
 from server.config.embedder_choice import create_embedder, warm_up
@@ -127,6 +128,8 @@ def serve(
     def on_listening(is_running: RunningCheck) -> None:
         # Load the model while the first requests are served: only a search has to wait for it.
         threading.Thread(target=_load_embedder, args=(embedder,), name="embedder", daemon=True).start()
+        if node is None:
+            app.state.pending_purges = PendingPurges(app.state.tenants.registry)
         on_started(is_running)
 
     proxies = trusted_proxy_networks(settings.auth.trusted_proxies)

@@ -1,0 +1,23 @@
+"""Mask the secrets in commands that record what was said, for the setting `mask_stored_secrets`."""
+
+from engine.model.commands import Command, Curate, EventInput, Propose, RecordAnswer, RecordEvents
+from memql.text.cleaning import clean_json, clean_text, clean_value
+
+
+def mask_command(command: Command) -> Command:
+    """Return the command without secrets in its events or its answer."""
+    match command:
+        case RecordEvents():
+            return command.model_copy(update={"events": tuple(map(_mask_event, command.events))})
+        case RecordAnswer():
+            return command.model_copy(update=clean_value({"content": command.content, "question": command.question}))
+        case Propose() if command.command in (RecordEvents.__name__, RecordAnswer.__name__):
+            return command.model_copy(update=clean_value({"text": command.text, "input": dict(command.input)}))
+        case Curate():
+            return command.model_copy(update={"steps": tuple(map(mask_command, command.steps))})
+    return command
+
+
+def _mask_event(event: EventInput) -> EventInput:
+    payload = event.payload and clean_json(event.payload)
+    return event.model_copy(update={"content": clean_text(event.content).text, "payload": payload})
