@@ -116,9 +116,9 @@ class Limits(BaseModel):
     # Consolidation
     consolidation_events: int = Field(128, ge=1)
     """Events consolidated at once: limits the work repeated after a crash, and the time needed to shut down."""
-    consolidation_characters: int = Field(1_000_000, ge=1)
+    consolidation_characters: int = Field(50_000, ge=1)
     """Characters of the events consolidated at once, unless a single one has more: limits the memory for their
-    embeddings."""
+    embeddings, and how long other owners wait while their memories are written."""
     consolidation_gather_ms: int = Field(50, ge=0)
     """Longest time that a new event waits for others before it is consolidated: a commit for each event would slow down
     writers."""

@@ -1,10 +1,13 @@
 """Refusals as exceptions. They end nested calls at once; the function that a caller from outside uses returns them."""
 
+import traceback
 from typing import TypeVar
 
-from memql.errors import Refusal
+from memql.errors import Reason, Refusal
 
 T = TypeVar("T")
+
+_MODEL_CODES = ("EMBEDDER_", "LLM_")
 
 
 class RefusedError(Exception):
@@ -20,3 +23,16 @@ def unwrap(result: T | Refusal) -> T:
     if isinstance(result, Refusal):
         raise RefusedError(result)
     return result
+
+
+def describe_for_log(refusal: Refusal) -> str:
+    """Return why a write was refused, without the words of users: no erasure reaches a log. Only the messages about
+    stores and models are known to have none."""
+    if refusal.reason is Reason.UNAVAILABLE:
+        return str(refusal)
+    return "; ".join(str(each) if each.code.startswith(_MODEL_CODES) else each.code for each in refusal.problems)
+
+
+def describe_bug(error: Exception) -> dict[str, str]:
+    """Return the fields of a log line for an unexpected error, without its message, which may quote a user's text."""
+    return {"problem": type(error).__name__, "exception": "".join(traceback.format_tb(error.__traceback__))}

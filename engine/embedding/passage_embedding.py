@@ -1,25 +1,33 @@
 """Embed texts for storage: a text with one vector, or a long one with a vector for each of its passages."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Iterator, Sequence
 
 import numpy as np
 
 from engine.embedding.contract import Embedder
+from engine.embedding.minilm import MiniLM
 from engine.model.commands import Embedding
 from engine.text.control_characters import remove_control_characters
-from engine.text.passages import split_passages
+from engine.text.machine_text import find_log_words
+from engine.text.passages import Span, split_passages
+from engine.turns import TURN_CHARACTERS, InTurns, finish
 from memql.errors import Reason, Refusal
+from memql.text.cleaning import clean_text
 
 _PASSAGES_PER_CALL = 128
-"""Passages that are embedded at once: some seconds of work for a local model."""
+_COMPARED_LOG_PASSAGES = 64
+"""The last different passages of a log with which the next one is compared."""
 
 
-def embed_accepted_texts(
-    embedder: Embedder, texts: Sequence[str], check: Callable[[], Refusal | None] = lambda: None
-) -> list[Embedding | Refusal] | Refusal:
+def embed_accepted_texts(embedder: Embedder, texts: Sequence[str]) -> list[Embedding | Refusal] | Refusal:
     """Return for each text its embedding, or why the embedder rejects this text. Return a refusal alone if the
-    embedder is not available. `check` is that of `embed_texts`."""
-    embeddings = embed_texts(embedder, texts, check) if texts else []
+    embedder is not available."""
+    return finish(embed_in_turns(embedder, texts))
+
+
+def embed_in_turns(embedder: Embedder, texts: Sequence[str]) -> InTurns[list[Embedding | Refusal] | Refusal]:
+    """Do the same as `embed_accepted_texts`, with a turn for each call of the embedder."""
+    embeddings = (yield from _embed_all(embedder, texts)) if texts else []
     if not isinstance(embeddings, Refusal):
         return [*embeddings]
     if embeddings.reason is not Reason.INVALID:
@@ -28,32 +36,61 @@ def embed_accepted_texts(
         return [embeddings]
     results: list[Embedding | Refusal] = []
     for half in (texts[: len(texts) // 2], texts[len(texts) // 2 :]):
-        half_results = embed_accepted_texts(embedder, half, check)
+        half_results = yield from embed_in_turns(embedder, half)
         if isinstance(half_results, Refusal):
             return half_results
         results += half_results
     return results
 
 
-def embed_texts(
-    embedder: Embedder, texts: Sequence[str], check: Callable[[], Refusal | None] = lambda: None
-) -> list[Embedding] | Refusal:
-    """Return the embedding of each text, in order, or why the embedder can't embed them. `check` is called every few
-    seconds; if it returns a refusal, the work ends with it."""
+def _embed_all(embedder: Embedder, texts: Sequence[str]) -> InTurns[list[Embedding] | Refusal]:
     passages_by_text = [split_passages(text, embedder.passage_tokens, embedder.count_tokens) for text in texts]
-    parts = [text[start:end] for text, spans in zip(texts, passages_by_text, strict=True) for start, end in spans]
-    parts = [clean if (clean := remove_control_characters(part)).strip() else part for part in parts]
-    rows = []
-    for start in range(0, len(parts), _PASSAGES_PER_CALL):
-        result = check() or embedder.embed(parts[start : start + _PASSAGES_PER_CALL])
-        if isinstance(result, Refusal):
-            return result
-        rows.append(result)
-    vectors = np.concatenate(rows)
-    embeddings, first = [], 0
-    for spans in passages_by_text:
-        data = vectors[first : first + len(spans)].astype(np.dtype("<f4")).tobytes()
-        passages = tuple(spans) if len(spans) > 1 else ()
-        embeddings.append(Embedding(model=embedder.model, vector=data, passages=passages))
-        first += len(spans)
-    return embeddings
+    parts_by_text = [list(_read_parts(text, spans)) for text, spans in zip(texts, passages_by_text, strict=True)]
+    distinct_parts = list(dict.fromkeys(part for parts in parts_by_text for part in parts))
+    vectors: dict[str, bytes] = {}
+    for call in _split_calls(embedder, distinct_parts):
+        if vectors:
+            yield
+        rows = embedder.embed(call)
+        if isinstance(rows, Refusal):
+            return rows
+        vectors.update(zip(call, (row.tobytes() for row in rows.astype(np.dtype("<f4"))), strict=True))
+    return [
+        Embedding(
+            model=embedder.model,
+            vector=b"".join(vectors[part] for part in parts),
+            passages=tuple(spans) if len(spans) > 1 else (),
+        )
+        for parts, spans in zip(parts_by_text, passages_by_text, strict=True)
+    ]
+
+
+def _read_parts(text: str, spans: Sequence[Span]) -> Iterator[str]:
+    """Yield what is embedded for each passage. A log repeats a few messages with other numbers, which only full-text
+    search tells apart. So a passage of one that has no new word gets the vector of the most similar earlier passage."""
+    cleaned = clean_text(text)
+    log_passages: list[tuple[frozenset[str], str]] = []
+    log_words: set[str] = set()
+    for start, end in spans:
+        part = cleaned.excerpt(start, end)
+        part = plain if (plain := remove_control_characters(part)).strip() else part
+        if len(spans) > 1 and (words := find_log_words(part)):
+            if words <= log_words:
+                _, part = min((len(words ^ other), each) for other, each in log_passages[-_COMPARED_LOG_PASSAGES:])
+            else:
+                log_words |= words
+                log_passages.append((words, part))
+        yield part
+
+
+def _split_calls(embedder: Embedder, parts: Sequence[str]) -> Iterator[list[str]]:
+    """Yield the texts of each call. An API takes hardly longer for many than for a few."""
+    call: list[str] = []
+    characters = 0
+    for part in parts:
+        characters += len(part)
+        if len(call) == _PASSAGES_PER_CALL or (call and characters > TURN_CHARACTERS and isinstance(embedder, MiniLM)):
+            yield call
+            call, characters = [], len(part)
+        call.append(part)
+    yield call

@@ -11,7 +11,7 @@ import numpy as np
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.contradiction_proposals import propose_replacements
-from engine.lifecycle.entity_names import find_new_names
+from engine.lifecycle.entity_names import find_new_names, parse_events
 from engine.lifecycle.fact_finder import find_facts
 from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.pipeline import write_memories
@@ -22,6 +22,7 @@ from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap
 from engine.tenant_interface import TenantInterface
+from engine.turns import finish
 from memql.errors import not_found
 
 
@@ -68,6 +69,7 @@ def backfill_facts(
 
 def plan_missing_facts(context: StepContext, batch: Batch) -> None:
     """Plan the facts in events that have a memory."""
+    finish(parse_events(context, batch))
     find_new_names(context, batch)
     plan_memories(context, batch)
     find_facts(context, batch)

@@ -24,6 +24,7 @@ from engine.text.noise_filter import Noise
 from engine.text.parsing.tree import ParsedText
 from engine.write.decide.dependents import WITHDRAWN_CODE
 from memql.errors import Reason, Refusal
+from memql.text.cleaning import CleanText
 
 WORKER = Principal(CONSOLIDATION_ID, admin=True)
 """The principal of everything that consolidation writes."""
@@ -92,6 +93,8 @@ class Batch:
     """The ids of events that have one already."""
     flags: dict[str, Noise] = field(default_factory=dict)
     """Why an event gets no memory, by its id."""
+    texts: Sequence[CleanText] = ()
+    """The texts of the events, held so that each is cleaned only once."""
     parses: Mapping[str, ParsedText] = field(default_factory=dict)
     """The parsed texts of people. This and the next three are by the ids of events."""
     mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)

@@ -18,21 +18,27 @@ from engine.text.entity_patterns import (
     find_mentions,
     sort_mentions,
 )
-from engine.text.fact_conversion import read_content
+from engine.text.event_text import read_content
+from engine.text.machine_text import blank_machine_text
 from engine.text.parsing.names import find_names
 from engine.text.parsing.tree import ParsedText
 from engine.text.roles import read_role
 from engine.text.speakers import is_from_person
+from engine.turns import InTurns
+
+
+def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
+    """Parse what people say in the events that have or get a memory, if there is a parser."""
+    if parser := context.tenant.parser:
+        spoken = [event for event in batch.events_with_memories if is_from_person(event)]
+        parses = unwrap((yield from parser.parse_in_turns([read_content(event) for event in spoken])))
+        batch.parses = {event.id: parsed for event, parsed in zip(spoken, parses, strict=True)}
 
 
 def find_new_names(context: StepContext, batch: Batch) -> None:
     """Find the names in the events that have or get a memory: with the parser if there is one, otherwise by their
     capitals."""
     events = batch.events_with_memories
-    if parser := context.tenant.parser:
-        spoken = [event for event in events if is_from_person(event)]
-        parses = unwrap(parser.parse([read_content(event) for event in spoken]))
-        batch.parses = {event.id: parsed for event, parsed in zip(spoken, parses, strict=True)}
     batch.mentions = {event.id: _find_mentions(event, batch.parses.get(event.id)) for event in events}
 
 
@@ -46,9 +52,10 @@ def _find_mentions(event: ItemState, parsed: ParsedText | None) -> list[EntityMe
         return sort_mentions(each for each in find_marked_names(read_plain_text(event))[0] if each.category != "work")
     if not is_from_person(event):
         return []
+    prose = blank_machine_text(read_plain_text(event))
     if parsed is None:
-        return find_mentions(read_plain_text(event))
-    marked_names, rest = find_marked_names(read_plain_text(event))
+        return find_mentions(prose)
+    marked_names, rest = find_marked_names(prose)
     return sort_mentions([*marked_names, *_locate_names(event, parsed, rest)])
 
 

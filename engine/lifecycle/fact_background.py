@@ -9,7 +9,7 @@ from engine.llm.grounding import SourceWords
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
 from engine.read.read_view import ReadView
-from engine.text.fact_conversion import read_content
+from engine.text.event_text import read_content
 
 INSTRUCTIONS = GroupKey(CONSOLIDATION_ID, "agent")
 """The owner and domain of the memories that are a tenant's instructions. Only administrators write for this owner."""

@@ -16,7 +16,7 @@ from engine.lifecycle.state import ConsolidationState
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Record
 from engine.read.read_options import ReadOptions
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import RefusedError, describe_bug, describe_for_log, unwrap
 from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
 
@@ -69,9 +69,9 @@ class FactWorker(Worker):
                 backoff = 0.0
             except RefusedError as error:
                 backoff = min(max(backoff * 2, _MIN_BACKOFF), _MAX_BACKOFF)
-                log.warning("facts not found", problem=str(error), seconds=backoff)
+                log.warning("facts not found", problem=describe_for_log(error.refusal), seconds=backoff)
             except Exception as error:  # A bug: the events are read again after a while.
-                log.error("facts not found", problem=type(error).__name__, exc_info=error)
+                log.error("facts not found", **describe_bug(error))
                 backoff = _MAX_BACKOFF
 
     def _process_stream(self) -> bool:

@@ -12,10 +12,13 @@ from engine.model.inherited_metadata import inherit_metadata
 from engine.model.local_time import known_from, known_until, local_time, utc_offset
 from engine.model.references import ItemReference
 from engine.text.control_characters import remove_control_characters
-from engine.text.fact_conversion import read_content
+from engine.text.event_text import read_content
 from engine.text.gazetteer import EntityRef
 from engine.text.time_expressions import TimeSpan, find_time_expressions
 from memql.types.values import instant
+
+_MAX_DATED_CHARACTERS = 8_000
+"""A longer text doesn't tell of one time, even if it names only one."""
 
 
 def plan_memories(context: StepContext, batch: Batch) -> None:
@@ -83,5 +86,5 @@ def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from
 
 def _find_time(text: str, moment: Time) -> TimeSpan | None:
     """Return the time of what a text tells, if it names exactly one."""
-    times = find_time_expressions(text, moment)
+    times = find_time_expressions(text, moment) if len(text) <= _MAX_DATED_CHARACTERS else []
     return times[0].time_span if len(times) == 1 and times[0].relation == "during" else None

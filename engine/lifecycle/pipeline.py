@@ -1,4 +1,4 @@
-"""The steps by which a batch of events becomes memories, in the order of `CONSOLIDATION_STEPS`.
+"""The steps by which a batch of events becomes memories; `consolidate` has their order.
 
 The writes are durable before the progress is recorded. After a crash the worker repeats some of them, and the external
 keys of memories and entities make that harmless. So no event is lost and no memory is made twice, whenever the process
@@ -7,12 +7,12 @@ ends.
 A step raises `RefusedError` if the batch can't continue now. What it has written is found by the next attempt.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence, Set
 from dataclasses import replace
 
 import structlog
 
-from engine.embedding.passage_embedding import embed_accepted_texts
+from engine.embedding.passage_embedding import embed_in_turns
 from engine.lifecycle.alias_proposals import propose_aliases
 from engine.lifecycle.batch import (
     GONE_SOURCE_CODES,
@@ -24,7 +24,7 @@ from engine.lifecycle.batch import (
     is_temporary,
 )
 from engine.lifecycle.contradiction_proposals import propose_replacements
-from engine.lifecycle.entity_names import find_new_names
+from engine.lifecycle.entity_names import find_new_names, parse_events
 from engine.lifecycle.fact_finder import plan_facts
 from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.runs import count_results, start_run
@@ -35,10 +35,11 @@ from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
 from engine.read.read_options import ReadOptions
-from engine.refusals import RefusedError, unwrap
-from engine.text.fact_conversion import read_content
+from engine.refusals import RefusedError, describe_for_log, unwrap
+from engine.text.event_text import clean_content, read_content
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
 from engine.text.questions import question_share
+from engine.turns import TURN_CHARACTERS, InTurns
 from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)
@@ -51,13 +52,14 @@ _EXISTS_CODE = "EXTERNAL_KEY_TAKEN"
 """The code of the refusal if the memory already exists."""
 
 
-def read_batch(context: StepContext, max_events: int) -> tuple[Batch, int]:
-    """Return the next unprocessed events, and the position up to which no others are unprocessed."""
+def read_batch(context: StepContext, max_events: int, only: Set[str] | None, excluded: Set[str]) -> Batch:
+    """Return the next unprocessed events of the owners in `only`, or else of all, except for the `excluded`."""
     state = context.state
     with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
         state.update_entities(view)
         state.update_run(view)
-        events, position = state.next_events(view, max_events)
+        state.update_backlog(view.scope)
+        events = state.next_events(view, max_events, only, excluded)
         state.update_streams(view, events)
         remembered_ids = state.find_remembered(view, events)
     for event in events:
@@ -68,7 +70,21 @@ def read_batch(context: StepContext, max_events: int) -> tuple[Batch, int]:
         for event in events
         if event.id not in remembered_ids
     ]
-    return Batch(events, pending, remembered_ids), position
+    return Batch(events, pending, remembered_ids)
+
+
+def consolidate(context: StepContext, batch: Batch) -> InTurns[None]:
+    """Take a batch through all steps. If it has much text, other batches may run between them, and between the turns
+    of embedding and parsing. Their writes are like those of clients, which can come at any time."""
+    batch.texts = [clean_content(event) for event in batch.events if not is_transcript_only(event)]
+    flag_noise(context, batch)
+    yield from embed_events(context, batch)
+    yield from parse_events(context, batch)
+    is_long = sum(len(each.text) for each in batch.texts) > TURN_CHARACTERS
+    for step in CONSOLIDATION_STEPS:
+        if is_long and step in _SLOW_STEPS:
+            yield
+        step(context, batch)
 
 
 def flag_noise(context: StepContext, batch: Batch) -> None:
@@ -98,16 +114,16 @@ def _asks_somebody_else(question: ItemState, reply: ItemState) -> bool:
     return len(speakers) > 1 and question_share(read_content(question)) == 1
 
 
-def embed_events(context: StepContext, batch: Batch) -> None:
+def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
     """Add the vectors of the texts. An event whose text the embedder refuses gets none."""
     if not context.embedder:
         return
     texts = [read_content(pending.event) for pending in batch.pending]
-    results = unwrap(embed_accepted_texts(context.embedder, texts, context.state.check_closing))
+    results = unwrap((yield from embed_in_turns(context.embedder, texts)))
     embedded_events = []
     for pending, result in zip(batch.pending, results, strict=True):
         if isinstance(result, Refusal):
-            log.warning("event not embedded", id=pending.event.id, problem=str(result))
+            log.warning("event not embedded", id=pending.event.id, problem=describe_for_log(result))
         embedded_events.append(pending if isinstance(result, Refusal) else replace(pending, embedding=result))
     batch.pending = embedded_events
 
@@ -137,21 +153,21 @@ def write_memories(context: StepContext, batch: Batch) -> None:
                 state.forget_last_memories([plan.event for plan in batch.plans])
                 batch.events = batch.events[: batch.events.index(event)]
                 return
-            log.error("event not remembered", id=event.id, problem=str(result))
+            log.error("event not remembered", id=event.id, problem=describe_for_log(result))
             batch.flags[event.id] = Noise.REFUSED
 
 
 def _count_written_facts(batch: Batch, plan: EventPlan, results: Sequence[Receipt | Refusal]) -> int:
     """Return how many facts of a plan were written. One that is refused for good is left out."""
     count = 0
-    for fact, result in zip(plan.facts, results[len(plan.entities) :], strict=False):
+    for result in results[len(plan.entities) :][: len(plan.facts)]:
         if isinstance(result, Receipt):
             count += 1
         elif is_temporary(result):
             raise RefusedError(result)
         elif result.problems[0].code not in GONE_SOURCE_CODES:
             batch.rejections["refused"] += 1
-            log.warning("fact not recorded", id=plan.event.id, predicate=fact.predicate, problem=str(result))
+            log.warning("fact not recorded", id=plan.event.id, problem=describe_for_log(result))
     return count
 
 
@@ -201,9 +217,7 @@ def _fact_progress(context: StepContext, batch: Batch, stream: int) -> dict[str,
 
 
 CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
-    flag_noise,
     propose_tasks,
-    embed_events,
     find_similar_memories,
     find_new_names,
     plan_memories,
@@ -214,3 +228,5 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     propose_replacements,
     record_progress,
 )
+_SLOW_STEPS = (propose_tasks, find_new_names, plan_memories, plan_facts, write_memories)
+"""Those whose time grows with the text."""

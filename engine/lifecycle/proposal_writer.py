@@ -5,7 +5,7 @@ import structlog
 from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext
 from engine.model.commands import AcceptProposal, Propose
 from engine.model.record_format import Receipt
-from engine.refusals import RefusedError
+from engine.refusals import RefusedError, describe_for_log
 
 log = structlog.get_logger(__name__)
 
@@ -24,4 +24,4 @@ def write_proposal(context: StepContext, proposal: Propose, *, accept: bool = Fa
     elif result.problems[0].code not in _REPEATED_CODES:
         if result.is_temporary:
             raise RefusedError(result)
-        log.warning("proposal not recorded", category=proposal.category, key=proposal.external_key, problem=str(result))
+        log.warning("proposal not recorded", category=proposal.category, problem=describe_for_log(result))

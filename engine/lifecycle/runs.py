@@ -12,7 +12,7 @@ from engine.refusals import unwrap
 from memql.catalog.catalog import RUN_KIND
 from memql.types.values import Value
 
-STEPS_VERSION = 2
+STEPS_VERSION = 3
 """The version of the steps. Increase it when they make other memories or facts of the same events."""
 
 

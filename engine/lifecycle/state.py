@@ -4,11 +4,12 @@ It is read through a read view like any other data. Each read updates it with wh
 """
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 
 import numpy as np
 
 from engine.journal.provenance import read_creations
+from engine.lifecycle.backlog import Backlog, read_first_batch
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
@@ -16,14 +17,11 @@ from engine.projections.columns.visibility import Numbers, Scope
 from engine.read.read_view import ReadView
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
 from memql.catalog.catalog import RUN_KIND
-from memql.errors import Refusal, unavailable
+from memql.errors import Refusal
 from memql.types.values import FOREVER
 
 _MEMORY_BATCH = 64
 """Memories of a stream that are read at once to find its last one that quotes an event."""
-_EVENTS_PER_READ = 16
-"""Events that are read at once: each can have a long text."""
-_CLOSING = unavailable("STOPPED", "the tenant is closing", "it continues when the tenant is opened again")
 _NO_IDS: Numbers = np.empty(0, np.int64)
 
 
@@ -32,12 +30,9 @@ class ConsolidationState:
 
     def __init__(self) -> None:
         self.gazetteer = Gazetteer()
-        self._pending = _NO_IDS
-        """Dense ids of unprocessed events, as far as they were read."""
+        self.backlog = Backlog()
         self._last_event_version = 0
         """The version up to which events were read."""
-        self.read_position = 0
-        """The position up to which events were read."""
         self._last_entity_version = 0
         """The version up to which entities were read."""
         self._entities = _NO_IDS
@@ -59,47 +54,29 @@ class ConsolidationState:
 
     # Events
 
-    def check_closing(self) -> Refusal | None:
-        """Return a refusal if the worker is to stop, for steps that take long."""
-        return _CLOSING if self.is_closing else None
-
-    @property
-    def has_pending_events(self) -> bool:
-        """Whether events that were read are still unprocessed."""
-        return len(self._pending) > 0
-
-    def next_events(self, view: ReadView, max_events: int) -> tuple[list[ItemState], int]:
-        """Return the next unprocessed events in the order of their recording, as many as fit into one batch, and the
-        position up to which all others are processed."""
-        self._find_new_events(view.scope)
-        while len(self._pending):
-            chunk = self._pending[:max_events]
-            end_positions = view.scope.columns.column("died")[chunk]
-            current = chunk[end_positions > view.position]
-            if not len(current):  # retired or erased before they were processed
-                self._pending = self._pending[len(chunk) :]
-                continue
-            events: list[ItemState] = []
-            for start in range(0, len(current), _EVENTS_PER_READ):
-                events += view.items(current[start : start + _EVENTS_PER_READ].tolist())
-                if sum(map(_content_length, events)) > view.limits.consolidation_characters:
-                    break
-            events = events[: _batch_size(events, view.limits.consolidation_characters)]
-            return events, int(view.scope.columns.column("born")[events[0].dense]) - 1
-        return [], view.position
-
-    def _find_new_events(self, scope: Scope) -> None:
+    def update_backlog(self, scope: Scope) -> None:
+        """Add the events that were recorded since the last read."""
         is_first_read = not self._last_event_version
         new_events, self._last_event_version = _read_versions(scope, "Event", self._last_event_version)
-        self.read_position = scope.position
         if is_first_read:  # the first read since the tenant was opened
             new_events = new_events[new_events > _stream_progress(scope)[scope.columns.column("stream")[new_events]]]
-        self._pending = np.concatenate([self._pending, new_events])
+        events = np.concatenate([self.backlog.events, new_events]) if len(new_events) else self.backlog.events
+        self.backlog = Backlog(events, scope.position)
+
+    def next_events(
+        self, view: ReadView, max_events: int, only: Set[str] | None, excluded: Set[str]
+    ) -> list[ItemState]:
+        """Return the oldest unprocessed events that fit into one batch. The owners are those of `Backlog.select`."""
+        columns = view.scope.columns
+        while len(dense_ids := self.backlog.select(columns, max_events, only=only, excluded=excluded)):
+            is_current = columns.column("died")[dense_ids] > view.position
+            self.backlog = self.backlog.without(dense_ids[~is_current].tolist())  # Forgotten or erased meanwhile.
+            if is_current.any():
+                return read_first_batch(view, dense_ids[is_current])
+        return []
 
     def mark_processed(self, events: Sequence[ItemState]) -> None:
-        """Remove processed events. They must be the first ones returned by `next_events`."""
-        if events:
-            self._pending = self._pending[np.searchsorted(self._pending, events[-1].dense, "right") :]
+        self.backlog = self.backlog.without([event.dense for event in events])
         for event in events:
             self.attempts.pop(event.id, None)
 
@@ -218,25 +195,3 @@ def _last_memory(view: ReadView, stream: int) -> str:
             if event and event.kind == "Event" and event.stream == stream:
                 return event.id
     return ""
-
-
-def _content_length(event: ItemState) -> int:
-    texts = event.properties.get("content"), event.properties.get("payload")
-    return sum(len(text) for text in texts if isinstance(text, str))
-
-
-def _batch_size(events: Sequence[ItemState], max_characters: int) -> int:
-    """Return how many of these events fit into one batch, at least one. Links within a batch use keys, which work only
-    among items of one owner. A memory that one owner makes for the organization can be linked by another owner only
-    once it has an id."""
-    organization_owner: str | None = None
-    characters = 0
-    for number, event in enumerate(events):
-        characters += _content_length(event)
-        if number and characters > max_characters:
-            return number
-        if organization_owner is not None and event.owner != organization_owner:
-            return number
-        if event.domain == ORGANIZATION:
-            organization_owner = event.owner
-    return len(events)

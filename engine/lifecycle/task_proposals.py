@@ -8,10 +8,10 @@ from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
 from engine.model.commands import AddTask, Propose
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.refusals import RefusedError, describe_for_log
 from engine.text.commitments import find_commitments
 from engine.text.control_characters import blank_control_characters
-from engine.text.fact_conversion import read_content
+from engine.text.event_text import clean_content, read_content
 from engine.text.time_expressions import to_datetime
 from memql.errors import Reason, Refusal
 
@@ -32,7 +32,7 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
                 continue
             if result.is_temporary or result.reason is Reason.UNAVAILABLE:
                 raise RefusedError(result)
-            log.warning("task not proposed", id=pending.event.id, problem=str(result))
+            log.warning("task not proposed", id=pending.event.id, problem=describe_for_log(result))
 
 
 def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
@@ -44,7 +44,8 @@ def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
     for commitment in find_commitments(text, name, local_time(event)):
         if commitment.due_at <= now:
             continue
-        span = {"start": commitment.start, "end": commitment.end}
+        start, end = clean_content(event).locate(commitment.start, commitment.end)
+        span = {"start": start, "end": end}
         task = {
             "title": commitment.title,
             "description": text[commitment.start : commitment.end],
@@ -61,7 +62,7 @@ def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
                 "owner": event.owner,
                 "domain": event.domain,
                 "valid_to": known_until(event),
-                "external_key": f"{event.id}/{commitment.start}",
+                "external_key": f"{event.id}/{start}",
                 "links": ({"kind": "DERIVED_FROM", "target": event.id, "properties": span},),
             }
         )

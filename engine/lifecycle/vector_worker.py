@@ -20,7 +20,7 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_options import ReadOptions
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import RefusedError, describe_bug, unwrap
 from engine.tenant_interface import TenantInterface
 from engine.worker import Worker, WorkerPhase, WorkerStatus
 from memql.catalog.catalog import RUN_KIND
@@ -81,7 +81,7 @@ class VectorWorker(Worker):
                 self._problem = error.refusal.problems[0].message
                 log.warning("vectors not computed", problem=self._problem, seconds=backoff)
             except Exception as error:  # A bug: the next start of the tenant tries again.
-                log.error("vectors not computed", problem=type(error).__name__, exc_info=error)
+                log.error("vectors not computed", **describe_bug(error))
                 return
             with self._condition:
                 self._condition.wait_for(lambda: self._is_closing, pause)

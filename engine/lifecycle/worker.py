@@ -1,28 +1,42 @@
 """The consolidation worker: makes memories of events, shortly after they are written and on a thread of its own.
 
-It reads the next events, and takes them through the steps of `engine.lifecycle.pipeline`.
+It reads the next events, and takes them through the steps of `engine.lifecycle.pipeline`. Owners take turns: a batch
+with much text is interrupted for those of other owners, and a short queue or an awaited one passes a long one.
 """
 
-from collections.abc import Sequence
+from collections import deque
+from collections.abc import Sequence, Set
+from typing import NamedTuple
 
 import structlog
 
-from engine.lifecycle.batch import Batch, StepContext
-from engine.lifecycle.pipeline import CONSOLIDATION_STEPS, MAX_ATTEMPTS, read_batch, record_progress
+from engine.lifecycle.backlog import AwaitedEvents
+from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.lifecycle.state import ConsolidationState
 from engine.model.commands import AcceptProposal, Curate, RecordEvents, Undo
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
-from engine.refusals import RefusedError
+from engine.refusals import RefusedError, describe_bug
 from engine.tenant_interface import TenantInterface
 from engine.text.noise_filter import Noise
+from engine.turns import InTurns
 from engine.worker import Worker, WorkerPhase, WorkerStatus
 
 log = structlog.get_logger(__name__)
 
 _MIN_BACKOFF, _MAX_BACKOFF = 0.5, 60.0
 """Seconds before the retry after a failure, doubled each time up to the maximum."""
+_MAX_OPEN_BATCHES = 16
+"""Batches that take turns with each other. Each keeps its texts and vectors in memory."""
+_LONG_BACKLOG = 128
+"""Events from which the owner with the fewest passes the others, even if no read waits."""
+
+
+class _OpenBatch(NamedTuple):
+    events: Sequence[ItemState]
+    work: InTurns[None]
 
 
 def has_events(record: Record) -> bool:
@@ -48,10 +62,13 @@ class ConsolidationWorker(Worker):
         """All events up to this position are processed."""
         self._awaited_position = 0
         """The highest position that a caller waits for."""
+        self._awaited_owners: set[str] = set()
+        self._open_batches: deque[_OpenBatch] = deque()
+        """The batches that wait for their next turn. No two have an owner in common."""
         self._first_event_at: float | None = None
         """The time of the first event since the last look for events."""
         self._has_more = False
-        """Whether the last batch had events, so that there may be more."""
+        """Whether events were left after the last turn."""
         self._backoff, self._retry_at = 0.0, 0.0
         self._problem = ""
         self._is_blocked = False
@@ -78,12 +95,15 @@ class ConsolidationWorker(Worker):
                 self._first_event_at = self._clock.monotonic()
             super().wake()
 
-    def find_memory_position(self, position: int) -> int | None:
-        """Return the position at which the memories of all events up to `position` are recorded. Return None if they do
-        not exist yet; the worker then processes these events without waiting for others."""
+    def find_memory_position(self, position: int, awaited: AwaitedEvents | None = None) -> int | None:
+        """Return the position at which the memories of the awaited events, or else of all, up to `position` are
+        recorded. Return None if they do not exist yet; the worker then processes them without waiting for others."""
+        state = self._context.state
+        processed = state.backlog.find_processed_position(self._context.tenant.columns, awaited) if awaited else 0
         with self._condition:
-            if self._status_position() >= position:
-                return self._context.state.memory_position
+            if self._skip_other_records(max(processed, self._processed_position)) >= position:
+                return state.memory_position
+            self._awaited_owners |= awaited.owners if awaited else set()
             if self._awaited_position < position <= self._last_position:
                 self._awaited_position = position
                 self._condition.notify_all()
@@ -94,16 +114,12 @@ class ConsolidationWorker(Worker):
         backoff."""
         with self._condition:
             problem = self._problem if self._is_blocked else ""
-            return WorkerStatus(self.name, WorkerPhase.FOLLOWING, self._status_position(), self._last_position, problem)
+            position = self._skip_other_records(self._processed_position)
+            return WorkerStatus(self.name, WorkerPhase.FOLLOWING, position, self._last_position, problem)
 
-    def _status_position(self) -> int:
-        return (
-            self._last_position if self._processed_position >= self._last_event_position else self._processed_position
-        )
-
-    def close(self) -> None:
-        self._context.state.is_closing = True
-        super().close()
+    def _skip_other_records(self, processed_position: int) -> int:
+        """Return the last position if no record after the processed one has events."""
+        return self._last_position if processed_position >= self._last_event_position else processed_position
 
     # The thread
 
@@ -117,12 +133,12 @@ class ConsolidationWorker(Worker):
                 self._first_event_at = None
             try:
                 self._current_events, self._has_more = (), True
-                self._has_more = self._process_batch()
+                self._has_more = self._take_turns()
                 self._finish_batch("")
             except RefusedError as error:  # What the batch has written is found by the next attempt.
                 self._finish_batch(error.refusal.problems[0].message, is_temporary=error.refusal.is_temporary)
             except Exception as error:
-                log.error("consolidation failed", problem=type(error).__name__, exc_info=error)
+                log.error("consolidation failed", **describe_bug(error))
                 self._finish_batch(self._isolate_failure(error))
 
     def _seconds_to_wait(self) -> float | None:
@@ -162,25 +178,61 @@ class ConsolidationWorker(Worker):
                     record_progress(self._context, Batch([event], flags={event.id: Noise.REFUSED}))
                     return ""
                 except Exception as second_error:
-                    log.error("consolidation failed", problem=type(second_error).__name__, exc_info=second_error)
+                    log.error("consolidation failed", **describe_bug(second_error))
         return f"internal error: {type(error).__name__}"
 
-    def _process_batch(self) -> bool:
-        """Process the next events. Return whether there are others."""
+    def _take_turns(self) -> bool:
+        """Give a turn to the oldest events, to an owner who shouldn't wait for those, and to an open batch. Return
+        whether events are left."""
         state = self._context.state
-        batch, position = read_batch(self._context, self._max_events)
-        self._set_processed_position(position)
-        self._current_events = batch.events
-        for step in CONSOLIDATION_STEPS if batch.events else ():
-            step(self._context, batch)
-        self._current_events = ()
-        if state.has_pending_events:
-            return True
-        self._max_events = self._limits.consolidation_events
-        self._set_processed_position(state.read_position)
-        return False
+        self._start_batch(None)
+        if (owner := self._find_preferred_owner()) is not None:
+            self._start_batch({owner})
+        if self._open_batches:
+            self._continue_batch(self._open_batches.popleft())
+        if not len(state.backlog.events):
+            self._max_events = self._limits.consolidation_events
+        return len(state.backlog.events) > 0
 
-    def _set_processed_position(self, position: int) -> None:
+    @property
+    def _busy_owners(self) -> set[str]:
+        return {event.owner for batch in self._open_batches for event in batch.events}
+
+    def _find_preferred_owner(self) -> str | None:
+        state, columns = self._context.state, self._context.tenant.columns
+        if len(state.backlog.events):  # Otherwise new events gather as usual.
+            state.update_backlog(columns.scope(columns.position, WORKER, None))
+        backlog = state.backlog
+        with self._condition:
+            awaited, self._awaited_owners = self._awaited_owners, set()  # Reads that still wait ask again.
+        owner = backlog.find_shortest_queue(columns, awaited, self._busy_owners) if awaited else None
+        if owner is None and len(backlog.events) > _LONG_BACKLOG:
+            return backlog.find_shortest_queue(columns, None, self._busy_owners)
+        return owner
+
+    def _start_batch(self, owners: Set[str] | None) -> None:
+        # The oldest events leave room for preferred owners.
+        has_room = len(self._open_batches) < (_MAX_OPEN_BATCHES if owners else _MAX_OPEN_BATCHES // 2)
+        batch = read_batch(self._context, self._max_events if has_room else 0, owners, self._busy_owners)
+        self._publish_progress()
+        if batch.events:
+            self._continue_batch(_OpenBatch(batch.events, consolidate(self._context, batch)))
+
+    def _continue_batch(self, batch: _OpenBatch) -> None:
+        """Do one turn of a batch. One that fails, or has lost an event, is dropped: the backlog still has the rest."""
+        columns = self._context.tenant.columns
+        if (columns.column("died")[[event.dense for event in batch.events]] <= columns.position).any():
+            return
+        self._current_events = batch.events
+        try:
+            next(batch.work)
+            self._open_batches.append(batch)
+        except StopIteration:
+            self._publish_progress()
+        self._current_events = ()
+
+    def _publish_progress(self) -> None:
+        position = self._context.state.backlog.find_processed_position(self._context.tenant.columns)
         with self._condition:
             self._processed_position = position
             self._condition.notify_all()

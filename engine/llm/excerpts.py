@@ -6,6 +6,7 @@ from dataclasses import dataclass
 
 from engine.model.state import ItemState
 from engine.text.control_characters import blank_control_characters
+from engine.text.event_text import read_content
 from engine.text.facts.clauses import split_sentences
 
 _UP_TO_SENTENCE = re.compile(r".*(?:[.!?…]\s|[。！？\n])", re.DOTALL)
@@ -27,8 +28,7 @@ class Excerpt:
 
 
 def _text(event: ItemState) -> str:
-    content = event.properties.get("content")
-    return blank_control_characters(content) if isinstance(content, str) else ""
+    return blank_control_characters(read_content(event))
 
 
 def group_excerpts(events: Iterable[ItemState], max_characters: int) -> Iterator[list[Excerpt]]:

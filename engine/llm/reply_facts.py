@@ -16,6 +16,7 @@ from engine.llm.fact_prompt import FactReply
 from engine.llm.grounding import SourceWords
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
+from engine.text.event_text import read_content
 from engine.text.fact_conversion import convert_fact
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.facts import Fact, Mention
@@ -75,7 +76,9 @@ class _Source:
     @cached_property
     def own_text(self) -> str:
         """The text, blank where it isn't meant or isn't the speaker's own."""
-        return "" if is_joke(self.text) else keep_own_words(self.text, self.speaker)
+        # The words that present a pasted text may be in another excerpt.
+        whole = Excerpt(self.excerpt.event, 0, len(read_content(self.excerpt.event))).text
+        return "" if is_joke(self.text) else keep_own_words(whole, self.speaker)[self.excerpt.start : self.excerpt.end]
 
     @cached_property
     def words(self) -> SourceWords:

@@ -13,6 +13,7 @@ from engine.profiles.sections import Candidate, Choice, Section, choose_facts
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from memql.text.cleaning import clean_text
 from memql.types.values import micros
 
 
@@ -105,7 +106,7 @@ def _is_past_plan(view: ReadView, fact: ItemState) -> bool:
 def _create_line(view: ReadView, choice: Choice, sources: Sequence[tuple[int, int]]) -> ProfileLine:
     candidate, max_characters = choice.candidate, view.limits.profile_line_characters
     source = view.relations([max(sources)[1]])[0] if sources else None
-    text = " ".join(candidate.text_of("text").split())
+    text = " ".join(clean_text(candidate.text_of("text")).text.split())
     if len(text) > max_characters:
         text = f"{text[: max_characters - 1].rstrip()}…"
     when = ""

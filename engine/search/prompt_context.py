@@ -22,6 +22,7 @@ from itertools import count
 from engine.model.local_time import to_local
 from engine.profiles.profile import Profile, ProfileLine
 from engine.text.control_characters import remove_control_characters
+from memql.text.cleaning import clean_text
 
 BYTES_PER_TOKEN = 3
 """UTF-8 bytes of a token, for estimates. In English there are about four, so that a text rarely has more tokens."""
@@ -31,8 +32,6 @@ _INDENT = "    "
 NO_LONGER_TRUE, CORRECTED = "no longer true", "corrected"
 """The words with which notes begin."""
 _NOTE_START = re.compile(rf"[(（]\s*({NO_LONGER_TRUE.replace(' ', '.')}|{CORRECTED})\s*[:：]", re.IGNORECASE)
-_INVISIBLE = re.compile("[\x80-\x84\x86-\x9f\u200b\u202a-\u202e\u2060\u2066-\u2069\ufeff]")
-"""Characters that could hide a note, or show its words in another order to whoever reads the prompt."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -110,7 +109,7 @@ def select_entries(entries: Sequence[PromptEntry], max_tokens: int) -> list[int]
         size = len(_format_entry(len(entries), entry).encode()) + 1
         if heading not in headings:
             size += len(heading.encode()) + 2
-        if size <= remaining:
+        if size <= remaining and entry.text.strip():
             remaining -= size
             headings.add(heading)
             included.append(index)
@@ -158,8 +157,8 @@ def _heading(entry: PromptEntry) -> str:
 
 
 def _quote(text: str) -> str:
-    """Return a text of a user for the prompt: without control characters, and with what looks like a note in quotes."""
-    return _NOTE_START.sub(r"(“\1”", _INVISIBLE.sub("", remove_control_characters(text)))
+    """Return a text of a user for the prompt: without secrets and hidden characters, and with false notes in quotes."""
+    return _NOTE_START.sub(r"(“\1”", clean_text(remove_control_characters(text)).text)
 
 
 def _join_lines(text: str) -> str:

@@ -8,9 +8,12 @@ import threading
 from collections import OrderedDict
 from collections.abc import Iterator, Mapping, Sequence
 
+from cachetools import LRUCache
+
 from engine.clock import Clock
 from engine.journal.journal import Journal
 from engine.journal.record_log import NOT_OWNER
+from engine.lifecycle.backlog import AwaitedEvents
 from engine.lifecycle.worker import ConsolidationWorker, has_events
 from engine.limits import Limits
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
@@ -101,8 +104,8 @@ class Readiness:
         self.last_writes = LastWrites()
         self.min_position = 0
         """Position that all reads of the current data show. A copy sets it, so that its stores keep up."""
-        self._is_consolidation_behind = False
-        """Whether a search has waited for recent memories in vain."""
+        self._waited_in_vain: LRUCache[str, None] = LRUCache(MAX_WRITERS)
+        """The principals whose recent memories a search has waited for in vain. Used by the event loop's thread."""
 
     def on_commit(self, records: Sequence[Record]) -> None:
         """Wake the reads that wait for one of these positions."""
@@ -151,38 +154,49 @@ class Readiness:
                     raise RefusedError(_position_missing(position, self._columns.position))
                 self._commit_condition.wait(remaining)
 
-    def memory_progress(self, position: int, wait_ms: int | None = None) -> "MemoryProgress":
-        """Return the progress of the memories of all events up to `position`. Raise `RefusedError` if there are none
-        because consolidation is off, or if another process makes them."""
+    def memory_progress(
+        self, position: int, wait_ms: int | None = None, awaited: AwaitedEvents | None = None
+    ) -> "MemoryProgress":
+        """Return the progress of the memories of the awaited events, or else of all, up to `position`. Raise
+        `RefusedError` if there are none because consolidation is off, or if another process makes them."""
         if self._consolidation is None:
             message = "consolidation is off, so no memories are made from this tenant's events"
             raise RefusedError(unavailable("CONSOLIDATION_OFF", message, "turn it on, or do not wait for memories"))
         if self._consolidation.is_paused:
             raise RefusedError(NOT_OWNER)
-        return MemoryProgress(self._consolidation, self._clock, self._limits, position, wait_ms)
+        return MemoryProgress(self._consolidation, self._clock, self._limits, position, wait_ms, awaited)
 
-    def recent_memory_wait_ms(self) -> int:
-        """Return how long a search waits for the memories of the caller's last events. After one has waited in vain, as
-        during an import, the others don't wait until consolidation has caught up."""
-        if self._is_consolidation_behind and self._consolidation:
-            status = self._consolidation.status()
-            self._is_consolidation_behind = status.position < status.target
-        return 0 if self._is_consolidation_behind else self._limits.recent_memory_wait_ms
+    def recent_memory_wait_ms(self, principal: Principal) -> int:
+        """Return how long a search waits for the memories of the principal's last events. After one has waited in vain,
+        as during an import, the next ones don't wait until consolidation has caught up."""
+        status = self._consolidation.status() if self._consolidation and self._waited_in_vain else None
+        if status and status.position >= status.target:
+            self._waited_in_vain.clear()
+        return 0 if principal.id in self._waited_in_vain else self._limits.recent_memory_wait_ms
 
-    def note_missing_memories(self) -> None:
-        """Note that a search has waited for recent memories in vain."""
-        self._is_consolidation_behind = True
+    def note_recent_memories(self, principal: Principal, *, are_missing: bool) -> None:
+        """Note how the wait of a search for recent memories has ended."""
+        if are_missing:
+            self._waited_in_vain[principal.id] = None
+        else:
+            self._waited_in_vain.pop(principal.id, None)
 
 
 class MemoryProgress(Iterator[float]):
-    """The wait of one read for the memories of all events up to a position.
+    """The wait of one read for the memories of events up to a position.
 
     Iterate over it, and sleep for each value that it yields, in seconds. It ends when the memories exist;
     `memory_position` is then the position of the last one. It raises `RefusedError` if this takes too long.
     """
 
     def __init__(
-        self, worker: ConsolidationWorker, clock: Clock, limits: Limits, position: int, wait_ms: int | None
+        self,
+        worker: ConsolidationWorker,
+        clock: Clock,
+        limits: Limits,
+        position: int,
+        wait_ms: int | None,
+        awaited: AwaitedEvents | None,
     ) -> None:
         self._worker = worker
         self._clock = clock
@@ -192,11 +206,11 @@ class MemoryProgress(Iterator[float]):
         """How long to wait for a position that no record has yet, or for a problem of consolidation to pass."""
         self._blocked_at: float | None = None
         """Since when consolidation has had a problem. Most problems pass, such as a store that is still loading."""
-        self._position = position
+        self._position, self._awaited = position, awaited
         self.memory_position = 0
 
     def __next__(self) -> float:
-        memory_position = self._worker.find_memory_position(self._position)
+        memory_position = self._worker.find_memory_position(self._position, self._awaited)
         if memory_position is not None:
             self.memory_position = memory_position
             raise StopIteration

@@ -3,6 +3,7 @@
 import re
 
 from engine.text.control_characters import remove_control_characters
+from memql.text.cleaning import clean_message
 
 _SENTENCE = re.compile(r"\S.*?(?:[.!?…]+(?=\s|\Z)|[。！？]|(?=\n)|\Z)")
 _WORD = re.compile(r"[-+]?\w+[+#]*|[?%$€£<>]")
@@ -13,7 +14,10 @@ def still_says(correction: str, original: str, span: tuple[int, int] | None = No
     """Return whether the correction has the sentences of the original: all, or those that overlap the characters
     `span`. "I live in Porto! I like tea." still says the first sentence of "I live in Porto. I like jazz."
     """
-    start, end = span or (0, len(original))
+    # A memory has the clean text of its event.
+    cleaned = clean_message(original)
+    start, end = cleaned.move(*(span or (0, len(original))))
+    correction, original = clean_message(correction).text, cleaned.text
     sentences = {_words(match[0]) for match in _SENTENCE.finditer(correction)}
     return all(
         _words(match[0]) in sentences

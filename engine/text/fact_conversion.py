@@ -7,9 +7,11 @@ from engine.model.commands import EndedFact
 from engine.model.local_time import known_from, local_time
 from engine.model.state import NEVER, ItemState
 from engine.text.control_characters import blank_control_characters
+from engine.text.event_text import clean_content, read_content
 from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.facts import Fact, Mention, Speech
 from engine.text.facts.changes import find_exclusivity
+from engine.text.pasted_text import can_instruct
 from engine.text.speakers import find_author_name, find_speaker
 from engine.text.time_expressions import DAY
 from memql.types.values import instant
@@ -18,12 +20,6 @@ _MOMENTARY = ("event", "plan", "decision")
 """Categories of facts that tell of something that happens, unlike those that are true for a while."""
 _RECENT = 90 * DAY
 """Who tells of a change that is older than this doesn't say that nothing has changed since."""
-
-
-def read_content(event: ItemState) -> str:
-    """Return the text of an event; empty if it has none."""
-    content = event.properties.get("content")
-    return content if isinstance(content, str) else ""
 
 
 def create_event(text: str, author: str, moment: int) -> ItemState:
@@ -46,7 +42,11 @@ def create_speech(event: ItemState, context: Sequence[ItemState], names: Collect
 
 
 def convert_fact(event: ItemState, fact: Fact) -> ExtractedFact | None:
-    """Return the fact with its times, or None if it was true in the past and the text doesn't say when."""
+    """Return the fact with its times, or None if it was true in the past and the text doesn't say when, or if it is a
+    command of a document."""
+    content = clean_content(event)
+    if fact.predicate.name == "rule" and not can_instruct(content.text, fact.start):
+        return None
     valid_from, valid_to, happened_from, happened_to = fact.valid_from, fact.valid_to, None, None
     if fact.is_start:
         valid_from, valid_to = _find_change(event, fact), None
@@ -64,14 +64,15 @@ def convert_fact(event: ItemState, fact: Fact) -> ExtractedFact | None:
     is_history = bool(fact.is_start or fact.ends) and change is not None and event.valid_from - change > _RECENT
     object_text = fact.object.text if fact.object else ""
     object_entity = _describe(fact.object_entity) if fact.object_entity else None
+    start, end = content.locate(fact.start, fact.end)
     return ExtractedFact(
-        event=event.id, start=fact.start, end=fact.end,
+        event=event.id, start=start, end=end,
         subject=fact.subject.text, predicate=fact.predicate.name, object=object_text,
         names_entity=fact.text is None and object_text[:1].isupper(), qualifier=fact.qualifier, negated=fact.is_negated,
         text=fact.text, confidence=fact.confidence, valid_from=valid_from, valid_to=valid_to,
         happened_from=happened_from, happened_to=happened_to, ends=_find_ended_facts(event, fact),
         category=fact.predicate.category, tense=fact.tense, asserted_at=change if is_history else None,
-        exclusivity=find_exclusivity(fact, read_content(event)[fact.start : fact.end]),
+        exclusivity=find_exclusivity(fact, content.text[fact.start : fact.end]),
         subject_entity=_describe(fact.subject), object_entity=object_entity,
     )  # fmt: skip
 

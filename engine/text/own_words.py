@@ -1,13 +1,15 @@
-"""Tell an author's own words from others in the same text: quoted mails, transcripts, code, and texts to work on.
+"""Tell an author's own words from others in the same text: quoted mails, transcripts, code, and pasted texts.
 
 "I live in Oslo" is only true of the author in the author's own words. Quotation marks are left to the reader of
 sentences.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
-_ANY_CHARACTER = re.compile(r"[^\n]")
+from engine.text.machine_text import blank_machine_text
+from engine.text.pasted_text import find_pasted
+
 _FENCE = re.compile(r"\s*(?:```|~~~)")
 _MAIL_QUOTE = re.compile(r"\s*>")
 _QUOTE_FOLLOWS = re.compile(r"\bwrote:\s*\Z")
@@ -57,14 +59,24 @@ _WORK_ON_TEXT = re.compile(
 
 def keep_own_words(text: str, author: str) -> str:
     """Return the text with spaces instead of what isn't in the author's own words. Nothing else moves."""
-    own_text = "".join(_keep_own_lines(text, author))
+    own_text = "".join(_keep_own_lines(blank_machine_text(text), author))
+    own_text = _blank_spans(own_text, find_pasted(text))
     if announcement := _WORK_ON_TEXT.search(own_text):
         own_text = own_text[: announcement.end()] + _blank(own_text[announcement.end() :])
     return _SAYING.sub(lambda saying: _blank(saying[0]), own_text)
 
 
 def _blank(text: str) -> str:
-    return _ANY_CHARACTER.sub(" ", text)
+    return "\n".join(" " * len(line) for line in text.split("\n"))
+
+
+def _blank_spans(text: str, spans: Iterable[tuple[int, int]]) -> str:
+    parts, position = [], 0
+    for start, end in sorted(spans):
+        if end > position:
+            parts += [text[position:start], _blank(text[max(start, position) : end])]
+            position = end
+    return "".join(parts) + text[position:]
 
 
 def _keep_own_lines(text: str, author: str) -> Iterator[str]:

@@ -6,6 +6,7 @@ import asyncio
 import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import aclosing
+from dataclasses import replace
 from typing import Any, Self
 
 import httpx
@@ -95,7 +96,8 @@ class AsyncConnection(Transport):
         data = None
         if position is not None:
             try:
-                data = await self.execute(document, add_arguments(variables, waitForMemories=True))
+                waiting = replace(document, awaits_own_events=True)
+                data = await self.execute(waiting, add_arguments(variables, waitForMemories=True))
             except OperationError as error:
                 if error.code not in _UNCONSOLIDATED_CODES:
                     raise

@@ -6,6 +6,7 @@ from __future__ import annotations
 import ssl
 from collections.abc import Callable, Generator
 from contextlib import closing
+from dataclasses import replace
 from typing import Any, Self
 
 import httpx
@@ -94,7 +95,8 @@ class Connection(SyncTransport):
         data = None
         if position is not None:
             try:
-                data = self.execute(document, add_arguments(variables, waitForMemories=True))
+                waiting = replace(document, awaits_own_events=True)
+                data = self.execute(waiting, add_arguments(variables, waitForMemories=True))
             except OperationError as error:
                 if error.code not in _UNCONSOLIDATED_CODES:
                     raise

@@ -154,6 +154,8 @@ class AdmissionControl(SchemaExtension):
                 context.context.session_position = parse_position(position)
             except GraphQLError as invalid_position:
                 return [GraphQLError(f"the extension `{SESSION_POSITION}` is invalid: {invalid_position.message}")]
+        if isinstance(context.context, Context):
+            context.context.awaits_own_events = (context.operation_extensions or {}).get("waitFor") == "own"
         is_read_only = operation.operation is Kind.QUERY
         if isinstance(context.context, Context) and context.context.needs_owner(is_read_only=is_read_only):
             return [_OWNER_REQUIRED]

@@ -16,6 +16,7 @@ from strawberry import Info
 
 from engine.cancellation import Cancellation, current_cancellation, start_in_thread
 from engine.journal.record_log import NOT_OWNER
+from engine.lifecycle.backlog import AwaitedEvents
 from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
@@ -27,7 +28,7 @@ from engine.tenant.tenant import Tenant
 from memql.compiler import Store
 from memql.errors import Reason, Refusal, unavailable
 from server.auth.api_keys import KeyStore
-from server.auth.identity import Identity
+from server.auth.identity import Identity, Role
 from server.config.request_limits import RequestLimits
 from server.graphql.connections.field_loaders import FIELD_LOADERS
 from server.graphql.connections.ranking_cache import RankingCache
@@ -71,6 +72,8 @@ class Context:
         """When the reads of the operation are stopped; None if it has no deadline."""
         self.session_position = 0
         """The highest position that the client saw before this request, if it says so."""
+        self.awaits_own_events = False
+        """Whether the client wants `waitForMemories` to wait for nobody else's events."""
         self.response_position = 0
         """The highest position that the response shows."""
         self.is_misplaced = False
@@ -181,7 +184,9 @@ class Context:
         if self._tenant and not self.is_misplaced:
             self._tenant.request_times.add((time.perf_counter() - self._started_at) * 1e3)
 
-    async def wait_for_memories(self, options: ReadOptions, *, for_write: bool = False) -> ReadOptions | Refusal:
+    async def wait_for_memories(
+        self, options: ReadOptions, *, for_write: bool = False, only_own: bool = False
+    ) -> ReadOptions | Refusal:
         """Wait until the memories that a read includes exist. Return the options for reading them.
 
         This can take a minute, so it occupies no thread, and the deadline of the operation does not count it.
@@ -190,7 +195,8 @@ class Context:
         if not isinstance(tenant, Tenant):
             return tenant or options
         try:
-            progress = tenant.readiness.memory_progress(options.at_least or tenant.position, options.wait_ms)
+            awaited = self._find_awaited_events(tenant, only_own=only_own or self.awaits_own_events)
+            progress = tenant.readiness.memory_progress(options.at_least or tenant.position, options.wait_ms, awaited)
             with self.deadline.paused() if self.deadline else nullcontext():
                 for delay in progress:
                     if current_cancellation().is_cancelled:
@@ -203,6 +209,16 @@ class Context:
         at_least = max(options.at_least, progress.memory_position)
         return replace(options, at_least=at_least, wait_for_memories=False, wait_ms=None)
 
+    def _find_awaited_events(self, tenant: Tenant, *, only_own: bool) -> AwaitedEvents | None:
+        """Return whose memories the caller can read; None for one that may read or act for everybody."""
+        principal = self.principal
+        if principal.admin or self.identity.role is Role.SERVICE:
+            return None
+        owners = frozenset({principal.id, *principal.owners})
+        if only_own:  # What a member records in a stream of the organization belongs to the owner of that.
+            return AwaitedEvents(owners, includes_organization=not principal.is_end_user)
+        return AwaitedEvents(owners | tenant.grants.find_sharers(principal), includes_organization=True)
+
     async def wait_for_recent_memories(self, options: ReadOptions) -> tuple[ReadOptions, list[str]]:
         """Wait for a moment for the memories of the caller's last events. Return the options for reading them, and a
         notice if some are missing."""
@@ -212,13 +228,14 @@ class Context:
         position = 0 if isinstance(tenant, Refusal) else tenant.readiness.last_writes.event_position(self.principal)
         if isinstance(tenant, Refusal) or not position:
             return options, []
-        wait_ms = tenant.readiness.recent_memory_wait_ms()
+        wait_ms = tenant.readiness.recent_memory_wait_ms(self.principal)
         result = await self.wait_for_memories(
-            replace(options, at_least=max(options.at_least, position), wait_for_memories=True, wait_ms=wait_ms)
+            replace(options, at_least=max(options.at_least, position), wait_for_memories=True, wait_ms=wait_ms),
+            only_own=True,
         )
+        tenant.readiness.note_recent_memories(self.principal, are_missing=isinstance(result, Refusal))
         if isinstance(result, ReadOptions):
             return result, []
-        tenant.readiness.note_missing_memories()
         is_off = result.problems[0].code == "CONSOLIDATION_OFF"
         notice = f"{result.problems[0].message}; with `waitForMemories: true`, the search waits for the others"
         return options, [] if is_off else [notice]

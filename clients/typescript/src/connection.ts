@@ -96,7 +96,7 @@ export class Connection {
     const waiting = addArguments(variables, { waitForMemories: true });
     try {
       // A read that has waited for memories in vain would wait as long again with each retry.
-      return await this.execute<T>({ ...operation, isRepeatable: false }, waiting);
+      return await this.execute<T>({ ...operation, isRepeatable: false, waitFor: "own" }, waiting);
     } catch (error) {
       if (error instanceof OperationError && UNCONSOLIDATED_CODES.includes(error.code)) {
         this.warnOnce(`not all messages are memories yet, so results may lack some (${error.code})`);
@@ -104,7 +104,7 @@ export class Connection {
       }
       // A write may have taken effect, and would get another idempotency key.
       if (error instanceof ClientError && error.isTemporary && !error.isUnsent && !operation.keyPaths) {
-        return this.execute(operation, waiting);
+        return this.execute({ ...operation, waitFor: "own" }, waiting);
       }
       throw error;
     }

@@ -18,6 +18,7 @@ from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
+from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER, micros
 
 _PARTICIPANT_SHARE, _MIN_PARTICIPANT_MENTIONS = 0.05, 12
@@ -107,8 +108,8 @@ def read_group(view: ReadView, key: GroupKey) -> MemoryGroup:
     communities = dict(view.scope.columns.state.get("community", {}))  # An erasure may change the original.
     memories = [
         GroupMemory(
-            item.root, item.id, _text(item, "text"), _text(item, "author"), item.valid_from, _find_day(item),
-            entities[item.root], int(communities.get(item.root, 0)), item.root not in by_programs,
+            item.root, item.id, clean_message(_text(item, "text")).text, _text(item, "author"), item.valid_from,
+            _find_day(item), entities[item.root], int(communities.get(item.root, 0)), item.root not in by_programs,
         )
         for item in items
     ]  # fmt: skip

@@ -17,6 +17,7 @@ from engine.lifecycle.insights.replaced_facts import quote_event
 from engine.lifecycle.themes.theme_text import informative_words
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
+from engine.text.event_text import read_content
 from engine.text.questions import question_share
 from engine.text.time_expressions import DAY, find_time_expressions
 
@@ -68,8 +69,8 @@ def find_open_questions(group: GroupData) -> Iterator[DerivedInsight]:
 
 def _find_question(event: ItemState, present: int) -> str | None:
     """Return the question with which an event ends, with as many sentences before it as it needs to be understood."""
-    content = event.properties.get("content")
-    if not isinstance(content, str) or question_share(content) < 1:
+    content = read_content(event)
+    if question_share(content) < 1:
         return None
     sentences = _SENTENCE_START.split(content.strip())
     if _OFFER.search(sentences[-1]):

@@ -18,7 +18,9 @@ from engine.model.local_time import utc_offset
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from engine.text.event_text import clean_content
 from engine.text.time_expressions import DAY
+from memql.text.cleaning import clean_text
 from memql.types.values import FOREVER
 
 
@@ -104,7 +106,9 @@ def read_replaced_facts(view: ReadView, key: GroupKey, actor_of: ActorLookup) ->
     quotes = _read_quotes(view, {fact.root for old, new, _ in pairs.values() for fact in (old, new)})
 
     def tell(fact: ItemState) -> ToldFact:
-        own_text = Quote(fact.id, actor_of(fact.born), fact.valid_from, str(fact.properties.get("text")))
+        own_text = Quote(
+            fact.id, actor_of(fact.born), fact.valid_from, clean_text(str(fact.properties.get("text"))).text
+        )
         return ToldFact(fact, quotes.get(fact.root, own_text))
 
     replaced_facts = []
@@ -152,8 +156,8 @@ def _read_quotes(view: ReadView, roots: Iterable[int]) -> Mapping[int, Quote]:
     for relation in view.relations(steps.rows):
         event, start, end = events.get(relation.target), *(relation.properties.get(name) for name in ("start", "end"))
         if event and not event.erased and event.valid_to == FOREVER and relation.source not in quotes:
-            content = str(event.properties.get("content"))
-            sentence = content[start:end] if isinstance(start, int) and isinstance(end, int) else content
+            content = clean_content(event)
+            sentence = content.excerpt(start, end) if isinstance(start, int) and isinstance(end, int) else content.text
             quotes[relation.source] = quote_event(view, event, sentence)
     return quotes
 

@@ -15,6 +15,7 @@ from engine.lifecycle.insights.reconciliation import InsightChange, Reconciler
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.write.decide.dependents import SUMMARY_METHOD
+from memql.text.cleaning import clean_text
 
 MIN_FACTS, MAX_FACTS = 3, 30
 """Facts from which an entity has a summary, and the newest ones from which it is written."""
@@ -34,7 +35,7 @@ class EntityFacts:
 
     @property
     def texts(self) -> list[str]:
-        return [str(fact.properties["text"]) for fact in self.facts]
+        return [clean_text(str(fact.properties["text"])).text for fact in self.facts]
 
     @property
     def digest(self) -> str:

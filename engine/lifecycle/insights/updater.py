@@ -27,7 +27,7 @@ from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import RefusedError, describe_for_log, unwrap
 from engine.tenant_interface import TenantInterface
 from memql.compiler import Store
 from memql.errors import Reason, Refusal
@@ -109,7 +109,7 @@ class InsightUpdater:
             elif isinstance(result := writer.write_summary(subject.texts, budget), tuple):
                 summaries[subject.digest] = subject.describe(result[0], result[1], model)
             if isinstance(result, Refusal):
-                log.warning("insight not written", problem=str(result))
+                log.warning("insight not written", problem=describe_for_log(result))
                 break
         if summaries:
             with self.tenant.read_view(WORKER) as view:
@@ -156,7 +156,7 @@ class InsightUpdater:
             return True
         if result.reason is Reason.UNAVAILABLE:
             raise RefusedError(result)
-        log.info("insight not updated", problem=str(result))
+        log.info("insight not updated", problem=describe_for_log(result))
         return False
 
     def _fold(self, name: str, values: Mapping[str, float]) -> None:

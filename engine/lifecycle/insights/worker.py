@@ -14,7 +14,7 @@ from engine.lifecycle.insights.groups import find_groups_of, find_outdated_group
 from engine.lifecycle.insights.updater import InsightUpdater
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired
 from engine.model.record_format import Record
-from engine.refusals import RefusedError
+from engine.refusals import RefusedError, describe_bug, describe_for_log
 from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
 
@@ -81,10 +81,10 @@ class InsightWorker(Worker):
             try:
                 self._update(written_roots, changed_memories)
             except RefusedError as error:
-                log.warning("insights not updated", problem=str(error))
+                log.warning("insights not updated", problem=describe_for_log(error.refusal))
                 self._retry_later(written_roots, changed_memories)
             except Exception as error:  # A bug: the groups are updated again after their next change.
-                log.error("insights not updated", problem=type(error).__name__, exc_info=error)
+                log.error("insights not updated", **describe_bug(error))
 
     def _wait_until_quiet(self) -> bool:
         """Wait for changes, and then until there are no more. Return False if the worker is closed."""

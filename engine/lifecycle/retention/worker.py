@@ -11,7 +11,7 @@ from engine.lifecycle.batch import WORKER
 from engine.lifecycle.retention.rules import apply_rule, has_rules, read_rules
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
-from engine.refusals import RefusedError
+from engine.refusals import RefusedError, describe_for_log
 from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
 from memql.catalog.catalog import RULE_KIND
@@ -62,7 +62,7 @@ class RetentionWorker(Worker):
             with self._tenant.read_view(WORKER) as view:
                 rules = read_rules(view)
         except RefusedError as error:  # The next run tries again.
-            log.warning("retention rules not read", problem=str(error))
+            log.warning("retention rules not read", problem=describe_for_log(error.refusal))
             return
         for rule in rules:
             try:
@@ -71,4 +71,4 @@ class RetentionWorker(Worker):
                     if self._is_closing:
                         return
             except RefusedError as error:  # The next run tries again.
-                log.warning("retention rule not applied", rule=rule.name, problem=str(error))
+                log.warning("retention rule not applied", rule=rule.name, problem=describe_for_log(error.refusal))

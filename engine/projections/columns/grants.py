@@ -167,6 +167,12 @@ class Grants:
                     self._cache[owners] = _CachedAccess(position, access)
         return access if principal.receives_grants else access.without_grants
 
+    def find_sharers(self, principal: Principal) -> set[str]:
+        """Return the owners of the grants to a principal that were not revoked."""
+        with self._lock:
+            recipients = ORGANIZATION, principal.id, *principal.owners
+            return {owner for recipient in recipients for owner in self._by_recipient.get(recipient, ())}
+
     def concerns(self, principal: Principal) -> bool:
         """Return whether anything was ever shared with a principal, or it has answers from items of others."""
         audiences = ORGANIZATION, principal.id, *principal.owners

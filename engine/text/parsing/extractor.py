@@ -7,7 +7,8 @@ from dataclasses import astuple, replace
 
 from engine.model.state import ItemState
 from engine.refusals import RefusedError, unwrap
-from engine.text.fact_conversion import convert_fact, create_speech, read_content
+from engine.text.event_text import read_content
+from engine.text.fact_conversion import convert_fact, create_speech
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
 from engine.text.facts import Antecedents, Fact, Speech, extract_procedures
 from engine.text.parsing.answers import Completion, complete_answer, complete_denial

@@ -4,7 +4,9 @@ import re
 from collections.abc import Iterator
 
 from engine.text.control_characters import blank_control_characters
+from engine.text.machine_text import blank_machine_text
 from engine.text.markup import blank_markup
+from memql.text.secrets import MASK
 
 MAX_PARAGRAPH_CHARACTERS = 2_000
 """Longer paragraphs are parsed in parts, so that the parser needs little memory and other tenants get their turn."""
@@ -17,6 +19,8 @@ _NO_PROSE = re.compile(
     re.MULTILINE,
 )
 """Marks of lists, rows of tables, descriptions in brackets, emphasis and emoji."""
+MASK_AS_WORD = "secret_x"
+"""As long as a mask, whose brackets the parser would take for the end of a phrase."""
 _WORD = re.compile(r"[^\W\d_]+")
 _ENGLISH = frozenset("the and i my we our is are was have has to of for with you it that this at on not".split())
 _FOREIGN = frozenset(
@@ -26,12 +30,15 @@ _FOREIGN = frozenset(
     "og er ikke nie jest się ja ve bir".split()
 )
 """Frequent words of other languages with Latin letters."""
+_MAX_WORDS_PER_FREQUENT_WORD = 80
+"""In sentences, about every fourth word is a frequent one. A list of names has none, and is very slow to parse."""
 _APOSTROPHES = str.maketrans("’‘\n\r\t\xa0", "''    ")
 
 
 def split_paragraphs(text: str) -> Iterator[tuple[int, str]]:
     """Yield the prose of a text, each paragraph with its first character. Its characters keep their positions."""
-    prose = _NO_PROSE.sub(lambda match: " " * len(match[0]), blank_markup(blank_control_characters(text)))
+    prose = blank_machine_text(blank_markup(blank_control_characters(text)))
+    prose = _NO_PROSE.sub(lambda match: MASK_AS_WORD if match[0] == MASK else " " * len(match[0]), prose)
     start = 0
     for end, next_start in [*(match.span() for match in _find_breaks(prose)), (len(prose), 0)]:
         while end - start > MAX_PARAGRAPH_CHARACTERS:
@@ -52,8 +59,9 @@ def _find_breaks(text: str) -> Iterator[re.Match[str]]:
 
 
 def is_english(paragraph: str) -> bool:
-    """Return whether a paragraph may be English. The parser would find clauses in any language."""
+    """Return whether a paragraph may be English sentences. The parser would find clauses in any language."""
     words = _WORD.findall(paragraph.lower())
     latin_count = sum(word[0] < "\u0250" for word in words)
     foreign_count, english_count = (sum(word in known for word in words) for known in (_FOREIGN, _ENGLISH))
-    return latin_count * 2 > len(words) and foreign_count <= english_count
+    is_list = english_count < len(words) // _MAX_WORDS_PER_FREQUENT_WORD
+    return latin_count * 2 > len(words) and foreign_count <= english_count and not is_list

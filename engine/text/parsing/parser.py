@@ -9,9 +9,11 @@ from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
-from engine.text.parsing.paragraphs import MAX_PARAGRAPH_CHARACTERS, is_english, split_paragraphs
+from engine.text.parsing.paragraphs import MASK_AS_WORD, is_english, split_paragraphs
 from engine.text.parsing.tree import ParsedText, Sentence, Token
+from engine.turns import TURN_CHARACTERS, InTurns, finish
 from memql.errors import Refusal, unavailable
+from memql.text.secrets import MASK
 
 if TYPE_CHECKING:
     from spacy.language import Language
@@ -19,7 +21,6 @@ if TYPE_CHECKING:
 
 MAX_PARSED_CHARACTERS = 50_000
 """Characters of one text that are parsed, in a few seconds. A longer text is a document rather than speech."""
-_CHARACTERS_PER_CALL = 4 * MAX_PARAGRAPH_CHARACTERS
 _SHORT_FORMS = {"m": "be", "ve": "have", "'ve": "have", "wanna": "want"}
 """Verbs that the lemmatizer leaves as they are: "Im", "Ive"."""
 _INSTALL_HINT = "run `memql parser install`, or set `fact_extractor` to rules"
@@ -67,25 +68,31 @@ class Parser:
 
     def parse(self, texts: Sequence[str]) -> list[ParsedText] | Refusal:
         """Return the sentences of each text, or a refusal if the model can't be loaded."""
+        return finish(self.parse_in_turns(texts))
+
+    def parse_in_turns(self, texts: Sequence[str]) -> InTurns[list[ParsedText] | Refusal]:
+        """Do the same as `parse`, with a turn for each few paragraphs."""
         with self._lock:
             results = {text: parsed for text in texts if (parsed := self._parsed.get(text))}
         sentences: dict[str, list[Sentence]] = {text: [] for text in texts if text not in results}
         foreign: dict[str, list[tuple[int, int]]] = {text: [] for text in sentences}
         calls: list[list[tuple[str, int, str]]] = []
-        characters = _CHARACTERS_PER_CALL
+        characters = TURN_CHARACTERS
         for text in sentences:
             for start, paragraph in split_paragraphs(text[:MAX_PARSED_CHARACTERS]):
                 if not is_english(paragraph):
                     foreign[text].append((start, start + len(paragraph)))
                     continue
-                if characters >= _CHARACTERS_PER_CALL:
+                if characters >= TURN_CHARACTERS:
                     calls.append([])
                     characters = 0
                 calls[-1].append((text, start, paragraph))
                 characters += len(paragraph)
         if calls and (refusal := self.load()):
             return refusal
-        for call in calls:
+        for number, call in enumerate(calls):
+            if number:
+                yield
             self._parse_paragraphs(call, sentences)
         with self._lock:
             for text, found in sentences.items():
@@ -109,7 +116,7 @@ def _convert_sentence(span: "Span", offset: int, dictionary: frozenset[str]) -> 
     indexes = {word.i: index for index, word in enumerate(words)}
     tokens = [
         Token(
-            text=word.text,
+            text=word.text.replace(MASK_AS_WORD, MASK),
             lemma=_SHORT_FORMS.get(word.lower_, word.lemma_.lower())
             if word.pos_ in ("VERB", "AUX")
             else word.lemma_.lower(),

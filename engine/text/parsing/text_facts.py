@@ -45,7 +45,7 @@ class TextReader:
         own_words = keep_own_words(speech.text, speech.author)
         self._own_words = _QUOTATION.sub(lambda quotation: " " * len(quotation[0]), own_words)
         self._names = frozenset(name.lower() for name in speech.names)
-        self._times = find_time_expressions(speech.text, speech.moment)
+        self._times = find_time_expressions(own_words, speech.moment)
 
     def read(self) -> list[Fact]:
         """Return the facts in the order of their sentences."""

@@ -122,11 +122,14 @@ class Document:
     resumption: Resumption | None = None
     message_types: tuple[str, ...] = ()
     """The types of messages that the subscription selects; others are not yielded. Without any, all are."""
+    awaits_own_events: bool = False
+    """Whether `waitForMemories` waits for the caller's events alone."""
 
     def encode(self, variables: Mapping[str, Any], position: int) -> bytes:
         """Return the body of the request. Its reads show at least the state at `position`."""
         source = {"documentId": self.id} if self.text is None else {"query": self.text}
-        body = {"operationName": self.name, "variables": variables, "extensions": {"atLeast": position}}
+        extensions = {"atLeast": position, **({"waitFor": "own"} if self.awaits_own_events else {})}
+        body = {"operationName": self.name, "variables": variables, "extensions": extensions}
         return json.dumps({**source, **body}, ensure_ascii=False).encode()
 
     def selects(self, data: Mapping[str, Any]) -> bool:

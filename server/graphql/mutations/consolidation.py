@@ -5,7 +5,7 @@ from typing import Any
 import strawberry
 
 from engine.lifecycle.backfill import backfill_facts
-from engine.text.fact_conversion import read_content
+from engine.text.event_text import clean_content
 from memql.errors import Refusal
 from server.graphql.context import ResolverInfo
 from server.graphql.mutations.field import create_mutation
@@ -57,7 +57,7 @@ async def _consolidate(info: ResolverInfo, input_: ConsolidateInput) -> Any:
     facts = []
     for event, command in result.facts:
         place = command.links[0].properties
-        quote = read_content(event)[place["start"] : place["end"]]
+        quote = clean_content(event).excerpt(place["start"], place["end"])
         facts.append(MissingFact(text=command.text or "", quote=quote, event=strawberry.ID(event.id)))
     return ConsolidatePayload(
         event_count=result.event_count,

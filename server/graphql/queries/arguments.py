@@ -38,7 +38,7 @@ AT_LEAST = (
 )
 WAIT_FOR_MEMORIES = (
     "Waits until the events up to `atLeast` (default: all events recorded so far) have been consolidated into "
-    "memories, and includes those memories."
+    "memories, and includes those memories. It doesn't wait for other owners whose memories you can't read."
 )
 
 Id = Annotated[strawberry.ID, strawberry.argument(name="id", description="ID of the item or relation.")]

@@ -22,6 +22,8 @@ export interface Operation {
   readonly resumption?: { readonly variable: string; readonly field: string; readonly endType?: string };
   /** The types of messages that a subscription selects; others are not yielded. Without any, all are. */
   readonly messageTypes?: readonly string[];
+  /** With "own", `waitForMemories` waits for the caller's events alone. */
+  readonly waitFor?: "own";
 }
 
 /** An operation with the types of its data and variables. */
@@ -35,7 +37,8 @@ export interface TypedDocument<Data, Variables> extends Operation {
 /** Returns the body of a request. Its reads show at least the state at `position`. */
 export function encodeRequest(operation: Operation, variables: Variables, position: number): string {
   const source = operation.text === null ? { documentId: operation.id } : { query: operation.text };
-  return JSON.stringify({ ...source, operationName: operation.name, variables, extensions: { atLeast: position } });
+  const extensions = { atLeast: position, waitFor: operation.waitFor };
+  return JSON.stringify({ ...source, operationName: operation.name, variables, extensions });
 }
 
 /** Returns the variables as JSON, with the idempotency keys that the caller has not set. */

@@ -12,10 +12,11 @@ from engine.model.state import ItemState
 from engine.profiles import profile as profiles
 from engine.profiles.own_profile import read_own_profile
 from engine.query.read_times import early_read_notice, future_events_notice
+from engine.read.erased_facts import tell_erased_facts
 from engine.read.lookup import find_visible_item
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
-from engine.search.passages import find_passages
+from engine.search.passages import clean_passage, find_passages
 from engine.search.prompt_context import (
     CORRECTED,
     NO_LONGER_TRUE,
@@ -130,13 +131,16 @@ async def create_prompt_context(
             builder.unwrap(invalid("INVALID_VALUE", "`maxTokens` is at least 1", "maxTokens", "2000"), None)
         query_key = query_key_of(builder, input_)
         ranking, _ = rank_items(builder, context, input_, query_key)
+        ranking = ranking.select(~tell_erased_facts(builder.view, ranking.dense_ids))
         indexes = [] if builder.refusal else list(visible_indexes(builder, ranking))
         considered = np.array(indexes[: max_tokens // SHORT_HIT_TOKENS + SPARE_HITS], np.int64)
         states = builder.view.items(ranking.dense_ids[considered].tolist())
         passages = find_passages(builder.view, ranking.passage_query, states)
-        entries, noted_facts = _create_entries(
-            builder, states, [passage.text if passage else "" for passage in passages]
-        )
+        texts = [
+            clean_passage(builder.view, state, each) if each else ""
+            for state, each in zip(states, passages, strict=True)
+        ]
+        entries, noted_facts = _create_entries(builder, states, texts)
         whole_profile = _find_profile(builder.view, profile_of) if profile or profile_of else None
         if whole_profile:
             shortened_profile, included = select_context(whole_profile, entries, max_tokens)

@@ -1,0 +1,112 @@
+"""The events that wait for consolidation, and which of them may go next.
+
+An event never overtakes one of the same owner. A stream has one owner, so its progress stays a single number.
+"""
+
+from collections.abc import Collection, Iterator, Sequence, Set
+from dataclasses import dataclass, field
+
+import numpy as np
+
+from engine.model.references import DOMAINS
+from engine.model.state import ItemState
+from engine.projections.columns.visibility import Columns, Numbers
+from engine.read.read_view import ReadView
+from engine.text.gazetteer import ORGANIZATION
+from engine.turns import TURN_CHARACTERS
+
+_EVENTS_PER_READ = 16
+"""Events that are read at once: each can have a long text."""
+_EVENTS_PER_SCAN = 4_096
+"""Events whose owners are compared at once. Usually the first few decide, of a million during an import."""
+
+
+@dataclass(frozen=True, slots=True)
+class AwaitedEvents:
+    """Whose events a read waits for."""
+
+    owners: frozenset[str]
+    includes_organization: bool = False
+
+    def select(self, columns: Columns, events: Numbers) -> Numbers:
+        is_awaited = np.isin(columns.column("owner")[events], _to_codes(columns, self.owners))
+        if self.includes_organization:
+            is_awaited |= columns.column("domain")[events] == DOMAINS.index(ORGANIZATION)
+        return events[is_awaited]
+
+
+@dataclass(frozen=True, slots=True)
+class Backlog:
+    """The dense ids of the unprocessed events up to a position, in ascending order. Any thread may read it."""
+
+    events: Numbers = field(default_factory=lambda: np.empty(0, np.int64))
+    position: int = 0
+
+    def without(self, dense_ids: Sequence[int]) -> "Backlog":
+        """Return the backlog without these events, which it has in this order."""
+        if np.array_equal(self.events[: len(dense_ids)], dense_ids):
+            return Backlog(self.events[len(dense_ids) :], self.position)
+        return Backlog(self.events[~np.isin(self.events, dense_ids)], self.position)
+
+    def find_processed_position(self, columns: Columns, awaited: AwaitedEvents | None = None) -> int:
+        """Return the position up to which the awaited events, or else all, are processed."""
+        for events in self._scan():
+            if len(pending := awaited.select(columns, events) if awaited else events):
+                return int(columns.column("born")[pending[0]]) - 1
+        return self.position
+
+    def select(self, columns: Columns, count: int, *, only: Set[str] | None, excluded: Set[str]) -> Numbers:
+        """Return the first events of the owners in `only`, or else of all, except for those of the `excluded`."""
+        codes, selected = _to_codes(columns, excluded if only is None else only - excluded), self.events[:0]
+        for events in self._scan():
+            is_selected = np.isin(columns.column("owner")[events], codes, invert=only is None)
+            selected = np.concatenate([selected, events[is_selected]])
+            if len(selected) >= count:
+                break
+        return selected[:count]
+
+    def find_shortest_queue(self, columns: Columns, among: Set[str] | None, excluded: Set[str]) -> str | None:
+        """Return the owner with the fewest events, of those that have any."""
+        owners = columns.column("owner")[self.events]
+        codes = _to_codes(columns, excluded if among is None else among - excluded)
+        counts = np.bincount(owners[np.isin(owners, codes, invert=among is None)])
+        waiting = np.flatnonzero(counts)
+        return columns.names[int(waiting[np.argmin(counts[waiting])])] if len(waiting) else None
+
+    def _scan(self) -> Iterator[Numbers]:
+        start, size = 0, _EVENTS_PER_SCAN
+        while start < len(self.events):
+            yield self.events[start : start + size]
+            start, size = start + size, size * 4
+
+
+def read_first_batch(view: ReadView, dense_ids: Numbers) -> list[ItemState]:
+    """Return as many of the first of these events as fit into one batch, at least one.
+
+    Several owners share a batch only if it takes one turn, so that nobody waits for another's long text. Links within a
+    batch use keys, which work only among items of one owner: a memory that one owner makes for the organization can be
+    linked by another owner only once it has an id."""
+    events: list[ItemState] = []
+    owners: set[str] = set()
+    organization_owner, characters = None, 0
+    for start in range(0, len(dense_ids), _EVENTS_PER_READ):
+        for event in view.items(dense_ids[start : start + _EVENTS_PER_READ].tolist()):
+            characters += _count_characters(event)
+            owners.add(event.owner)
+            is_full = characters > view.limits.consolidation_characters
+            is_full |= len(owners) > 1 and characters > TURN_CHARACTERS
+            if events and (is_full or organization_owner not in (None, event.owner)):
+                return events
+            events.append(event)
+            if event.domain == ORGANIZATION:
+                organization_owner = event.owner
+    return events
+
+
+def _count_characters(event: ItemState) -> int:
+    texts = event.properties.get("content"), event.properties.get("payload")
+    return sum(len(text) for text in texts if isinstance(text, str))
+
+
+def _to_codes(columns: Columns, owners: Collection[str]) -> list[int]:
+    return [columns.codes[owner] for owner in owners if owner in columns.codes]

@@ -1,0 +1,23 @@
+"""The text of an event as consolidation reads it. Everything derived comes from here, and so has no secrets, no
+invisible characters, and nothing that a program has injected. The event itself stays as it was recorded."""
+
+from weakref import WeakValueDictionary
+
+from engine.model.state import ItemState
+from memql.text.cleaning import CleanText, clean_message
+
+_cleaned: WeakValueDictionary[str, CleanText] = WeakValueDictionary()
+"""The results that a caller still has. So the steps of one batch share them, and no text stays after it."""
+
+
+def clean_content(event: ItemState) -> CleanText:
+    """Return the clean text of an event, which can locate its parts in the recorded one."""
+    content = str(event.properties.get("content") or "")
+    if (cleaned := _cleaned.get(content)) is None:
+        cleaned = _cleaned[content] = clean_message(content)
+    return cleaned
+
+
+def read_content(event: ItemState) -> str:
+    """Return the clean text of an event; empty if it has none."""
+    return clean_content(event).text

@@ -1,0 +1,79 @@
+"""Owners take turns in consolidation. The embedder writes for other owners while it works, so nothing is timed."""
+
+import pytest
+from structlog.testing import capture_logs
+
+from engine.lifecycle.backlog import AwaitedEvents
+from engine.model.commands import EraseItem
+from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.worlds.consolidation import ADA, BO, World
+
+LONG_TEXT = " ".join(f"Plank number {number} is dry." for number in range(600))
+
+
+class InterruptedEmbedder(HashEmbedder):
+    """Runs the next of `actions` before each call."""
+
+    passage_tokens = 6
+
+    def __init__(self):
+        super().__init__()
+        self.actions = []
+
+    def embed(self, texts):
+        if self.actions:
+            self.actions.pop(0)()
+        return super().embed(texts)
+
+
+@pytest.fixture
+def world(tmp_path):
+    world = World(tmp_path, InterruptedEmbedder())
+    yield world
+    world.tenant.close()
+
+
+@pytest.mark.parametrize("texts", [[LONG_TEXT, "That was all the timber."], [f"Plank {n}" for n in range(500)]])
+def test_another_owner_passes_and_each_keeps_their_order(world, texts):
+    world.embedder.actions = [lambda: world.record("I live in Porto.", principal=BO)]
+    world.record(*texts)
+    assert world.memory_texts(ADA) == texts
+    assert world.memory_texts().index("I live in Porto.") < len(texts) / 2
+
+
+def test_a_read_waits_only_for_the_awaited_owners(world):
+    is_ready = {}
+
+    def check():
+        for owner in (ADA.id, BO.id):
+            progress = world.tenant.readiness.memory_progress(
+                world.tenant.position, None, AwaitedEvents(frozenset({owner}))
+            )
+            is_ready[owner] = next(progress, None) is None
+
+    world.embedder.actions = [lambda: world.record("I live in Porto.", principal=BO), check, check, check]
+    world.record(LONG_TEXT)
+    world.memory_texts()
+    assert is_ready == {ADA.id: False, BO.id: True}
+
+
+def test_text_that_is_erased_meanwhile_is_embedded_no_further(world):
+    world.embedder.actions = [lambda: world.write(EraseItem(owner=ADA.id))]
+    world.record(LONG_TEXT)
+    assert world.memory_texts() == []
+    assert len(world.embedder.calls) == 1
+
+
+def test_log_has_no_name_of_an_erased_message(world):
+    world.embedder.actions = [lambda: world.write(EraseItem(owner=ADA.id))]
+    with capture_logs() as lines:
+        world.record("My friend Zelda lives in Lisbon.")
+        assert world.memory_texts() == []
+    assert "zelda" not in str(lines).lower()
+
+
+def test_repeated_lines_of_a_log_are_embedded_once(world):
+    lines = [f"10:00:{number:02} INFO processed batch {number}" for number in range(60)]
+    world.record("\n".join([*lines, "10:01:00 ERROR disk full", *lines]))
+    world.memory_texts()
+    assert world.embedder.calls == [[lines[0], "10:01:00 ERROR disk full"]]
