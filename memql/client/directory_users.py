@@ -3,11 +3,15 @@
 from __future__ import annotations
 
 import os
+import shutil
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
 from pathlib import Path
 from typing import BinaryIO
 
 USERS_FILE = "users.lock"
+TEMPORARY_FILE = "temporary"
 _POLL_SECONDS = 0.05
 
 
@@ -22,8 +26,23 @@ def try_lock(handle: int, *, is_exclusive: bool) -> bool:
     return True
 
 
+@contextmanager
+def open_for_lock(path: Path, flags: int = os.O_RDONLY) -> Iterator[int]:
+    """Yield a handle whose lock ends with the block. Closing would not end it after a fork by another thread."""
+    import fcntl
+
+    handle = os.open(path, flags)
+    try:
+        yield handle
+    finally:
+        with suppress(OSError):  # A file system without locks, which `try_lock` has reported.
+            fcntl.flock(handle, fcntl.LOCK_UN)
+        os.close(handle)
+
+
 def join_users(directory: Path) -> BinaryIO:
-    """Count as a user until the returned file is closed. If a server is stopping, wait until it has ended."""
+    """Count as a user until the returned file is closed, here and in all forked processes. If a server is stopping,
+    wait until it has ended."""
     file = (directory / USERS_FILE).open("ab")
     while not try_lock(file.fileno(), is_exclusive=False):
         time.sleep(_POLL_SECONDS)
@@ -32,9 +51,22 @@ def join_users(directory: Path) -> BinaryIO:
 
 
 def has_users(directory: Path) -> bool:
-    with (directory / USERS_FILE).open("ab") as file:
+    with suppress(FileNotFoundError), open_for_lock(directory / USERS_FILE, os.O_RDWR) as handle:
         # If not even a shared lock can be had, the server has the exclusive one.
-        return not try_lock(file.fileno(), is_exclusive=True) and try_lock(file.fileno(), is_exclusive=False)
+        return not try_lock(handle, is_exclusive=True) and try_lock(handle, is_exclusive=False)
+    return False
+
+
+def mark_temporary(directory: Path) -> None:
+    """Let the directory be deleted after its last user. The mark has its path, so that a copy elsewhere is kept."""
+    (directory / TEMPORARY_FILE).write_bytes(bytes(directory.resolve()))
+
+
+def delete_if_temporary(directory: Path) -> None:
+    """Delete a temporary directory, unless it has users."""
+    with suppress(OSError):
+        if (directory / TEMPORARY_FILE).read_bytes() == bytes(directory.resolve()) and not has_users(directory):
+            shutil.rmtree(directory, ignore_errors=True)
 
 
 def wait_until_unused(directory: Path, seconds: float) -> None:

@@ -2,7 +2,8 @@
 
 Each user holds a shared lock on the file `users.lock`, which the operating system releases however the user ends. The
 server takes the exclusive lock as soon as it can, and keeps it until it has ended. So a new user either keeps the
-server running, or waits until it is gone and starts the next one.
+server running, or waits until it is gone and starts the next one. A forked process shares the lock of its parent,
+which therefore lasts until both have left.
 """
 
 from __future__ import annotations
@@ -25,7 +26,8 @@ from typing import BinaryIO
 import httpx
 
 from .core.errors import GraphqlError, UnavailableError
-from .directory_users import has_users, join_users, try_lock
+from .core.forks import ProcessLock
+from .directory_users import has_users, join_users, mark_temporary, open_for_lock, try_lock
 
 START_SECONDS = 120.0
 """Time for a server to start, the first time on a busy machine."""
@@ -87,9 +89,13 @@ class LocalServer:
         self.directory = Path(directory or tempfile.mkdtemp(prefix="memql-")).expanduser().absolute()
         self._options = ["--set=log_level=warning", *options, "--set=processes=1", f"--until-unused={linger}"]
         self._program = program
-        self._mutex = threading.Lock()
+        self._mutex = ProcessLock()
         self._user_locks: list[BinaryIO] = []
-        self._finalizer = weakref.finalize(self, _leave, self.directory, self._user_locks, os.getpid(), not directory)
+        if not directory:
+            # At once: a forked process could otherwise be the only user, whose end deletes the directory.
+            self._user_locks.append(join_users(self.directory))
+            mark_temporary(self.directory)
+        self._finalizer = weakref.finalize(self, _leave, self.directory, self._user_locks, not directory)
 
     def find(self, *, start: bool = True) -> Address:
         """Return the address of the server, once it responds. Start one if none is running, unless `start` is false.
@@ -195,19 +201,16 @@ def _responds(url: str) -> bool:
 @contextmanager
 def _one_starter(directory: Path) -> Iterator[None]:
     """Let one program at a time look for the server, so that two don't both start one."""
-    handle = os.open(directory, os.O_RDONLY)
-    try:
+    with open_for_lock(directory) as handle:
         while not try_lock(handle, is_exclusive=True):
             time.sleep(_POLL_SECONDS)
         yield
-    finally:
-        os.close(handle)
 
 
 def _find_holder(directory: Path) -> _Holder | None:
     """Return the process that has locked the directory. The text of the lock file is valid only while one has."""
-    with suppress(FileNotFoundError), (directory / "lock").open("rb") as file:
-        if not try_lock(file.fileno(), is_exclusive=False):
+    with suppress(FileNotFoundError), open_for_lock(directory / "lock") as handle:
+        if not try_lock(handle, is_exclusive=False):
             return _read_holder(directory)
     return None
 
@@ -220,15 +223,13 @@ def _read_holder(directory: Path) -> _Holder:
         return _Holder()
 
 
-def _leave(directory: Path, user_locks: Sequence[BinaryIO], pid: int, is_temporary: bool) -> None:
+def _leave(directory: Path, user_locks: Sequence[BinaryIO], is_temporary: bool) -> None:
     for lock in user_locks:
         lock.close()
-    if os.getpid() != pid:  # A forked process shares the lock, and the directory is not its own.
-        return
     deadline = time.monotonic() + STOP_SECONDS
     while user_locks and _is_stopping(directory) and time.monotonic() < deadline:
         time.sleep(_POLL_SECONDS)
-    if is_temporary and not _find_holder(directory):
+    if is_temporary and not _find_holder(directory) and not has_users(directory):
         shutil.rmtree(directory, ignore_errors=True)
 
 

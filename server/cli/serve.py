@@ -133,6 +133,9 @@ def serve(
 
                 start_demo(settings, url, is_running)
 
+        if until_unused is not None:
+            # uvicorn raises the signal again when it has closed everything.
+            signal.signal(signal.SIGTERM, lambda *_: _end_process(settings.data))
         with suppress(KeyboardInterrupt):
             if settings.processes == 1:
                 serving.serve(options.loaded_settings, schema, listener, on_start, node)
@@ -154,6 +157,15 @@ def _stop_when_unused(directory: Path, seconds: float) -> None:
 
     wait_until_unused(directory, seconds)
     os.kill(os.getpid(), signal.SIGTERM)
+
+
+def _end_process(directory: Path) -> None:
+    """End as SIGTERM does, and delete a temporary directory: the program that created it may have been killed."""
+    from memql.client.directory_users import delete_if_temporary
+
+    delete_if_temporary(directory)
+    signal.signal(signal.SIGTERM, signal.SIG_DFL)
+    signal.raise_signal(signal.SIGTERM)
 
 
 def _describe_access(key_requirement: str | None, key_file: str) -> str:

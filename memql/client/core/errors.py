@@ -4,7 +4,7 @@ ClientError
 ├─ ConnectError             the connection could not be established
 ├─ DisconnectedError        the connection ended before the response: the request may have been executed
 ├─ ResponseTimeoutError     no response arrived in time; the server may still be executing the request
-├─ InvalidResponseError     the response is not GraphQL
+├─ InvalidResponseError     the response is not GraphQL, or belongs to another request
 ├─ SchemaMismatchError      the response does not match the schema that this code was generated for
 └─ OperationError           the server refused the operation, or a part of it; `problems` says why
    ├─ AuthenticationError   the token is missing, invalid or expired
@@ -36,6 +36,14 @@ class ClientError(Exception):
     """Whether the same request may succeed later."""
     retry_after: float | None = None
     """Seconds that the server asks to wait before the next request."""
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        # By default, pickle calls the constructor with the message. A `multiprocessing.Pool` hangs if that fails.
+        return _restore_error, (type(self), self.args), vars(self)
+
+
+def _restore_error(error_type: type[ClientError], arguments: tuple[Any, ...]) -> ClientError:
+    return error_type.__new__(error_type, *arguments)
 
 
 class ConnectError(ClientError):

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 import random
+import re
 import time
 import uuid
 from collections.abc import Callable, Iterator, Mapping
@@ -33,6 +34,7 @@ from .errors import (
 
 JSON_TYPES = "application/graphql-response+json, application/json;q=0.9"
 EVENT_STREAM = "text/event-stream"
+REQUEST_ID_HEADER = "x-request-id"
 BUSY_STATUSES = frozenset({429, 502, 503, 504})
 EXPIRED_TOKEN_CODES = frozenset({"UNAUTHENTICATED", "TOKEN_EXPIRED", "EXPIRED"})
 """Codes of errors in a stream whose token has expired."""
@@ -166,7 +168,22 @@ def _add_key(value: Any, path: tuple[str, ...], create_key: Callable[[], str]) -
         value[step] = create_key()
 
 
+def create_request_id() -> str:
+    return f"memql-{uuid.uuid4().hex}"
+
+
 # Responses
+
+
+def check_request_id(response: httpx.Response) -> None:
+    """Raise `InvalidResponseError` if a response has the ID of another request. A proxy may remove the ID or set its
+    own, so only those count that a client has created."""
+    ids = re.findall(r"memql-[0-9a-f]{32}", response.headers.get(REQUEST_ID_HEADER, ""))
+    if any(each not in response.request.headers.get(REQUEST_ID_HEADER, "") for each in ids):
+        raise InvalidResponseError(
+            f"the response from {response.url} belongs to another request; "
+            "check that no two processes share a connection, and that no proxy caches responses"
+        )
 
 
 def to_client_error(error: Exception, url: str, is_stream: bool = False) -> ClientError:

@@ -4,19 +4,24 @@ from __future__ import annotations
 
 import asyncio
 import copy
+import os
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from typing import Any, ClassVar, Self, TypeVar
 
 import httpx
 
 from .errors import AuthenticationError, ClientError, DisconnectedError, InvalidResponseError
+from .forks import ProcessHttp
 from .protocol import (
     EVENT_STREAM,
     JSON_TYPES,
+    REQUEST_ID_HEADER,
     Document,
     EventParser,
     Retries,
     RetryState,
+    check_request_id,
+    create_request_id,
     parse_json,
     parse_response,
     read_data,
@@ -34,7 +39,7 @@ class Transport:
     used.
     `token` is an API key or a token, or a function that returns one; the function is called again when the token has
     expired. `timeout` is the maximum time for a response in seconds. An `http` client of your own can have further
-    headers, certificates or a proxy.
+    headers, certificates or a proxy. A forked process can go on using the client, and gets its own connections.
     """
 
     _default_max_reconnects: ClassVar[int] = 30
@@ -63,7 +68,7 @@ class Transport:
         self.max_staleness = 0.0
         """How old the data of queries may be, in seconds. If it is not 0, any node of a cluster can read its copy of
         the data. Reads still show this client's own writes."""
-        self._http = http or httpx.AsyncClient()
+        self._http = ProcessHttp(http or httpx.AsyncClient())
 
     async def __aenter__(self) -> Self:
         return self
@@ -72,7 +77,7 @@ class Transport:
         await self.aclose()
 
     async def aclose(self) -> None:
-        await self._http.aclose()
+        await self._http.client.aclose()
 
     def acting_for(self, principal: str) -> Self:
         """Return a client with the rights of `principal` alone, one of the users for whom the token acts. Both use the
@@ -89,7 +94,10 @@ class Transport:
             url = self._urls[0]
             try:
                 headers, content = await self._headers(JSON_TYPES), document.encode(variables, self.position)
-                response = await self._http.post(url, content=content, headers=headers, timeout=self._timeout)
+                http, timeout = self._http.client, self._timeout
+                async with http.stream("POST", url, content=content, headers=headers, timeout=timeout) as response:
+                    check_request_id(response)  # If the body is not read, the connection is not used again.
+                    await response.aread()
                 return parse(self._read_response(response))
             except (httpx.HTTPError, ClientError) as exception:
                 error = to_client_error(exception, url)
@@ -110,9 +118,9 @@ class Transport:
             url = self._urls[0]
             try:
                 headers, content = await self._headers(EVENT_STREAM), document.encode(variables, self.position)
-                async with self._http.stream(
-                    "POST", url, content=content, headers=headers, timeout=timeout
-                ) as response:
+                http, pid = self._http.client, os.getpid()
+                async with http.stream("POST", url, content=content, headers=headers, timeout=timeout) as response:
+                    check_request_id(response)
                     if not response.headers.get("content-type", "").startswith(EVENT_STREAM):
                         await response.aread()
                         self._read_response(response)
@@ -126,6 +134,8 @@ class Transport:
                             state.reset()
                             if document.selects(data):
                                 yield parse(data)
+                            if os.getpid() != pid:
+                                raise DisconnectedError("the stream belongs to the parent process; subscribe again")
                         if events.is_complete:
                             return
                 raise DisconnectedError(f"{url} ended the stream")
@@ -154,6 +164,8 @@ class Transport:
         authorization = {"authorization": f"Bearer {self._token}"} if self._token else {}
         staleness = {"x-memql-max-staleness": str(self.max_staleness)} if self.max_staleness else {}
         own_headers = self._identity_headers | authorization | staleness
+        if REQUEST_ID_HEADER not in self._http.client.headers:
+            own_headers[REQUEST_ID_HEADER] = create_request_id()
         return httpx.Headers({"content-type": "application/json", "accept": accept, **own_headers}, "utf-8")
 
     async def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:

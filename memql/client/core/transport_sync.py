@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import copy
+import os
 import time
 from collections.abc import Callable, Generator
 from typing import Any, ClassVar, Self, TypeVar
@@ -11,13 +12,17 @@ from typing import Any, ClassVar, Self, TypeVar
 import httpx
 
 from .errors import AuthenticationError, ClientError, DisconnectedError, InvalidResponseError
+from .forks import ProcessHttp
 from .protocol import (
     EVENT_STREAM,
     JSON_TYPES,
+    REQUEST_ID_HEADER,
     Document,
     EventParser,
     Retries,
     RetryState,
+    check_request_id,
+    create_request_id,
     parse_json,
     parse_response,
     read_data,
@@ -35,7 +40,7 @@ class SyncTransport:
     used.
     `token` is an API key or a token, or a function that returns one; the function is called again when the token has
     expired. `timeout` is the maximum time for a response in seconds. An `http` client of your own can have further
-    headers, certificates or a proxy.
+    headers, certificates or a proxy. A forked process can go on using the client, and gets its own connections.
     """
 
     _default_max_reconnects: ClassVar[int] = 30
@@ -64,7 +69,7 @@ class SyncTransport:
         self.max_staleness = 0.0
         """How old the data of queries may be, in seconds. If it is not 0, any node of a cluster can read its copy of
         the data. Reads still show this client's own writes."""
-        self._http = http or httpx.Client()
+        self._http = ProcessHttp(http or httpx.Client())
 
     def __enter__(self) -> Self:
         return self
@@ -73,7 +78,7 @@ class SyncTransport:
         self.close()
 
     def close(self) -> None:
-        self._http.close()
+        self._http.client.close()
 
     def acting_for(self, principal: str) -> Self:
         """Return a client with the rights of `principal` alone, one of the users for whom the token acts. Both use the
@@ -90,7 +95,10 @@ class SyncTransport:
             url = self._urls[0]
             try:
                 headers, content = self._headers(JSON_TYPES), document.encode(variables, self.position)
-                response = self._http.post(url, content=content, headers=headers, timeout=self._timeout)
+                http, timeout = self._http.client, self._timeout
+                with http.stream("POST", url, content=content, headers=headers, timeout=timeout) as response:
+                    check_request_id(response)  # If the body is not read, the connection is not used again.
+                    response.read()
                 return parse(self._read_response(response))
             except (httpx.HTTPError, ClientError) as exception:
                 error = to_client_error(exception, url)
@@ -111,7 +119,9 @@ class SyncTransport:
             url = self._urls[0]
             try:
                 headers, content = self._headers(EVENT_STREAM), document.encode(variables, self.position)
-                with self._http.stream("POST", url, content=content, headers=headers, timeout=timeout) as response:
+                http, pid = self._http.client, os.getpid()
+                with http.stream("POST", url, content=content, headers=headers, timeout=timeout) as response:
+                    check_request_id(response)
                     if not response.headers.get("content-type", "").startswith(EVENT_STREAM):
                         response.read()
                         self._read_response(response)
@@ -125,6 +135,8 @@ class SyncTransport:
                             state.reset()
                             if document.selects(data):
                                 yield parse(data)
+                            if os.getpid() != pid:
+                                raise DisconnectedError("the stream belongs to the parent process; subscribe again")
                         if events.is_complete:
                             return
                 raise DisconnectedError(f"{url} ended the stream")
@@ -151,6 +163,8 @@ class SyncTransport:
         authorization = {"authorization": f"Bearer {self._token}"} if self._token else {}
         staleness = {"x-memql-max-staleness": str(self.max_staleness)} if self.max_staleness else {}
         own_headers = self._identity_headers | authorization | staleness
+        if REQUEST_ID_HEADER not in self._http.client.headers:
+            own_headers[REQUEST_ID_HEADER] = create_request_id()
         return httpx.Headers({"content-type": "application/json", "accept": accept, **own_headers}, "utf-8")
 
     def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:

@@ -33,6 +33,8 @@ const CONNECT_ERROR_CODES = [
   "UND_ERR_CONNECT_TIMEOUT",
 ];
 
+const REQUEST_ID_HEADER = "x-request-id";
+
 const DEFAULT_RETRIES: Retries = {
   // With the other defaults, the attempts take 12 seconds at least, in which a server can restart.
   maxRetries: 6,
@@ -201,7 +203,14 @@ export class Transport {
     if (this.maxStaleness > 0) headers["x-memql-max-staleness"] = String(this.maxStaleness / 1000);
     if (this.token !== null) headers["authorization"] = `Bearer ${this.token}`;
     const send = this.options.fetch ?? fetch;
-    return send(url, { method: "POST", headers, body, signal: timeout.signal });
+    // A page sends no ID: a gateway of another origin may allow only the headers that it knows.
+    const isPage = Boolean((globalThis as { location?: unknown }).location);
+    const hasId = Object.keys(headers).some((name) => name.toLowerCase() === REQUEST_ID_HEADER);
+    const id = isPage || hasId ? null : `memql-${createKey()}`;
+    if (id) headers[REQUEST_ID_HEADER] = id;
+    const response = await send(url, { method: "POST", headers, body, signal: timeout.signal });
+    if (id) checkRequestId(response, id, url);
+    return response;
   }
 
   /** Uses the next server from now on, because this one has failed. */
@@ -224,6 +233,16 @@ export class Transport {
       if (signal?.aborted) abort();
       else signal?.addEventListener("abort", abort, { once: true });
     });
+  }
+}
+
+/** Throws if a response has the ID of another request. A proxy may remove the ID, or set one of another form. */
+function checkRequestId(response: Response, id: string, url: string): void {
+  const ids: readonly string[] = response.headers.get(REQUEST_ID_HEADER)?.match(/memql-[0-9a-f]{32}/g) ?? [];
+  if (ids.some((each) => each !== id)) {
+    throw new InvalidResponseError(
+      `the response from ${url} belongs to another request; check that no proxy caches responses`,
+    );
   }
 }
 
