@@ -18,6 +18,7 @@ from engine.clock import Clock
 from memql.errors import Problem
 from server.auth.credential_database import SECRET_FILE
 from server.config.settings import Settings
+from server.installation import PROGRAM
 from server.processes import tied_process
 
 log = structlog.get_logger("memql")
@@ -96,11 +97,8 @@ class BackupSchedule:
 
     def _back_up(self) -> bool:
         """Run one backup, and return whether it has all tenants."""
-        # -P keeps a folder `server` in the working directory from being imported.
-        command = [sys.executable, "-P", "-m", "server.cli", "backup", "--data", str(self._data), "--", self._target]
+        command = [*PROGRAM, "backup", "--data", str(self._data), "--", self._target]
         tied_command = [sys.executable, "-P", tied_process.__file__, str(os.getpid()), *command]
-        paths = [str(Path(__file__).parents[1]), *filter(None, [os.environ.get("PYTHONPATH")])]
-        environment = {**os.environ, "PYTHONPATH": os.pathsep.join(paths)}
         started_at = self._clock.monotonic()
         try:
             with self._lock:
@@ -108,7 +106,7 @@ class BackupSchedule:
                     return False
                 self._process = process = subprocess.Popen(
                     tied_command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
-                    text=True, env=environment, start_new_session=True,
+                    text=True, start_new_session=True,
                 )  # fmt: skip
         except OSError as error:
             log.error("backup failed", problem=str(error))

@@ -7,6 +7,7 @@ import sys
 from collections.abc import Mapping
 from pathlib import Path
 
+import memql
 from memql.errors import Problem
 
 EXTRAS: Mapping[str, Mapping[str, str]] = {
@@ -19,6 +20,9 @@ EXTRAS: Mapping[str, Mapping[str, str]] = {
     },
 }
 """The optional parts of the package: the modules that each needs, and the packages that have them."""
+
+PROGRAM = (sys.executable, "-P", str(Path(memql.__file__).with_name("__main__.py")))
+"""The command that starts another process of this installation, whatever its directory and PYTHONPATH are."""
 
 _SOURCES = Path(__file__).parents[1]
 
@@ -37,7 +41,7 @@ def program_name() -> str:
         return "memql"
     if is_clone():
         return "./run" if Path.cwd() == _SOURCES else shlex.quote(str(_SOURCES / "run"))
-    return shlex.join([str(script)] if script.is_file() else [sys.executable, "-m", "server.cli"])
+    return shlex.join([str(script)] if script.is_file() else [sys.executable, "-m", "memql"])
 
 
 def find_missing_extra(extra: str, feature: str) -> Problem | None:

@@ -18,6 +18,9 @@ LAYERS = ("memql", "engine", "server")
 """From the bottom up: a layer imports only those before it."""
 PYTHON_FOLDERS = (*LAYERS, "tests", "bench")
 
+LAUNCHER = ROOT / "memql" / "__main__.py"
+"""It is above all layers, and in `memql` because only that is at the top level of an installation."""
+
 MUTUALLY_RECURSIVE = ("memql.syntax.ast", "memql.ir", "server.graphql.types")
 """Packages whose types refer to each other: an expression may contain a clause, which contains expressions."""
 
@@ -86,7 +89,7 @@ def files(folder: Path) -> Iterator[Path]:
 
 
 def python_files(*folders: str) -> Iterator[Path]:
-    return (path for folder in folders for path in files(ROOT / folder) if path.suffix == ".py")
+    return (path for folder in folders for path in files(ROOT / folder) if path.suffix == ".py" and path != LAUNCHER)
 
 
 @cache

@@ -174,8 +174,8 @@ class LocalServer:
 
 def find_program() -> list[str]:
     """Return the command that starts `memql`: that of this installation, or else the one on PATH."""
-    if (Path(__file__).parents[2] / "server" / "cli" / "serve.py").exists():
-        return [sys.executable, "-P", "-m", "server.cli"]
+    if (launcher := Path(__file__).parents[1] / "__main__.py").exists():  # The client alone has none.
+        return [sys.executable, "-P", str(launcher)]
     if program := shutil.which("memql"):
         return [program]
     hint = "install the full package beside it, with pipx or `uv tool`, or use memql.connect(url)"

@@ -30,7 +30,7 @@ from server.http.welcome import key_header_option
 from server.importers.jsonl import read_jsonl
 from server.importers.lines import Line, RefusedLine
 from server.importers.recorder import ImportAbortedError, LineRecorder, wait_for_memories
-from server.installation import program_name
+from server.installation import PROGRAM, program_name
 
 TENANT = "demo"
 """The tenant with the records of a cliff railway, which the manuals use."""
@@ -202,7 +202,7 @@ def _run_command(arguments: Sequence[str], url: str, key: str) -> str:
     open the data directory itself if the server has just stopped."""
     width = {"COLUMNS": str(shutil.get_terminal_size().columns - len(INDENT))} if sys.stdout.isatty() else {}
     process = subprocess.run(
-        [sys.executable, "-P", "-m", "server.cli", *arguments, "--tenant", TENANT, "--url", url],
+        [*PROGRAM, *arguments, "--tenant", TENANT, "--url", url],
         env=os.environ | width | ({"MEMQL_KEY": key} if key else {}), stdin=subprocess.DEVNULL, capture_output=True,
         text=True, timeout=COMMAND_SECONDS, check=False,
     )  # fmt: skip

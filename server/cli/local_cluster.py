@@ -25,7 +25,7 @@ from server.cli.demo import TENANT, DemoError, find_examples, import_examples
 from server.cli.options import DataOptions, exit_with_problems
 from server.cli.output import abbreviate_home, replace_control_characters
 from server.config.listener import open_listener
-from server.installation import program_name
+from server.installation import PROGRAM, program_name
 from server.processes import tied_process
 
 ETCD_MISSING = Problem(
@@ -226,7 +226,7 @@ def _node_command(options: DataOptions, directory: Path, port: int, number: int)
         "log_format": "json",
     }
     command = [
-        sys.executable, "-P", "-m", "server.cli", "serve", "--data", str(directory / f"node-{number + 1}"),
+        *PROGRAM, "serve", "--data", str(directory / f"node-{number + 1}"),
         "--host", HOST, "--port", str(port + number), *(["--config", options.config] if options.config else []),
     ]  # fmt: skip
     for override in (*(options.overrides or ()), *(f"{name}={value}" for name, value in settings.items())):

@@ -46,6 +46,7 @@ class User:
             # On a busy machine, insights would be due, and logged, before the demonstration has ended.
             "MEMQL_LIMITS__THEME_QUIET_MS": str(COMMAND_SECONDS * 1000),
             "MEMQL_PORT": "0",
+            "PYTHONPATH": ".",
             "HF_HUB_DISABLE_TELEMETRY": "1",
         }
 
@@ -108,6 +109,19 @@ def install(user: User, source: str | None) -> None:
     user.run(user.memql, "--version")
 
 
+def add_own_modules(user: User) -> None:
+    """Programs import MemQL's `engine` and `server` unless they have their own. These stay for all later checks."""
+    user.run(user.python, "-c", "import engine.limits, server.installation")
+    user.run(user.python, "-m", "server.cli", "--version")
+    for name in ("engine", "server"):
+        (user.folder / name).mkdir()
+        (user.folder / name / "routes.py").touch()
+    user.run(user.python, "-c", "import memql, engine.routes, server.routes")
+    for name in ("server.py", "engine/__init__.py", "limits.py"):
+        (user.folder / name).write_text(f"raise SystemExit('{name} of the application was executed')")
+    user.run(user.python, "-m", "memql", "--version")
+
+
 def check_start_without_model(user: User) -> None:
     with user.serve(last_line="Ctrl-C stops it.") as output:
         require(f"`{user.memql} embedder install`" in output, "the command that installs the model")
@@ -137,7 +151,7 @@ def check_demo(user: User) -> None:
 
 
 def check_client(user: User) -> None:
-    """The README's program runs, and leaves a sound directory."""
+    """The README's program runs beside the user's `server.py`, and leaves a sound directory."""
     program = re.search(r"```python file=(\S+)\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
     (user.folder / program[1]).write_text(program[2])
     require("[P1] Ann is allergic to peanuts" in user.run(user.python, program[1]), "the README's program to work")
@@ -173,6 +187,7 @@ def main() -> None:
     with tempfile.TemporaryDirectory(prefix="memql-install-") as folder:
         user = User(Path(folder))
         install(user, source)
+        add_own_modules(user)
         check_start_without_model(user)
         check_demo(user)
         check_client(user)

@@ -46,7 +46,7 @@ def test_another_installation_on_path_is_not_named(script, tmp_path):
 
 def test_package_without_a_script_is_started_as_a_module(script):
     script.unlink()
-    assert shlex.split(program_name()) == [sys.executable, "-m", "server.cli"]
+    assert shlex.split(program_name()) == [sys.executable, "-m", "memql"]
 
 
 def test_clone_is_started_by_run(monkeypatch, tmp_path):
