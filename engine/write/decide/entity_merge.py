@@ -45,7 +45,8 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
         if new.domain != "organization" and is_seen_by_others and relation.source == other.root:
             continue  # Whoever reads that item can't see the new entity.
         if relation.kind == "SUBJECT" and relation.target == old.root:
-            _move_fact(staged_view, view.item_by_root(relation.source), old, new, principal)
+            if not (other.retired or other.erased):  # A forgotten fact would be recorded anew.
+                _move_fact(staged_view, other, old, new, principal)
         else:
             _move_relation(staged_view, relation, old.root, new.root)
     return Decision(tuple(staged_view.events), decision.ids)
