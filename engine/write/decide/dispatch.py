@@ -45,6 +45,7 @@ from engine.write.decide import (
     declarations,
     dependents,
     entity_merge,
+    fact_corrections,
     facts,
     grants,
     items,
@@ -127,7 +128,7 @@ def _decide_command(
             decision = items.revise_item(view, command, principal)
             proposals.check_revision(view, command, decision, principal)
             facts.check_revision(view, decision)
-            return decision
+            return fact_corrections.follow_text(view, command, decision)
         case RetireItem():
             return items.retire_item(view, command, principal)
         case SupersedeItem():
