@@ -67,6 +67,8 @@ class Connection(SyncTransport):
     def acting_for(self, principal: str) -> Self:
         connection = super().acting_for(principal)
         connection.principal = principal
+        # Also with an administrator's key, as under `open`, a user changes only their own items.
+        connection._identity_headers["x-memql-end-user"] = "true"
         return connection
 
     def start(self) -> None:

@@ -93,6 +93,7 @@ class KeyStore:
         self._max_keys = max_keys
         self._lock = threading.Lock()
         self._cache: FIFOCache[str, tuple[bytes, Key]] = FIFOCache(cache_size)
+        self._services: FIFOCache[str, frozenset[str]] = FIFOCache(cache_size)
         self._revision = 0
         self._last_uses: dict[str, int] = {}
         self._flushed_at = clock.monotonic()
@@ -136,6 +137,26 @@ class KeyStore:
         with self._lock:
             revision = self._revision
         return revision, self.database.run(lambda db: db.execute("SELECT * FROM keys WHERE id = ?", (id_,)).fetchone())
+
+    def get_cached_services(self, tenant: str) -> frozenset[str] | None:
+        """Return the last result of `find_services` if it is still valid, without reading the file."""
+        is_current = self.database.is_current  # This may clear the cache.
+        with self._lock:
+            return self._services.get(tenant) if is_current else None
+
+    def find_services(self, tenant: str) -> frozenset[str] | Refusal:
+        """Return the principals of the tenant's keys with the role `service`, unless these are revoked."""
+        with self._lock:
+            revision = self._revision
+        sql = "SELECT principal FROM keys WHERE ifnull(tenant = ?, 1) AND role = ? AND revoked_at IS NULL"
+        rows = self.database.run(lambda db: db.execute(sql, (tenant, Role.SERVICE.value)).fetchall())
+        if isinstance(rows, Refusal):
+            return rows
+        services = frozenset(row["principal"] for row in rows)
+        with self._lock:
+            if revision == self._revision:
+                self._services[tenant] = services
+        return services
 
     def is_valid(self, text: str) -> bool | Refusal:
         """Return whether a caller with this key would be admitted."""
@@ -191,7 +212,10 @@ class KeyStore:
             )  # fmt: skip
             return self._insert(db, key)
 
-        return self.database.run(work)
+        new_key = self.database.run(work)
+        if request.role is Role.SERVICE:
+            self._clear_cache()
+        return new_key
 
     def rotate(self, id_: str, tenant: str | None, *, created_by: str, overlap: int) -> NewKey | Refusal:
         """Create a key with the same rights. The old key stays valid for `overlap` microseconds at most."""
@@ -267,6 +291,7 @@ class KeyStore:
         with self._lock:
             self._revision += 1
             self._cache.clear()
+            self._services.clear()
 
 
 def _find_key(db: sqlite3.Connection, id_: str, tenant: str | None) -> Key | Refusal:

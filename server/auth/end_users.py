@@ -1,14 +1,18 @@
 """Requests on behalf of one end user of a service, which has the rights of that user and no others."""
 
+import asyncio
 from dataclasses import replace
 
 from starlette.datastructures import Headers
 
 from engine.model.commands import Principal
 from memql.errors import Refusal, forbidden
+from server.auth.api_keys import KeyStore
 from server.auth.identity import LOCAL, ROLES, Identity, PrincipalKind, Role, Scope, is_principal_name
 
 PRINCIPAL_HEADER = "X-MemQL-Principal"
+END_USER_HEADER = "X-MemQL-End-User"
+"""With the value `true`, the principal is treated as the user of a service, whatever the role of the caller is."""
 
 
 def read_principal(headers: Headers) -> str | None:
@@ -17,27 +21,56 @@ def read_principal(headers: Headers) -> str | None:
     return value and value.encode("latin-1").decode(errors="surrogateescape")
 
 
-def act_as(identity: Identity, principal: str | None) -> Identity | Refusal:
+async def act_as(
+    identity: Identity, principal: str | None, headers: Headers, tenant: str, keys: KeyStore | None
+) -> Identity | Refusal:
     """Return the caller's identity, reduced to that of `principal`, for whom it must act. The role is `user` for a
-    service or a user, else at most `member`."""
+    service or a user and with `END_USER_HEADER`, else at most `member`."""
     if principal is None:
         return identity
     caller = identity.principal
     if not is_principal_name(principal) or principal != principal.strip():  # Headers lose spaces at their ends.
         message, hint = "invalid principal name", "send it as UTF-8, without leading or trailing whitespace"
         return forbidden("WRONG_PRINCIPAL", message, PRINCIPAL_HEADER, hint)
-    # The administrator's own items belong to `local`, who is no end user.
-    is_served_user = identity.role is Role.SERVICE and principal != LOCAL.principal.id
-    if not (caller.admin or caller.owns(principal) or is_served_user):
+    if not (caller.admin or caller.owns(principal) or identity.role is Role.SERVICE):
         message = "these credentials do not act for this principal"
         hint = "use one of the `owners` of the key or token, or a key of the role `service`"
         return forbidden("WRONG_PRINCIPAL", message, PRINCIPAL_HEADER, hint)
+    is_requested = headers.get(END_USER_HEADER) == "true" and identity.role is not Role.USER
+    is_served = identity.role is Role.SERVICE or is_requested
+    if is_served and (refusal := await _check_end_user(identity, principal, tenant, keys)):
+        return refusal
+    # Somebody who uses their own key keeps its role.
+    is_end_user = identity.role is Role.USER or (is_served and principal != caller.id)
     scopes = ROLES[Role.MEMBER] if identity.has_scope(Scope.ADMIN) else identity.scopes & ROLES[Role.MEMBER]
     role = Role.READER
     if Scope.PROPOSE in scopes:
         role = Role.CONTRIBUTOR
-    is_end_user = identity.role in (Role.SERVICE, Role.USER)
     if Scope.WRITE in scopes:
         role = Role.USER if is_end_user else Role.MEMBER
     user = Principal(principal, is_end_user=is_end_user)
     return replace(identity, principal=user, scopes=scopes, role=role, kind=PrincipalKind.USER)
+
+
+async def _check_end_user(identity: Identity, principal: str, tenant: str, keys: KeyStore | None) -> Refusal | None:
+    """Refuse a user's ID that is the name of the administrator or of a service. Users often choose their IDs, and
+    would get the private items of these."""
+    caller = identity.principal
+    if principal == caller.id:
+        acts_for_others = identity.kind is PrincipalKind.AGENT and (caller.admin or bool(caller.owners - {caller.id}))
+        is_taken = identity.role is Role.SERVICE or acts_for_others or principal == LOCAL.principal.id
+    elif caller.owns(principal):
+        is_taken = False
+    else:
+        services = await _find_services(keys, tenant) if keys else frozenset[str]()
+        if isinstance(services, Refusal):
+            return services
+        is_taken = principal in services or principal == LOCAL.principal.id
+    message = "this is the name of a service or of the administrator, and can't be the ID of a user"
+    hint = "give the user another ID; for the caller's own items, name no user"
+    return forbidden("WRONG_PRINCIPAL", message, PRINCIPAL_HEADER, hint) if is_taken else None
+
+
+async def _find_services(keys: KeyStore, tenant: str) -> frozenset[str] | Refusal:
+    cached = keys.get_cached_services(tenant)
+    return await asyncio.to_thread(keys.find_services, tenant) if cached is None else cached

@@ -30,7 +30,7 @@ from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.tenant.registry import TenantRegistry
 from server.auth.authenticator import Authenticator
-from server.auth.end_users import PRINCIPAL_HEADER
+from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER
 from server.auth.local_access import find_key_requirement
 from server.auth.origins import is_origin_allowed
 from server.auth.startup import open_key_store
@@ -148,7 +148,7 @@ def make_app(
             CORSMiddleware, allow_origins=origins, allow_methods=["GET", "POST"],
             allow_headers=[
                 "authorization", "content-type", "x-request-id", TENANT_HEADER, PRINCIPAL_HEADER, STALENESS_HEADER,
-                "mcp-protocol-version", "mcp-method", "mcp-name", "traceparent", "tracestate",
+                END_USER_HEADER, "mcp-protocol-version", "mcp-method", "mcp-name", "traceparent", "tracestate",
             ],
             expose_headers=["x-request-id", "retry-after", "www-authenticate"],
         )  # fmt: skip

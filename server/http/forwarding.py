@@ -20,7 +20,7 @@ from starlette.responses import Response
 from engine.cancellation import current_cancellation
 from engine.clock import Clock
 from engine.tenant.tenant import Tenant
-from server.auth.end_users import PRINCIPAL_HEADER, read_principal
+from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, read_principal
 from server.auth.identity import Identity
 from server.graphql.execution.documents import DocumentRegistry, resolve_document_id
 from server.graphql.subscriptions.operation_stream import Caller, Operation, OwnerLostError, StreamMessage
@@ -209,6 +209,8 @@ def create_caller_headers(identity: Identity, authorization: str | None, princip
         authorization = f"Bearer {identity.credentials}"
     # The payload of a WebSocket may have line breaks where a header has spaces.
     headers = {"authorization": authorization and " ".join(authorization.split()), PRINCIPAL_HEADER: principal}
+    if principal is not None and identity.principal.is_end_user:
+        headers[END_USER_HEADER] = "true"
     return {name: value for name, value in headers.items() if value is not None}
 
 

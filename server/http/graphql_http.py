@@ -32,7 +32,7 @@ from engine import tracing
 from engine.cancellation import Cancellation, current_cancellation
 from memql.errors import Problem, Reason, Refusal
 from server.auth.credential_expiry import CredentialMonitor, EndReason
-from server.auth.end_users import PRINCIPAL_HEADER, act_as, read_principal
+from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER, act_as, read_principal
 from server.auth.identity import FORBIDDEN, AuthenticationFunction, Identity
 from server.auth.origins import may_be_forged
 from server.config.request_limits import RequestLimits
@@ -128,12 +128,13 @@ class Endpoint(GraphQL[Context, None]):
     async def identify(self, request: Request) -> tuple[Identity, str] | Refusal:
         """Return who sends a request, and the tenant that it is for."""
         identity = await self._authenticate(request, None)
-        if isinstance(identity, Identity):
-            identity = act_as(identity, read_principal(request.headers))
         if isinstance(identity, Refusal):
             return identity
         tenant = self._resolve_tenant(identity, request.headers.get(TENANT_HEADER))
-        return tenant if isinstance(tenant, Refusal) else (identity, tenant)
+        if isinstance(tenant, Refusal):
+            return tenant
+        identity = await act_as(identity, read_principal(request.headers), request.headers, tenant, self._tenants.keys)
+        return identity if isinstance(identity, Refusal) else (identity, tenant)
 
     async def _respond(self, request: Request) -> Response:
         caller = await self.identify(request)
@@ -245,8 +246,6 @@ class Endpoint(GraphQL[Context, None]):
         credentials = {str(name).lower(): value for name, value in payload.items() if isinstance(value, str)}
         principal = credentials.get("principal", read_principal(socket.headers))
         identity = await self._authenticate(socket, credentials.get("authorization"))
-        if isinstance(identity, Identity):
-            identity = act_as(identity, principal)
         if isinstance(identity, Refusal):
             return identity
         tenant = self._resolve_tenant(
@@ -254,6 +253,9 @@ class Endpoint(GraphQL[Context, None]):
         )
         if isinstance(tenant, Refusal):
             return tenant
+        identity = await act_as(identity, principal, socket.headers, tenant, self._tenants.keys)
+        if isinstance(identity, Refusal):
+            return identity
         authorization = credentials.get("authorization", socket.headers.get("authorization"))
         headers = create_caller_headers(identity, authorization, principal)
         return Caller(identity, tenant, socket.state.request_id, headers)
@@ -418,7 +420,7 @@ def _add_cache_headers(request: Request, response: Response, *, is_trusted: bool
 
     Other queries come by GET only because that is a client's default, which should leave no memories on a disk.
     """
-    response.headers["vary"] = f"Accept, Authorization, {TENANT_HEADER}, {PRINCIPAL_HEADER}"
+    response.headers["vary"] = f"Accept, Authorization, {TENANT_HEADER}, {PRINCIPAL_HEADER}, {END_USER_HEADER}"
     response.headers["cache-control"] = "private, no-cache"
     if not is_trusted or response.status_code != 200 or b'"errors":' in bytes(response.body):
         response.headers["cache-control"] = "no-store"

@@ -141,7 +141,7 @@ async def test_settings_of_mcp(shell: Shell, db: memql.client.Database) -> None:
     shell.run("memql tenants create demo")
     key = shell.run("memql keys create model --principal local --tenant demo").strip()
     with memql.open(shell.data, tenant="demo") as demo:
-        demo.user("local").remember("Ben keeps goats.")
+        demo.execute("REMEMBER (m:Memory {text: 'Ben keeps goats.'})")
 
     command = local["command"].replace("/path/to/memql", str(ROOT))
     assert os.access(command, os.X_OK)
