@@ -14,6 +14,7 @@ from engine.lifecycle.contradiction_proposals import propose_replacements
 from engine.lifecycle.entity_names import find_new_names, parse_events
 from engine.lifecycle.fact_finder import find_facts
 from engine.lifecycle.memory_planner import plan_memories
+from engine.lifecycle.owner_entities import read_own_names
 from engine.lifecycle.pipeline import write_memories
 from engine.lifecycle.runs import count_results, write_run
 from engine.lifecycle.state import ConsolidationState
@@ -71,6 +72,7 @@ def plan_missing_facts(context: StepContext, batch: Batch) -> None:
     """Plan the facts in events that have a memory."""
     finish(parse_events(context, batch))
     find_new_names(context, batch)
+    read_own_names(context, batch)
     plan_memories(context, batch)
     find_facts(context, batch)
 

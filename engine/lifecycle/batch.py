@@ -100,6 +100,8 @@ class Batch:
     mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)
     facts: Mapping[str, Sequence[ExtractedFact]] = field(default_factory=dict)
     recorded_facts: Mapping[str, Sequence[RecordedFact]] = field(default_factory=dict)
+    own_names: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    """The names under which each owner has spoken, the latest first."""
     plans: Sequence[EventPlan] = ()
     fact_counts: Counter[str] = field(default_factory=Counter)
     """The number of facts that were derived from an event, by its id."""

@@ -13,6 +13,7 @@ from engine.limits import Limits
 from engine.model.commands import Command, Curate, Link, NameEntity, Relate, ReviseItem
 from engine.model.local_time import known_from
 from engine.model.state import ItemState
+from engine.profiles.own_names import choose_own_entities
 from engine.text.entity_patterns import MAX_NAME_LENGTH, EntityMention
 from engine.text.fact_extractor import EntityDescription
 from engine.text.facts.vocabulary import ROLE_PREDICATES
@@ -29,7 +30,7 @@ from engine.text.gazetteer import (
     is_ordinary_word,
 )
 from engine.text.nicknames import find_first_name
-from engine.text.speakers import find_author_name, find_speaker, is_from_person, is_unnamed_speaker
+from engine.text.speakers import find_author_name, find_speaker, is_from_owner, is_from_person, is_unnamed_speaker
 from memql.types.values import Value, instant
 
 _MIN_FIRST_NAME = 3
@@ -70,9 +71,11 @@ class BatchNames:
 
 
 class EntityLinker:
-    """Finds the entities of one event. `commands` create those that don't exist yet."""
+    """Finds the entities of one event. `commands` create those that don't exist yet. `own_names` are those under
+    which its owner has spoken, the latest first."""
 
-    def __init__(self, event: ItemState, names: BatchNames, limits: Limits) -> None:
+    def __init__(self, event: ItemState, names: BatchNames, limits: Limits, own_names: Sequence[str] = ()) -> None:
+        self._own_names = own_names if own_names and is_from_owner(event) else ()
         self._event, self._names, self._limits = event, names, limits
         self._lexicons = names.lexicons(event)
         self._usable = self._lexicons if event.domain == ORGANIZATION else self._lexicons[:2]
@@ -83,7 +86,10 @@ class EntityLinker:
         self.commands: list[Command] = []
         self.names: dict[str, EntityRef] = {}
         """The author and the mentioned entities, by their names as written."""
-        self._add_author()
+        if own_entities := choose_own_entities(self._own_names, self._find_all):
+            self._add_owner(own_entities[0])
+        else:
+            self._add_author()
 
     # Mentions
 
@@ -128,6 +134,23 @@ class EntityLinker:
         prompts."""
         return self._event.domain == ORGANIZATION or shared_entity.named_by == self._event.owner
 
+    def _add_owner(self, entity: EntityRef) -> None:
+        """Let the speaker be the owner's entity. It gets the owner's latest name, and keeps the others as aliases."""
+        name, known_names = self._speaker, (entity.name, *entity.aliases)
+        entity = self._set_category(entity, "person")
+        is_new = fold_for_lookup(name) not in map(fold_for_lookup, known_names)
+        if len(name) <= MAX_NAME_LENGTH and name.isprintable() and name != entity.name:
+            # A name that somebody has given to the entity stays until the owner has a new one.
+            is_outdated = is_new or entity.name in self._own_names
+            if name == self._own_names[0] and is_outdated and not is_unnamed_speaker(name):
+                aliases = (*(each for each in known_names if each != name), *self._find_free_first_name(name))
+                entity = self._change(entity, name=name, aliases=aliases)
+            elif is_new:
+                entity = self._change(entity, aliases=(*entity.aliases, name))
+        self._meant[fold_for_lookup(name)] = entity
+        if not is_unnamed_speaker(name):
+            self.names[name] = entity
+
     def _add_author(self) -> None:
         author = find_author_name(self._event)
         if author is None:
@@ -159,7 +182,8 @@ class EntityLinker:
         if len(related) < 2:
             return namesakes[0]
         is_role = all(fold_for_lookup(entity.name) != fold_for_lookup(name) for entity in related)
-        own = [each for each in related if any(holder == self._speaker for holder, _ in _read_relations(each))]
+        speakers = self._list_names(self._speaker)
+        own = [each for each in related if any(holder in speakers for holder, _ in _read_relations(each))]
         others = [entity for entity in namesakes if entity not in related]
         return own[0] if len(own) == 1 and not is_role else next(iter(others), None)
 
@@ -190,11 +214,15 @@ class EntityLinker:
         namesakes = self._find_all(name)
         if BLOCKED in namesakes[:1] or len(relation) > MAX_NAME_LENGTH:
             return None
+        holders = self._list_names(holder)
         fitting = [
-            each for each in namesakes if any(_is_same_person(*it, holder, role) for it in _read_relations(each))
+            each
+            for each in namesakes
+            if any(_is_same_person(*it, other, role) for it in _read_relations(each) for other in holders)
         ]
         fitting += [each for each in namesakes if not _read_relations(each) or " " in name]
-        unnamed = [each for each in self._find_all(relation) if fold_name(each.name) == fold_name(relation)]
+        relations = {fold_name(f"{each}'s {role}") for each in holders}
+        unnamed = [each for each in self._find_all(relation) if fold_name(each.name) in relations]
         entity: EntityRef | None
         if fitting:
             entity = fitting[0]
@@ -221,7 +249,15 @@ class EntityLinker:
     # Commands
 
     def _find_all(self, name: str) -> list[EntityRef]:
-        return self._names.find_all(name, self._usable)
+        """Return the entities with a name. "Ann's sister" is also the one whom Ann mentioned under an earlier name."""
+        holder, mark, role = name.partition("'s ")
+        holders = self._list_names(holder) if mark else (holder,)
+        entities = (entity for each in holders for entity in self._names.find_all(each + mark + role, self._usable))
+        return list(dict.fromkeys(entities))
+
+    def _list_names(self, person: str) -> Sequence[str]:
+        """Return a person's name, and if it is the owner's, their other ones."""
+        return (person, *self._own_names) if person in self._own_names else (person,)
 
     def _set_category(self, entity: EntityRef, category: str | None) -> EntityRef:
         """Give an entity a category, unless somebody has named or changed it."""

@@ -29,7 +29,7 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
     limits, rejections = context.tenant.limits, Counter[str]()
     plans = []
     for event in batch.events_with_memories:
-        linker = EntityLinker(event, names, limits)
+        linker = EntityLinker(event, names, limits, batch.own_names.get(event.owner, ()))
         planner = FactPlanner(event, linker, rejections)
         of_facts = planner.resolve_entities(batch.facts.get(event.id, ()), batch.recorded_facts.get(event.id, ()))
         entities = {each.identity: each for each in (*linker.link_mentions(batch.mentions[event.id]), *of_facts)}

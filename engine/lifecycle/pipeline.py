@@ -27,6 +27,7 @@ from engine.lifecycle.contradiction_proposals import propose_replacements
 from engine.lifecycle.entity_names import find_new_names, parse_events
 from engine.lifecycle.fact_finder import plan_facts
 from engine.lifecycle.memory_planner import plan_memories
+from engine.lifecycle.owner_entities import merge_own_entities, read_own_names
 from engine.lifecycle.runs import count_results, start_run
 from engine.lifecycle.similar_memories import find_similar_memories
 from engine.lifecycle.task_proposals import propose_tasks
@@ -220,6 +221,8 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     propose_tasks,
     find_similar_memories,
     find_new_names,
+    read_own_names,
+    merge_own_entities,
     plan_memories,
     plan_facts,
     start_run,

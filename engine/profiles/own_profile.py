@@ -8,9 +8,12 @@ import numpy as np
 
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
+from engine.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
 from engine.profiles.profile import Profile, read_profile
+from engine.projections.columns.visibility import Numbers
 from engine.read.lookup import find_entities
 from engine.read.read_view import ReadView
+from engine.text.gazetteer import to_entity_ref
 from engine.text.speakers import THE_USER, find_speaker, is_from_person
 
 
@@ -19,8 +22,21 @@ def read_own_profile(view: ReadView) -> Profile | None:
     principal = view.scope.principal.id
     # The second name is that of the same speaker in the organization's streams.
     unnamed = [*_find_own_entities(view, THE_USER), *_find_own_entities(view, f"{THE_USER} ({principal})")]
-    entities = unnamed or _find_only_author(view) or _find_named_entities(view, principal)
+    events = find_authored_events(view, principal)
+    own = {entity.root: entity for entity in (*_find_by_own_names(view, find_own_names(view, events)), *unnamed)}
+    entities = list(own.values()) or _find_only_author(view, events) or _find_named_entities(view, principal)
     return read_profile(view, entities, owner=principal) if entities else None
+
+
+def _find_by_own_names(view: ReadView, names: list[str]) -> list[ItemState]:
+    """Return the entities of the names under which the principal has spoken, in each domain."""
+    by_name = {name: _find_named_entities(view, name) for name in names}
+    by_id = {entity.id: entity for entities in by_name.values() for entity in entities}
+    chosen = []
+    for domain in ("user", "agent", "organization"):
+        in_domain = {name: [to_entity_ref(each) for each in by_name[name] if each.domain == domain] for name in names}
+        chosen += [by_id[str(entity.id)] for entity in choose_own_entities(names, in_domain.__getitem__)]
+    return chosen
 
 
 def _find_own_entities(view: ReadView, name: str) -> list[ItemState]:
@@ -39,10 +55,10 @@ def _find_named_entities(view: ReadView, name: str) -> list[ItemState]:
     return [*_find_own_entities(view, name), *shared_entities]
 
 
-def _find_only_author(view: ReadView) -> list[ItemState]:
+def _find_only_author(view: ReadView, events: Numbers) -> list[ItemState]:
     """Return the entities of the person who wrote the principal's events; none if several people did."""
     people: list[ItemState] = []
-    for author in _find_human_authors(view):
+    for author in _find_human_authors(view, events):
         entities = _find_named_entities(view, author)
         if not entities or (people and entities[0].root != people[0].root):
             return []
@@ -50,14 +66,10 @@ def _find_only_author(view: ReadView) -> list[ItemState]:
     return people
 
 
-def _find_human_authors(view: ReadView) -> list[str]:
+def _find_human_authors(view: ReadView, newest_first: Numbers) -> list[str]:
     """Return the authors of the principal's events whose last event has a person's role; none if there are more than
-    `limits.profile_authors`. One column is compared for the whole tenant, and one event is read for each author."""
-    scope, columns = view.scope, view.scope.columns
-    own = np.flatnonzero(columns.column("owner")[: scope.count] == columns.codes.get(scope.principal.id, -1))
-    own = own[(columns.column("kind")[own] == columns.codes.get("Event", -1)) & (columns.column("author")[own] > 0)]
-    newest_first = own[scope.visible_versions(columns.column("root")[own]) == own][::-1]
-    _, indexes = np.unique(columns.column("author")[newest_first], return_index=True)
+    `limits.profile_authors`. One event is read for each author."""
+    _, indexes = np.unique(view.scope.columns.column("author")[newest_first], return_index=True)
     if len(indexes) > view.limits.profile_authors:
         return []
     events = view.items(newest_first[indexes].tolist())

@@ -239,15 +239,19 @@ class Gazetteer:
             entity = successor
         if entity.state.retired:
             return BLOCKED
-        state, category = entity.state, entity.state.properties.get("category")
-        return EntityRef(
-            str(state.properties.get("name", "")),
-            id=state.id,
-            category=category if isinstance(category, str) else None,
-            named_by=None if entity.is_changed_by_others else state.owner,
-            aliases=tuple(_names(state)[1:]),
-            is_extracted=is_extracted(state),
-        )
+        return to_entity_ref(entity.state, named_by=None if entity.is_changed_by_others else entity.state.owner)
+
+
+def to_entity_ref(state: ItemState, *, named_by: str | None = None) -> EntityRef:
+    category = state.properties.get("category")
+    return EntityRef(
+        str(state.properties.get("name", "")),
+        id=state.id,
+        category=category if isinstance(category, str) else None,
+        named_by=named_by,
+        aliases=tuple(_names(state)[1:]),
+        is_extracted=is_extracted(state),
+    )
 
 
 def is_ordinary_word(name: str) -> bool:

@@ -1,5 +1,6 @@
 """Say who speaks in an event. A person's message without a name is one of "the user": its owner."""
 
+import json
 import re
 
 from engine.model.state import ItemState
@@ -14,6 +15,8 @@ _GENERIC_AUTHORS = frozenset(
 """Names of authors that name nobody."""
 _MIN_ACCOUNT_DIGITS = 3
 """Digits from which an author in one word is an account number."""
+_CLIENT_KEY = re.compile(r"[0-9a-f]{20}[-=][0-9a-f]{20}|own-[0-9a-f]{32}")
+"""The external keys that the clients give to the messages of `db.user`: see memql/client/event_keys.py."""
 _UNNAMED = re.compile(rf"{THE_USER}(?: \(.+\))?", re.IGNORECASE)
 
 
@@ -40,6 +43,29 @@ def find_speaker(event: ItemState) -> str | None:
 def is_from_person(event: ItemState) -> bool:
     """Return whether a person speaks in an event. Some applications put the role into the field of the author."""
     return read_role(event.properties.get("role") or event.properties.get("author")) == "user"
+
+
+def is_from_owner(event: ItemState) -> bool:
+    """Return whether the owner of a private event speaks in it: a person without a name, or with that of `db.user`.
+
+    The clients use that name unless a message has its own, as in a group chat, and keep such a message as the payload.
+    They have done so since 0.2.0, whose events are therefore recognized too."""
+    if event.domain == "organization" or not is_from_person(event):
+        return False
+    if not _read_author(event):
+        return True
+    if not _CLIENT_KEY.fullmatch(str(event.properties.get("external_key"))):
+        return False
+    try:
+        message = json.loads(str(event.properties.get("payload", "{}")))
+    except (ValueError, RecursionError):
+        return False
+    # LangChain nests the fields.
+    return isinstance(message, dict) and not any(
+        fields.get("author") or fields.get("name")
+        for fields in (message, message.get("data"))
+        if isinstance(fields, dict)
+    )
 
 
 def is_unnamed_speaker(name: str) -> bool:

@@ -7,11 +7,13 @@ import lzma
 import pytest
 from typer.testing import CliRunner
 
+import memql
 from engine.journal.recovery import verify_journal
 from server.cli.main import app
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.manual_node import find_in_files
-from tests.releases.release_files import find_changed_answers, find_differences, read_json, unpack
+from tests.releases.release_files import FOLDER, find_changed_answers, find_differences, read_json, unpack
+from tests.releases.sample_data import CHAT
 
 _EXPORT = "query ($after: String) { export(vectors: true, after: $after) { lines endCursor } }"
 
@@ -94,3 +96,18 @@ async def test_export_is_imported_whole(release, answers, tmp_path, data, open_s
     async with open_server(HashEmbedder()) as caller:
         await check_tenant(caller, release, answers)
     check_files(data, answers)
+
+
+async def test_user_with_two_names_becomes_one_person(data, open_server):
+    """0.2.0 has stored an entity for each name of Ann, and for each member of the club."""
+    unpack(FOLDER / "0.2.0" / "data.tar.xz", data)
+    server = open_server(HashEmbedder(), consolidate=True)
+    async with server as caller, caller.listening() as url, memql.connect_async(url) as db:
+        ann, club = db.user("ann", name="Ann Weber"), db.user("club")
+        assert "Ann Berg is allergic to nuts" in str(await ann.context("Plan my Saturday"))
+        assert len((await ann.add([*CHAT, "I work at the observatory.", "I live in Lisbon."])).ids) == 1
+        profile = {fact.text for fact in (await ann.profile()).facts}
+        assert profile >= {"Ann Weber is allergic to nuts", "Ann Weber lives in Lisbon"}
+        assert [fact.text for fact in await ann.facts() if "Porto" in fact.text] == []
+        await club.add("I live in Bern.")
+        assert {fact.properties["object"] for fact in await club.facts()} == {"Graz", "Hull", "Bern"}

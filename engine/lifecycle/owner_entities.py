@@ -1,0 +1,45 @@
+"""The steps of consolidation that keep one entity for an owner whose name changes.
+
+The entity linker renames that entity. An owner can still have several: release 0.2.0 created one for each name, and a
+message may have mentioned the new name before.
+"""
+
+from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.proposal_writer import write_proposal
+from engine.model.commands import Propose, SupersedeItem
+from engine.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
+from engine.read.read_options import ReadOptions
+from engine.text.speakers import is_from_owner
+
+
+def read_own_names(context: StepContext, batch: Batch) -> None:
+    """Find the names of the owners who speak in the batch."""
+    if owners := {owner for owner, _ in _find_speaking_owners(batch)}:
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            batch.own_names = {owner: find_own_names(view, find_authored_events(view, owner)) for owner in owners}
+
+
+def merge_own_entities(context: StepContext, batch: Batch) -> None:
+    """Merge an owner's entities, so that new facts end earlier ones. A merge that was undone is not repeated."""
+    for owner, domain in _find_speaking_owners(batch):
+        lexicon, _ = context.state.gazetteer.lexicons(owner, domain)
+        entities = choose_own_entities(batch.own_names[owner], lexicon.get_all)
+        for earlier in entities[1:]:
+            proposal = Propose(
+                # Without the names, which would stay here after the messages that have them were erased.
+                text="Two entities stand for the same user",
+                command=SupersedeItem.__name__,
+                input={"id": earlier.id, "by": entities[0].id, "reason": "another name of the same user"},
+                category="alias",
+                owner=owner,
+                domain=domain,  # type: ignore[arg-type]
+                external_key=f"{earlier.id}/{entities[0].id}",
+            )
+            write_proposal(context, proposal, accept=True)
+            with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+                context.state.update_entities(view)
+
+
+def _find_speaking_owners(batch: Batch) -> list[tuple[str, str]]:
+    """Return the owners who speak in the batch, each with the domain."""
+    return sorted({(event.owner, event.domain) for event in batch.events_with_memories if is_from_owner(event)})
