@@ -9,14 +9,16 @@ from . import operations
 from .connection import AsyncConnection
 from .core.errors import ConflictError, NotFoundError
 from .event_batches import split_batches, without_recorded
-from .event_keys import assign_keys
-from .messages import Messages, read_messages
+from .event_keys import assign_keys, create_own_key, is_one_turn
+from .messages import Message, Messages, read_messages
 from .results import Added, Item
 from .variables import Lifetime, to_expiry, without_none
 
 PAGE_SIZE = 200
 COMPARED_EVENTS = 999
 """The last events with which added messages are compared."""
+FIRST_TURN_EVENTS = 20
+"""Further events that are read to see whether a conversation is still in its first turn."""
 
 
 class AsyncConversation:
@@ -34,11 +36,11 @@ class AsyncConversation:
         self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
     ) -> Added:
         """Record those of the messages that are new, without the system's. `User.add` has the details."""
-        given = read_messages(messages)
+        given = self._read_messages(messages)
         spoken = [message for message in given if message.role != "system"]
         if not spoken:
             return Added((), 0, len(given))
-        first_key, last_keys = await self._read_keys(min(len(spoken), COMPARED_EVENTS))
+        first_key, last_keys = await self._read_keys(spoken)
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
         recorded = set(last_keys)
         events = [
@@ -54,7 +56,12 @@ class AsyncConversation:
     ) -> tuple[str, ...]:
         """Record all of the messages, even if they repeat earlier ones, for an exact transcript. Return their IDs."""
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
-        return await self._record([message.to_event(self._user_name) | common for message in read_messages(messages)])
+        events = []
+        for message in self._read_messages(messages):
+            event = message.to_event(self._user_name) | common
+            has_user_name = "author" in event and not message.author
+            events.append(event | {"externalKey": create_own_key()} if has_user_name else event)
+        return await self._record(events)
 
     async def events(self, last: int | None = None) -> list[Item]:
         """Return all events, or the last ones, the oldest first. A conversation that does not exist has none."""
@@ -97,14 +104,21 @@ class AsyncConversation:
             if error.code not in ("NOT_FOUND", "RETIRED"):
                 raise
 
-    async def _read_keys(self, count: int) -> tuple[str | None, list[str | None]]:
-        """Return the external keys of the first event and of the last ones."""
+    def _read_messages(self, messages: Messages) -> list[Message]:
+        return read_messages(messages, self._connection.state.warn_once)
+
+    async def _read_keys(self, messages: Sequence[Message]) -> tuple[str | None, list[str | None]]:
+        """Return the external keys of the first event and of the last ones. There is no first key for one turn after
+        several: if that equals the first turn, it is said again."""
+        is_turn = len(messages) > 1 and is_one_turn(messages)
+        count = min(len(messages) + (FIRST_TURN_EVENTS if is_turn else 0), COMPARED_EVENTS)
         try:
             data = await self._connection.execute(operations.EVENT_KEYS, {"stream": {"key": self.key}, "last": count})
         except NotFoundError:
             return None, []
         first, last = ([node["externalKey"] for node in data[name]["nodes"]] for name in ("first", "last"))
-        return next(iter(first), None), last
+        has_later_turn = first != last[:1] or sum(node["role"] == "user" for node in data["last"]["nodes"]) > 1
+        return None if is_turn and has_later_turn else next(iter(first), None), last[-len(messages) :]
 
     async def _record(self, events: Sequence[Mapping[str, Any]]) -> tuple[str, ...]:
         """Record events, and return the IDs of those that are new."""

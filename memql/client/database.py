@@ -5,8 +5,10 @@ from __future__ import annotations
 import math
 import os
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from numbers import Integral
 from pathlib import Path
 from typing import Self
+from uuid import UUID
 
 import httpx
 
@@ -63,12 +65,16 @@ class AsyncDatabase(AsyncQueries):
         key = os.environ.get("MEMQL_KEY", "").strip() or None if key is None else key
         return cls(AsyncConnection(url, key, tenant, timeout, retries, http))
 
-    def user(self, id: str, name: str | None = None) -> AsyncUser:
+    def user(self, id: str | int | UUID, name: str | None = None) -> AsyncUser:
         """Return the memory of a user or an agent, who needs no registration. `name` is what facts call them: "Ann is
-        allergic to peanuts" instead of "The user is …". This sends no request."""
-        if not id or id != id.strip() or not id.isprintable():
+        allergic to peanuts" instead of "The user is …". It may change: the ID decides who they are, and `42` is the
+        same as `"42"`. This sends no request."""
+        if isinstance(id, bool) or not isinstance(id, str | int | Integral | UUID):
+            raise TypeError(f"the ID of a user is a string, an integer or a UUID, not {type(id).__name__}")
+        text = id if isinstance(id, str) else str(id)
+        if not text or text != text.strip() or not text.isprintable():
             raise ValueError(f"{id!r} can't be the ID of a user: use printable characters, without spaces at the ends")
-        return AsyncUser(self._connection, id, name)
+        return AsyncUser(self._connection, text, name)
 
     async def retention_templates(self) -> list[RetentionTemplate]:
         """Return the ready retention rules: by age, by importance and by activation."""

@@ -5,10 +5,14 @@ no ID, and equal words may be said twice. So the external key of an event is `DI
 and one of all messages that lead to it. The same messages in the same order get the same keys, whoever adds them, and
 the server records each key once. A message with an ID or a time is the same wherever it stands, and has the key
 `DIGEST=IDENTITY`.
+
+The server knows the user's own messages by the form of these keys, whatever the user is called: see
+engine/text/speakers.py.
 """
 
 from __future__ import annotations
 
+import uuid
 from collections.abc import Sequence
 
 from .messages import Message, hash_values
@@ -25,6 +29,16 @@ def assign_keys(messages: Sequence[Message], first_key: str | None, last_keys: S
             return from_start
     known = [str(key) for key in last_keys[len(last_keys) - overlap :]]
     return known + _chain(messages[overlap:], (last_keys[-1] or "") if last_keys else None)
+
+
+def is_one_turn(messages: Sequence[Message]) -> bool:
+    """Return whether the user speaks once in these messages, and they don't end in a call of a tool."""
+    return sum(message.role == "user" for message in messages) == 1 and bool(messages[-1].text)
+
+
+def create_own_key() -> str:
+    """Return a key for a message of the user that is never compared with others."""
+    return f"own-{uuid.uuid4().hex}"
 
 
 def _chain(messages: Sequence[Message], previous: str | None) -> list[str]:

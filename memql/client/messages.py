@@ -7,9 +7,11 @@ import dataclasses
 import hashlib
 import json
 import re
-from collections.abc import Iterable, Mapping, Sequence
+import warnings
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass
-from datetime import date, datetime, time
+from datetime import UTC, date, datetime, time, timedelta
 from typing import Any, TypeAlias
 
 from .variables import to_variable
@@ -23,6 +25,9 @@ _ROLES = {
 }  # fmt: skip
 _TEXT_PARTS = (None, "text", "input_text", "output_text", "refusal")
 _CALL_IDS = ("id", "call_id", "tool_call_id", "tool_use_id")
+_OTHER_TIMES = ("created_at", "createdAt", "create_time", "created", "timestamp", "occurred_at", "occurredAt")
+_MIN_SECONDS, _MIN_MILLISECONDS = 1e8, 1e11
+"""The year 1973 as a Unix time. A smaller number is something else, such as a place in a recording."""
 _SURROGATE = re.compile(r"[\ud800-\udfff]")
 """Half of a character, as in output that was cut off. A text can't have it; the payload keeps it."""
 
@@ -39,6 +44,9 @@ class Message:
     call_ids: tuple[str, ...]
     """The IDs of the tool calls that it makes or answers."""
     original: Mapping[str, Any]
+    other_time: str | None = None
+    """The time in a field such as `created_at`. Unlike `time` it is not part of the key: 0.2.0 ignored these fields,
+    and the messages that it recorded must stay known."""
 
     @property
     def digest(self) -> str:
@@ -50,8 +58,8 @@ class Message:
         event: dict[str, Any] = {"content": self.text, "role": self.role}
         if author := self.author or (user_name if self.role == "user" else None):
             event["author"] = author
-        if self.time:
-            event["occurredAt"] = self.time
+        if occurred_at := self.time or self.other_time:
+            event["occurredAt"] = occurred_at
         if not self.text or self.role in ("tool", "system"):
             event["consolidate"] = False
         if not self.text or self.original != {"role": self.role, "content": self.text}:
@@ -59,11 +67,11 @@ class Message:
         return event
 
 
-def read_messages(messages: Messages) -> list[Message]:
+def read_messages(messages: Messages, warn: Callable[[str], None] = warnings.warn) -> list[Message]:
     """Raise `TypeError` or `ValueError`, with the number of the message, if one can't be read."""
     is_single = isinstance(messages, str | bytes | Mapping) or hasattr(messages, "model_dump") or _is_pair(messages)
     entries = messages if isinstance(messages, Iterable) and not is_single else [messages]
-    return [_read_message(_to_fields(entry, index), index) for index, entry in enumerate(entries)]
+    return [_read_message(_to_fields(entry, index), index, warn) for index, entry in enumerate(entries)]
 
 
 def hash_values(*values: object) -> str:
@@ -114,7 +122,7 @@ def _to_plain(value: Any) -> Any:
     return str(value)  # Such as the URL of an image, or a UUID.
 
 
-def _read_message(original: Mapping[str, Any], index: int) -> Message:
+def _read_message(original: Mapping[str, Any], index: int, warn: Callable[[str], None]) -> Message:
     # LangChain's `messages_to_dict` nests the fields.
     fields = {**original, **original["data"]} if isinstance(original.get("data"), dict) else original
     content = fields.get("content", fields.get("parts", fields.get("output")))
@@ -133,6 +141,7 @@ def _read_message(original: Mapping[str, Any], index: int) -> Message:
         _read_time(fields.get("time"), index),
         tuple(sorted(call_ids)),
         original,
+        None if fields.get("time") else _read_other_time(fields, warn),
     )
 
 
@@ -178,3 +187,19 @@ def _read_time(value: Any, index: int) -> str | None:
     except (TypeError, ValueError):
         problem = f"messages[{index}].time is {value!r}"
         raise ValueError(f"{problem}; pass a time with its zone, such as 2026-05-02T09:00:00+02:00") from None
+
+
+def _read_other_time(fields: Mapping[str, Any], warn: Callable[[str], None]) -> str | None:
+    """Return the time that a message has under another name. An application may mean anything by these names, so what
+    is no time in the past gives a warning, not an error."""
+    for name in (name for name in _OTHER_TIMES if fields.get(name) is not None):
+        value = fields[name]
+        with suppress(TypeError, ValueError, OverflowError, OSError):
+            if isinstance(value, int | float) and value >= _MIN_SECONDS:
+                moment = datetime.fromtimestamp(value / 1000 if value >= _MIN_MILLISECONDS else value, UTC)
+            else:
+                moment = datetime.fromisoformat(str(value))
+            if moment.tzinfo and moment.timestamp() >= _MIN_SECONDS and moment < datetime.now(UTC) + timedelta(days=1):
+                return moment.isoformat()
+        warn(f"`{name}` of a message is ignored; pass `time` with its zone, such as 2026-05-02T09:00:00+02:00")
+    return None

@@ -55,7 +55,7 @@ EVENT_KEYS = Document(
     "EventKeys",
     """query EventKeys($stream: ItemReference!, $last: Int!) {
     first: events(stream: $stream, first: 1) { nodes { externalKey } }
-    last: events(stream: $stream, last: $last) { nodes { externalKey } }
+    last: events(stream: $stream, last: $last) { nodes { externalKey role } }
 }""",
 )
 ITEM = _query(

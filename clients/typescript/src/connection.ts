@@ -4,6 +4,7 @@ import { ClientError, OperationError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
 import { Transport } from "./core/transport.js";
 import type { ClientOptions, RequestOptions } from "./core/transport.js";
+import { findUnknownOptions } from "./options.js";
 import { addArguments } from "./variables.js";
 
 /** Users whose last events may not be memories yet. Those of earlier ones have long been consolidated. */
@@ -18,6 +19,7 @@ export interface ConnectionOptions extends ClientOptions {
 export class Connection {
   principal: string | null = null;
   private transport: Transport;
+  private readonly userTransport: Transport;
   /** What all users of a database have in common. */
   private readonly shared = {
     position: 0,
@@ -31,10 +33,14 @@ export class Connection {
     private readonly options: ConnectionOptions,
   ) {
     this.transport = new Transport(url, options);
+    // Also with an administrator's key, as under `open`, a user changes only their own items. A page has no such key,
+    // and a server of 0.2.0 would not allow it the header.
+    const headers = { ...options.headers, "x-memql-end-user": "true" };
+    this.userTransport = globalThis.location ? this.transport : new Transport(url, { ...options, headers });
   }
 
   actingFor(principal: string): Connection {
-    const transport = this.transport.actingFor(principal);
+    const transport = this.userTransport.actingFor(principal);
     return Object.assign(Object.create(Connection.prototype) as Connection, this, { principal, transport });
   }
 
@@ -114,7 +120,12 @@ export class Connection {
     this.transport.position = this.shared.position = Math.max(this.shared.position, this.transport.position);
   }
 
-  private warnOnce(message: string): void {
+  /** Warns of the options that a call ignores. In JavaScript, no compiler does. */
+  checkOptions(call: string, options: unknown, names: readonly string[]): void {
+    for (const problem of findUnknownOptions(call, options, names)) this.warnOnce(problem);
+  }
+
+  warnOnce(message: string): void {
     if (!this.shared.warnings.has(message)) (this.options.onWarning ?? console.warn)(`MemQL: ${message}`);
     this.shared.warnings.add(message);
   }

@@ -3,10 +3,11 @@
 import type { Connection } from "./connection.js";
 import { ConflictError, OperationError } from "./core/errors.js";
 import type { Json } from "./core/values.js";
-import { assignKeys } from "./event_keys.js";
+import { assignKeys, createOwnKey, isOneTurn } from "./event_keys.js";
 import { readMessages, toEvent } from "./messages.js";
 import type { Message, Messages } from "./messages.js";
 import { operations } from "./operations.js";
+import { ADD_OPTIONS } from "./options.js";
 import { parseItem } from "./results.js";
 import type { Added, Item, PageJson } from "./results.js";
 import { isObject, toExpiry, toPayload } from "./variables.js";
@@ -17,6 +18,8 @@ export const PAGE_SIZE = 200;
 const [BATCH_EVENTS, BATCH_BYTES] = [1000, 8_000_000];
 /** The last events with which added messages are compared. */
 const COMPARED_EVENTS = 999;
+/** Further events that are read to see whether a conversation is still in its first turn. */
+const FIRST_TURN_EVENTS = 20;
 
 export interface AddOptions {
   /** Values by which `where` finds the messages, and their memories and facts. */
@@ -27,7 +30,7 @@ export interface AddOptions {
 
 type KeysJson = Record<
   "first" | "last",
-  { readonly nodes: readonly { readonly externalKey: string | null }[] }
+  { readonly nodes: readonly { readonly externalKey: string | null; readonly role?: string | null }[] }
 >;
 type ReceiptJson = { readonly position: number } & Record<"ids" | "unchangedIds", readonly string[]>;
 
@@ -41,16 +44,12 @@ export class Conversation {
 
   /** Records those of the messages that are new, without the system's. `User.add` has the details. */
   async add(messages: Messages, options: AddOptions = {}): Promise<Added> {
-    const given = readMessages(messages);
+    this.connection.checkOptions("add", options, ADD_OPTIONS);
+    const given = this.readMessages(messages);
     const spoken = given.filter(({ role }) => role !== "system");
     if (spoken.length === 0) return { ids: [], knownCount: 0, systemCount: given.length };
-    const variables = { stream: { key: this.key }, last: Math.min(spoken.length, COMPARED_EVENTS) };
-    const recorded = await unless(
-      ["NOT_FOUND"],
-      this.connection.query<KeysJson>(operations.eventKeys, variables),
-    );
-    const lastKeys = recorded?.last.nodes.map((node) => node.externalKey) ?? [];
-    const keys = await assignKeys(spoken, recorded?.first.nodes[0]?.externalKey ?? null, lastKeys);
+    const [firstKey, lastKeys] = await this.readKeys(spoken);
+    const keys = await assignKeys(spoken, firstKey, lastKeys);
     const events = this.toEvents(spoken, options).map((event, index) => ({
       ...event,
       externalKey: keys[index],
@@ -61,7 +60,14 @@ export class Conversation {
 
   /** Records all of the messages, even if they repeat earlier ones, for an exact transcript. Returns their IDs. */
   async append(messages: Messages, options: AddOptions = {}): Promise<string[]> {
-    return this.record(this.toEvents(readMessages(messages), options));
+    this.connection.checkOptions("append", options, ADD_OPTIONS);
+    const given = this.readMessages(messages);
+    const hasUserName = given.map(({ role, author }) => role === "user" && !author && Boolean(this.userName));
+    return this.record(
+      this.toEvents(given, options).map((event, index) =>
+        hasUserName[index] ? { ...event, externalKey: createOwnKey() } : event,
+      ),
+    );
   }
 
   /** Returns all events, or the last ones, the oldest first. A conversation that does not exist has none. */
@@ -102,6 +108,25 @@ export class Conversation {
   /** Forgets all messages, with what was derived from them. The key can then be used again. */
   async clear(): Promise<void> {
     await unless(["NOT_FOUND", "RETIRED"], this.forget({ kind: "Stream", key: this.key }));
+  }
+
+  private readMessages(messages: Messages): Message[] {
+    return readMessages(messages, (problem) => this.connection.warnOnce(problem));
+  }
+
+  /**
+   * Returns the external keys of the first event and of the last ones. There is no first key for one turn after several:
+   * if that equals the first turn, it is said again.
+   */
+  private async readKeys(messages: readonly Message[]): Promise<[string | null, (string | null)[]]> {
+    const isTurn = messages.length > 1 && isOneTurn(messages);
+    const count = Math.min(messages.length + (isTurn ? FIRST_TURN_EVENTS : 0), COMPARED_EVENTS);
+    const variables = { stream: { key: this.key }, last: count };
+    const data = await unless(["NOT_FOUND"], this.connection.query<KeysJson>(operations.eventKeys, variables));
+    const [firstKey, last] = [data?.first.nodes[0]?.externalKey ?? null, data?.last.nodes ?? []];
+    const lastKeys = last.map((node) => node.externalKey);
+    const hasLaterTurn = firstKey !== lastKeys[0] || last.filter(({ role }) => role === "user").length > 1;
+    return [isTurn && hasLaterTurn ? null : firstKey, lastKeys.slice(-messages.length)];
   }
 
   private forget(input: object): Promise<object> {

@@ -3,6 +3,7 @@
 import { Connection } from "./connection.js";
 import type { ConnectionOptions } from "./connection.js";
 import { operations } from "./operations.js";
+import { CONNECTION_OPTIONS } from "./options.js";
 import { Queries } from "./queries.js";
 import { parseItem } from "./results.js";
 import type { Item, ItemJson } from "./results.js";
@@ -24,7 +25,9 @@ interface Directory {
 /** Uses the server at `url`, or the nodes of a cluster, separated by commas. Nothing is sent yet. */
 export function connect(url: string, { key, ...options }: ConnectOptions = {}): Database {
   const token = key ?? (globalThis.process?.env?.["MEMQL_KEY"]?.trim() || undefined);
-  return new Database(new Connection(url, { ...options, token }));
+  const connection = new Connection(url, { ...options, token });
+  connection.checkOptions("connect", options, ["key", "fetch", ...CONNECTION_OPTIONS]);
+  return new Database(connection);
 }
 
 /** One tenant of a server, with the rights of a key. */
@@ -38,13 +41,18 @@ export class Database extends Queries {
 
   /**
    * Returns the memory of a user or an agent, who needs no registration. `name` is what facts call them: "Ann is
-   * allergic to peanuts" instead of "The user is …". This sends no request.
+   * allergic to peanuts" instead of "The user is …". It may change: the ID decides who they are, and `42` is the same
+   * as `"42"`. This sends no request.
    */
-  user(id: string, { name }: { readonly name?: string } = {}): User {
+  user(id: string | number | bigint, options: { readonly name?: string } = {}): User {
+    this.connection.checkOptions("user", options, ["name"]);
+    // A larger number may have been rounded to the ID of somebody else.
+    if (typeof id === "bigint" || Number.isSafeInteger(id)) id = String(id);
     if (typeof id !== "string" || !id || /[\p{Cc}\p{Cs}]/u.test(id)) {
-      throw new TypeError(`${JSON.stringify(id)} can't be the ID of a user: use printable characters`);
+      const hint = "use a string of printable characters, or a safe integer";
+      throw new TypeError(`${JSON.stringify(id)} can't be the ID of a user: ${hint}`);
     }
-    return new User(this.connection, id, name);
+    return new User(this.connection, id, options.name);
   }
 
   /** Returns the ready retention rules: by age, by importance and by activation. */
@@ -55,8 +63,10 @@ export class Database extends Queries {
   /** Returns what a rule would forget now, with the first `limit` items. Nothing is added or forgotten. */
   async previewRetention(
     rule: RetentionRule,
-    { limit = 10 }: { readonly limit?: number } = {},
+    options: { readonly limit?: number } = {},
   ): Promise<RetentionPreview> {
+    this.connection.checkOptions("previewRetention", options, ["limit"]);
+    const { limit = 10 } = options;
     // JSON would have null in their place, which means the default.
     if (Object.values(rule).some((value) => typeof value === "number" && !Number.isFinite(value))) {
       throw new TypeError("`days` and `threshold` are finite numbers");

@@ -30,6 +30,16 @@ export async function assignKeys(
   ];
 }
 
+/** Returns whether the user speaks once in these messages, and they don't end in a call of a tool. */
+export function isOneTurn(messages: readonly Message[]): boolean {
+  return messages.filter(({ role }) => role === "user").length === 1 && Boolean(messages.at(-1)?.text);
+}
+
+/** Returns a key for a message of the user that is never compared with others. */
+export function createOwnKey(): string {
+  return `own-${toHex(crypto.getRandomValues(new Uint8Array(16)))}`;
+}
+
 async function identify({ role, text, author, callIds, id, time }: Message): Promise<Identity> {
   const digest = await hash(role, text, author, callIds);
   return [digest, id || time ? `${digest}=${await hash(id, time)}` : null];
@@ -57,5 +67,9 @@ function countOverlap(identities: readonly Identity[], lastKeys: readonly Key[])
 
 async function hash(...values: unknown[]): Promise<string> {
   const digest = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(toPayload(values)));
-  return Array.from(new Uint8Array(digest, 0, 10), (byte) => byte.toString(16).padStart(2, "0")).join("");
+  return toHex(new Uint8Array(digest, 0, 10));
+}
+
+function toHex(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 }

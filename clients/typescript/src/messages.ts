@@ -6,6 +6,7 @@ import { isObject, toPayload } from "./variables.js";
 export type Messages = string | object | readonly (string | object)[];
 
 type Fields = Record<string, unknown>;
+type Warn = (problem: string) => void;
 
 /** What MemQL needs to know of a message. `original` is all of it. */
 export interface Message {
@@ -14,6 +15,8 @@ export interface Message {
   readonly author: string | null;
   readonly id: string | null;
   readonly time: string | null;
+  /** The time in a field such as `createdAt`. Unlike `time` it is not part of the key, as in release 0.2.0. */
+  readonly otherTime: string | null;
   /** The IDs of the tool calls that it makes or answers. */
   readonly callIds: readonly string[];
   readonly original: Fields;
@@ -30,14 +33,19 @@ const ROLES = new Map(
 );
 const TEXT_PARTS: unknown[] = [undefined, "text", "input_text", "output_text", "refusal"];
 const CALL_IDS = ["id", "call_id", "tool_call_id", "tool_use_id", "toolCallId"];
+const OTHER_TIMES = "created_at createdAt create_time created timestamp occurred_at occurredAt".split(" ");
+const ZONED_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
+/** The year 1973 as a Unix time. A smaller number has seconds, or is something else, such as a place in a recording. */
+const MIN_MILLISECONDS = 1e11;
+const DAY_MILLISECONDS = 86_400_000;
 
-export function readMessages(messages: Messages): Message[] {
-  return [messages].flat().map((entry: unknown, index) => readMessage(toFields(entry, index), index));
+export function readMessages(messages: Messages, warn: Warn): Message[] {
+  return [messages].flat().map((entry: unknown, index) => readMessage(toFields(entry, index), index, warn));
 }
 
 /** Returns an `EventInput`. Only what people and assistants say becomes a memory. */
 export function toEvent(
-  { role, text, author, time, original }: Message,
+  { role, text, author, time, otherTime, original }: Message,
   userName: string | undefined,
 ): Fields {
   const payload = toPayload(original);
@@ -45,7 +53,7 @@ export function toEvent(
     content: text,
     role,
     author: author ?? (role === "user" ? userName : undefined),
-    occurredAt: time ?? undefined,
+    occurredAt: time ?? otherTime ?? undefined,
     consolidate: text !== "" && role !== "tool" && role !== "system",
     payload: text && payload === toPayload({ role, content: text }) ? undefined : payload,
   };
@@ -62,7 +70,7 @@ function toFields(entry: unknown, index: number): Fields {
   return JSON.parse(toPayload(typeof entry["toDict"] === "function" ? entry["toDict"]() : entry)) as Fields;
 }
 
-function readMessage(original: Fields, index: number): Message {
+function readMessage(original: Fields, index: number, warn: Warn): Message {
   const fields = isObject(original["data"]) ? { ...original, ...original["data"] } : original;
   const parts = [fields["content"] ?? fields["parts"] ?? fields["output"]].flat();
   const role = readRole(fields, parts, index);
@@ -79,9 +87,27 @@ function readMessage(original: Fields, index: number): Message {
     author: typeof author === "string" && role !== "tool" ? author : null,
     id: fields["id"] ? String(fields["id"]) : null,
     time: fields["time"] ? String(fields["time"]) : null,
+    otherTime: fields["time"] ? null : readOtherTime(fields, warn),
     callIds: [...callIds].sort(),
     original,
   };
+}
+
+/**
+ * Returns the time that a message has under another name. An application may mean anything by these names, so what is
+ * no time in the past gives a warning, not an error.
+ */
+function readOtherTime(fields: Fields, warn: Warn): string | null {
+  for (const name of OTHER_TIMES) {
+    const value = fields[name] ?? null;
+    if (value === null) continue;
+    const text = typeof value === "string" && ZONED_TIME.test(value) ? value.replace(" ", "T") : "";
+    const time = typeof value === "number" ? value * (value < MIN_MILLISECONDS ? 1000 : 1) : Date.parse(text);
+    if (time >= MIN_MILLISECONDS && time < Date.now() + DAY_MILLISECONDS)
+      return text || new Date(time).toISOString();
+    warn(`\`${name}\` of a message is ignored; pass \`time\` with its zone, such as 2026-05-02T09:00:00+02:00`);
+  }
+  return null;
 }
 
 function readRole(fields: Fields, parts: readonly unknown[], index: number): string {

@@ -8,6 +8,7 @@ import { Connection } from "./connection.js";
 import { readData } from "./core/protocol.js";
 import { Database } from "./database.js";
 import type { ConnectOptions } from "./database.js";
+import { CONNECTION_OPTIONS } from "./options.js";
 
 export * from "./index.js";
 
@@ -48,6 +49,7 @@ export async function open(path?: string, options: OpenOptions = {}): Promise<Da
         throw error;
       }),
   });
+  connection.checkOptions("open", options, ["settings", "program", ...CONNECTION_OPTIONS]);
   return new Database(connection, {
     path: address.path,
     url: () => address.url,

@@ -59,7 +59,7 @@ export const operations = {
     "EventKeys",
     "$stream: ItemReference!, $last: Int!",
     `first: events(stream: $stream, first: 1) { nodes { externalKey } }
-    last: events(stream: $stream, last: $last) { nodes { externalKey } }`,
+    last: events(stream: $stream, last: $last) { nodes { externalKey role } }`,
   ),
   item: query(
     "Item",

@@ -11,6 +11,7 @@ import { parseGrant } from "./grants.js";
 import type { Grant, GrantJson, ShareOptions } from "./grants.js";
 import type { Messages } from "./messages.js";
 import { operations } from "./operations.js";
+import { ADD_OPTIONS, ANSWER_OPTIONS, CONTEXT_OPTIONS, TURN_OPTIONS } from "./options.js";
 import { Queries, withNotices } from "./queries.js";
 import { parseContext, parseHit, parseItem, parseProfile } from "./results.js";
 import type {
@@ -120,7 +121,9 @@ export class User extends Queries {
     messages: Messages,
     options: AddOptions & { readonly conversation?: string | undefined } = {},
   ): Promise<Added> {
-    return this.conversation(options.conversation).add(messages, options);
+    this.connection.checkOptions("add", options, TURN_OPTIONS);
+    const { conversation, metadata, expires } = options;
+    return this.conversation(conversation).add(messages, { metadata, expires });
   }
 
   /** Returns the conversation with this key. Its first message creates it. */
@@ -148,6 +151,7 @@ export class User extends Queries {
     text?: string,
     options: AddOptions & { readonly reason?: string } = {},
   ): Promise<Item> {
+    this.connection.checkOptions("update", options, [...ADD_OPTIONS, "reason"]);
     const { metadata, expires, reason } = options;
     return this.write(operations.correct, {
       id,
@@ -158,9 +162,10 @@ export class User extends Queries {
   }
 
   /** Forgets an item. No read finds it any more; it stays in the history, and can be undone. */
-  async forget(item: Reference, { reason }: { readonly reason?: string } = {}): Promise<void> {
+  async forget(item: Reference, options: { readonly reason?: string } = {}): Promise<void> {
+    this.connection.checkOptions("forget", options, ["reason"]);
     await this.connection.execute(operations.forget, {
-      input: { ...toReference(item), reason },
+      input: { ...toReference(item), reason: options.reason },
     });
   }
 
@@ -190,19 +195,19 @@ export class User extends Queries {
   }
 
   /** Returns what a language model should know to answer: the user's profile, then the best hits. */
-  async context(
-    question: string,
-    { maxTokens = 1000, where, profile = true, weights }: ContextOptions = {},
-  ): Promise<Context> {
+  async context(question: string, options: ContextOptions = {}): Promise<Context> {
+    this.connection.checkOptions("context", options, TURN_OPTIONS);
+    const { maxTokens = 1000, where, profile = true, weights } = options;
     const input = { text: question, where: where && toFilter(where), weights };
     const result = await this.readFiltered<ContextJson>(operations.context, {
       input,
       maxTokens,
       profile,
     });
-    return parseContext(result, (text, options = {}) =>
-      recordAnswer(this.connection, { text, question, givenItems: result.givenItems }, options),
-    );
+    return parseContext(result, (text, answerOptions = {}) => {
+      this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
+      return recordAnswer(this.connection, { text, question, givenItems: result.givenItems }, answerOptions);
+    });
   }
 
   /** Returns the memories, insights, goals and tasks that match, the best first. `notices` say why there may be none. */
@@ -226,15 +231,18 @@ export class User extends Queries {
 
   /** Returns the current memories, with their sources. */
   memories(options: ListOptions = {}): Promise<Item[]> {
+    this.connection.checkOptions("memories", options, ["where", "limit", "newestFirst"]);
     return this.list(operations.memories, options);
   }
 
   /** Returns the facts that are true now, with their sources. */
   facts(options: ListOptions = {}): Promise<Item[]> {
+    this.connection.checkOptions("facts", options, ["where", "limit", "newestFirst"]);
     return this.list(operations.facts, options);
   }
 
   async conversations(options: Omit<ListOptions, "where"> = {}): Promise<Conversation[]> {
+    this.connection.checkOptions("conversations", options, ["limit", "newestFirst"]);
     const streams = await this.list(operations.streams, {
       ...options,
       where: { owner: this.id },
@@ -259,6 +267,7 @@ export class User extends Queries {
     question: string,
     options: ContextOptions & { readonly conversation?: string } = {},
   ): Promise<Answer> {
+    this.connection.checkOptions("ask", options, [...CONTEXT_OPTIONS, "conversation"]);
     const { conversation, where, maxTokens = 1000, profile, weights } = options;
     const stream = conversation === undefined ? undefined : { key: conversation };
     const input = {
@@ -284,6 +293,7 @@ export class User extends Queries {
     sources: readonly Item[],
     options: AnswerOptions & { readonly question?: string } = {},
   ): Promise<string> {
+    this.connection.checkOptions("recordAnswer", options, [...ANSWER_OPTIONS, "question"]);
     const givenItems = sources.map(({ id, version }, index) => ({
       id,
       version,
@@ -296,15 +306,18 @@ export class User extends Queries {
   async rate(
     id: string,
     feedback: Feedback | null,
-    { reason }: { readonly reason?: string } = {},
+    options: { readonly reason?: string } = {},
   ): Promise<void> {
+    this.connection.checkOptions("rate", options, ["reason"]);
     await this.connection.execute(operations.rateAnswer, {
-      input: { id, feedback: feedback?.toUpperCase(), reason },
+      input: { id, feedback: feedback?.toUpperCase(), reason: options.reason },
     });
   }
 
   /** Returns the recorded answers, the newest first. */
-  async answers({ outdated, reliedOn, limit = Infinity }: AnswerListOptions = {}): Promise<Answer[]> {
+  async answers(options: AnswerListOptions = {}): Promise<Answer[]> {
+    this.connection.checkOptions("answers", options, ["outdated", "reliedOn", "limit"]);
+    const { outdated, reliedOn, limit = Infinity } = options;
     const answers: Answer[] = [];
     for (let before: string | null = null; answers.length < limit;) {
       const last = Math.min(ANSWER_PAGE_SIZE, limit - answers.length);

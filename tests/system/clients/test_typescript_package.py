@@ -55,6 +55,11 @@ def test_client_and_middleware(application):
     assert "# pass 14\n" in output
 
 
+def test_ordinary_inputs(application):
+    shutil.copy(PACKAGE / "test" / "inputs.test.mjs", application)
+    assert "# pass 8\n" in run(application, "node", "--test-reporter=tap", "inputs.test.mjs")
+
+
 def test_program_of_the_manual_has_types_and_runs(application):
     (program,) = re.findall(r"```ts\n(.*?)```", (ROOT / "docs/reference/typescript.md").read_text(), re.DOTALL)
     (application / "manual.ts").write_text(program)
