@@ -4,7 +4,7 @@ import numpy as np
 
 from engine.model.grant import read_grant
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
+from engine.projections.columns.visibility import Mask, Numbers
 from engine.read.read_view import ReadView
 from memql.catalog.catalog import GRANT_KIND, SHAREABLE_KINDS
 
@@ -28,3 +28,21 @@ def find_shared_items(view: ReadView, grant: ItemState) -> Numbers:
     versions = versions[versions < view.scope.count]
     shared: Numbers = versions[view.scope.visible_of_kinds(*SHAREABLE_KINDS)[versions]]
     return shared
+
+
+def find_facts_without_memory(view: ReadView, items: Mask) -> Numbers:
+    """Return the shared facts among these items that no shared memory among them tells: none is a source of the fact,
+    or has a source in common with it."""
+    scope, column = view.scope, view.adjacency.column
+    facts, memories = (scope.select_granted(scope.of_kinds(items, kind)) for kind in ("Fact", "Memory"))
+    if not len(facts) or not len(memories):
+        return facts
+    fact_roots, memory_roots = (scope.columns.column("root")[versions] for versions in (facts, memories))
+    # The events are usually private, so `view.expand` doesn't lead to them.
+    rows = view.adjacency.rows_at(np.union1d(fact_roots, memory_roots))
+    rows = rows[column("kind")[rows] == scope.columns.codes.get("DERIVED_FROM", -1)]
+    rows = rows[scope.matches_position(column("born")[rows], column("died")[rows])]
+    derived, sources = column("source")[rows], column("target")[rows]
+    quoted = np.union1d(memory_roots, sources[np.isin(derived, memory_roots)])
+    remaining: Numbers = facts[~np.isin(fact_roots, derived[np.isin(sources, quoted)])]
+    return remaining

@@ -28,6 +28,8 @@ MIN_BEST_RELEVANCE = 0.3
 
 ANSWER_LEAD = 0.01
 """By how much an answer scores higher than its question."""
+OWN_LEAD = 0.001
+"""By how much an own hit scores higher than the shared one whose place it takes."""
 
 DenseIds: TypeAlias = NDArray[np.int64]
 Scores: TypeAlias = NDArray[np.float32]
@@ -130,8 +132,27 @@ class Ranking:
 
     def select(self, rows: NDArray[np.bool_]) -> "Ranking":
         """Return the ranking with these rows only."""
-        if rows.all():
+        return self if rows.all() else self._take(np.flatnonzero(rows))
+
+    def reserve_own_places(self, is_shared: NDArray[np.bool_]) -> "Ranking":
+        """Return the ranking in which the n-th own hit precedes the n-th shared one, so that own hits have the first
+        place and at least every second one. This holds for those that are relevant without any shared item."""
+        is_relevant = self.relevances >= self.default_min_relevance
+        own, shared = np.flatnonzero(is_relevant & ~is_shared), np.flatnonzero(is_relevant & is_shared)
+        is_semantic = any(part.name == "meaning" and part.raw[own].any() for part in self.parts)
+        if is_semantic and self.relevances[own].max() < MIN_BEST_RELEVANCE:
             return self
+        own, shared = own[: len(shared)], shared[: len(own)]
+        if (own < shared).all():
+            return self
+        lead = np.zeros(len(self.totals))
+        lead[own] = np.maximum(self.totals[shared] + OWN_LEAD - self.totals[own], 0)
+        totals, raw = self.totals.copy(), lead.astype(np.float32)
+        totals[own] = np.maximum(totals[own], totals[shared] + OWN_LEAD)
+        ranking = replace(self, totals=totals, parts=(*self.parts, ScorePart("own", 1.0, raw, lead, lead, raw)))
+        return ranking._take(np.argsort(-totals, kind="stable"))
+
+    def _take(self, rows: DenseIds) -> "Ranking":
         parts = tuple(
             replace(part, raw=part.raw[rows], normalized=part.normalized[rows], share=part.share[rows])
             for part in self.parts
@@ -162,10 +183,14 @@ def rank_candidates(
     boosts: Sequence[Boost] = (),
     fusion: Fusion = ZSUM,
     replies: Replies | None = None,
+    min_relevances: Scores | None = None,
 ) -> Ranking:
-    """Rank distinct candidates by signals and boosts. An answer in `replies` ranks before its question."""
+    """Rank distinct candidates by signals and boosts. An answer in `replies` ranks before its question. Each
+    candidate is at least as relevant as `min_relevances` says."""
     scored: list[tuple[Signal | Boost, Scores, ScaledScores]] = []
     totals, relevances = np.zeros(len(candidates), np.float64), np.zeros(len(candidates), np.float64)
+    if min_relevances is not None:
+        relevances += min_relevances
     for signal in signals:
         raw = signal.scores(candidates)
         calibrated = signal.calibrated_scores(candidates) if signal.calibrated_scores else raw

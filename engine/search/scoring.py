@@ -1,4 +1,7 @@
-"""Score the candidates of one search: the best items of each signal, and their context."""
+"""Score the candidates of one search: the best items of each signal, and their context.
+
+Own items and those that others have shared get their candidates separately, so that no grant crowds out the former.
+"""
 
 from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
@@ -7,7 +10,8 @@ from functools import partial
 import numpy as np
 
 from engine.embedding.calibration import REFERENCE
-from engine.projections.columns.visibility import Mask, Numbers, isin_codes
+from engine.projections.columns.shared_access import NO_SHARED_ACCESS, isin_sorted
+from engine.projections.columns.visibility import Mask, Numbers, isin_codes, visible_owners
 from engine.projections.texts.word_query import WordQuery, look_up_scores
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
@@ -48,6 +52,7 @@ class SearchScorer:
     def __init__(self, view: ReadView, keep: Mask, question: Question | None, max_candidates: int) -> None:
         self._view = view
         self._keep = keep
+        self._groups = _split_shared(view, keep)
         self._question = question
         self._max_candidates = max_candidates
         self._best: list[DenseIds] = []
@@ -93,11 +98,13 @@ class SearchScorer:
         texts, question = self._view.stores.texts, self._question
         query = self._word_query = self._view.word_query(question.text if question else words)
         if question is None:
-            best, _ = query.search(mask=self._keep, limit=self._max_candidates)
-            self._add_hits(signal, best)
+            for group in self._groups:
+                self._add_hits(signal, query.search(mask=group, limit=self._max_candidates)[0])
             self._signals.append(Signal("words", signal.weight, query.scores, query.full_score))
             return
-        best, (matches, scores) = self._search_words(query)
+        results = [self._search_words(query, group) for group in self._groups]
+        best = np.concatenate([candidates for candidates, _ in results])
+        matches, scores = _merge_hits([hits for _, hits in results])
         own_scores = partial(look_up_scores, (matches, scores))
 
         def scores_with_neighbours(dense_ids: DenseIds) -> Scores:
@@ -105,7 +112,8 @@ class SearchScorer:
             neighbour_scores = own_scores
             if not (self._keeps_all(previous) and self._keeps_all(following)):
                 # A neighbour counts even if the filter excludes it: it is context, not a result.
-                context_hits = query.search(mask=self._context_mask(), limit=MAX_WORD_MATCHES)
+                groups = _split_shared(self._view, self._context_mask())
+                context_hits = _merge_hits([query.search(mask=group, limit=MAX_WORD_MATCHES) for group in groups])
                 neighbour_scores = partial(look_up_scores, context_hits)
             reply_weights = NEIGHBOUR_WEIGHT + (REPLY_WEIGHT - NEIGHBOUR_WEIGHT) * texts.question_shares(previous)
             context_scores = reply_weights * neighbour_scores(previous) + NEIGHBOUR_WEIGHT * neighbour_scores(following)
@@ -119,15 +127,15 @@ class SearchScorer:
             Signal("names", signal.weight * SIGNAL_WEIGHTS["names"], texts.name_counts),
         ]
 
-    def _search_words(self, query: WordQuery) -> tuple[DenseIds, Hits]:
+    def _search_words(self, query: WordQuery, group: Mask) -> tuple[DenseIds, Hits]:
         """Return the candidates by the words of a question, and all matches whose scores count."""
         count = max(MAX_WORD_MATCHES, self._max_candidates)
-        matches = query.search(mask=self._keep, limit=count)
+        matches = query.search(mask=group, limit=count)
 
         def search(limit: int) -> Hits:
             nonlocal matches
             if count <= len(matches[0]) < limit:
-                matches = query.search(mask=self._keep, limit=limit)
+                matches = query.search(mask=group, limit=limit)
             return matches[0][:limit], matches[1][:limit]
 
         best, _ = unwrap(search_distinct(self._view, search, self._max_candidates))
@@ -146,7 +154,6 @@ class SearchScorer:
             if name != kind.text_property and (is_open or name in kind.properties)
         ]
         has_text_property = scope.visible_of_kinds(*(kind.name for kind in kinds if kind.text_property in names))
-        best, _ = query.search(mask=self._keep & has_text_property, limit=self._max_candidates)
         matches = view.property_text_index.scores(words, properties, scope, view.index, view.check_deadline)
         if isinstance(matches, Refusal):
             return matches
@@ -160,9 +167,11 @@ class SearchScorer:
                 dense_ids
             )
 
-        kept_indexes = np.flatnonzero(self._keep[dense_ids])
-        order = np.lexsort((dense_ids[kept_indexes], -scores[kept_indexes]))[: self._max_candidates]
-        self._add_hits(signal, np.concatenate([best, dense_ids[kept_indexes][order]]))
+        for group in self._groups:
+            best, _ = query.search(mask=group & has_text_property, limit=self._max_candidates)
+            kept_indexes = np.flatnonzero(group[dense_ids])
+            order = np.lexsort((dense_ids[kept_indexes], -scores[kept_indexes]))[: self._max_candidates]
+            self._add_hits(signal, np.concatenate([best, dense_ids[kept_indexes][order]]))
         self._signals.append(Signal("words", signal.weight, total_scores, full_score))
         return None
 
@@ -172,10 +181,10 @@ class SearchScorer:
         if isinstance(proximity, Refusal):
             return proximity
         root = scope.columns.column("root")
-        candidates = np.flatnonzero(self._keep)
-        reached = candidates[proximity[root[candidates]] > 0]
-        order = np.lexsort((reached, -proximity[root[reached]]))[: self._max_candidates]
-        self._add_hits(signal, reached[order])
+        for candidates in map(np.flatnonzero, self._groups):
+            reached = candidates[proximity[root[candidates]] > 0]
+            order = np.lexsort((reached, -proximity[root[reached]]))[: self._max_candidates]
+            self._add_hits(signal, reached[order])
         self._signals.append(Signal("graph", signal.weight, lambda dense_ids: proximity[root[dense_ids]], 1.0))
         return None
 
@@ -194,17 +203,19 @@ class SearchScorer:
             return None
         self._model = query_vectors.model
 
-        def search(limit: int) -> Hits | Refusal:
-            return self._view.stores.vectors.search(self._model, vector, mask=self._keep, limit=limit)
+        def search(group: Mask, limit: int) -> Hits | Refusal:
+            return self._view.stores.vectors.search(self._model, vector, mask=group, limit=limit)
 
-        limit = self._max_candidates
-        hits = search_distinct(self._view, search, limit) if self._question else search(limit)
-        if isinstance(hits, Refusal):
-            return hits
-        if not len(hits[0]) and self._keep.any():
+        limit, best = self._max_candidates, _NO_IDS
+        for search_group in (partial(search, group) for group in self._groups):
+            hits = search_distinct(self._view, search_group, limit) if self._question else search_group(limit)
+            if isinstance(hits, Refusal):
+                return hits
+            best = np.concatenate([best, hits[0]])
+        if not len(best) and self._keep.any():
             notice = "none of the searched items has a vector: events and entities are found by words alone"
             self._notices.append(notice)
-        self._add_hits(signal, hits[0])
+        self._add_hits(signal, best)
         unit_vector: Vector = vector / np.linalg.norm(vector)
         self._passage_query = replace(self._passage_query, model=self._model, vector=unit_vector)
         calibration = REFERENCE
@@ -236,27 +247,28 @@ class SearchScorer:
         best = np.unique(np.concatenate([_NO_IDS, *self._best]))
         if self._question is None:
             return best
-        if not self._question.has_topic:
-            best = np.union1d(best, self._said_during(self._question.time_spans))
-        if self._question.is_about_speakers:
-            best = np.union1d(best, self._said_by(self._question.speakers))
+        for group in self._groups:
+            if not self._question.has_topic:
+                best = np.union1d(best, self._said_during(self._question.time_spans, group))
+            if self._question.is_about_speakers:
+                best = np.union1d(best, self._said_by(self._question.speakers, group))
         pool = np.unique(np.concatenate([best, *self._find_neighbours(best)]))
         pool = pool[(pool > 0) & (pool < len(self._keep))]
         candidates: DenseIds = pool[self._keep[pool]]
         return candidates
 
-    def _said_during(self, spans: Sequence[TimeSpan]) -> DenseIds:
-        """Return the first items that were said at one of these times, if the filter keeps them."""
-        dense_ids = np.flatnonzero(self._keep)
+    def _said_during(self, spans: Sequence[TimeSpan], group: Mask) -> DenseIds:
+        """Return the first items of a group that were said at one of these times."""
+        dense_ids = np.flatnonzero(group)
         moments = self._view.scope.columns.column("valid_from")[dense_ids]
         is_then = np.zeros(len(dense_ids), np.bool_)
         for span in spans:
             is_then |= (moments >= span.start) & (moments < span.end)
         return dense_ids[is_then][: self._max_candidates]
 
-    def _said_by(self, speakers: Collection[int]) -> DenseIds:
-        """Return the last items that these authors said, if the filter keeps them."""
-        dense_ids = np.flatnonzero(self._keep)
+    def _said_by(self, speakers: Collection[int], group: Mask) -> DenseIds:
+        """Return the last items of a group that these authors said."""
+        dense_ids = np.flatnonzero(group)
         is_theirs = isin_codes(self._view.scope.columns.column("author")[dense_ids], sorted(speakers))
         return dense_ids[is_theirs][-self._max_candidates :]
 
@@ -308,6 +320,15 @@ class SearchScorer:
 
     # Result
 
+    def _match_own_words(self, question: Question, candidates: DenseIds) -> Scores:
+        """Return the relevance that own candidates have by their words if nothing is shared. A word that many shared
+        items repeat has almost no weight otherwise."""
+        scope, own = self._view.scope, self._keep.copy()
+        own[scope.select_granted(own)] = False
+        query = self._view.stores.texts.query(question.text, visible_owners(scope.principal), NO_SHARED_ACCESS)
+        scores = look_up_scores(query.search(mask=own, limit=MAX_WORD_MATCHES), candidates)
+        return np.minimum(scores / (query.full_score or 1), 1)
+
     def rank_candidates(self, fusion: Fusion, min_relevance: float | None) -> Ranking | Refusal:
         """Rank the candidates by all signals and boosts, without those of lower relevance."""
         candidates, question = self._candidates(), self._question
@@ -323,7 +344,9 @@ class SearchScorer:
         # The signals refer to this object. If it still referred to them, the masks of the view would stay in memory
         # after the search, until the next search for reference cycles.
         signals, self._signals = self._signals, []
-        ranking = rank_candidates(candidates, signals, boosts, fusion, replies)
+        shared = self._view.scope.shared
+        own_relevances = self._match_own_words(question, candidates) if question and shared.owners else None
+        ranking = rank_candidates(candidates, signals, boosts, fusion, replies, own_relevances)
         ranking = replace(ranking, passage_query=self._passage_query, embedder=self._model)
         if self._text_vectors:
             ranking = rescore_long_texts(self._view, ranking, self._text_vectors)
@@ -334,11 +357,32 @@ class SearchScorer:
             following = self._find_neighbours(candidates)[1][np.searchsorted(candidates, ranking.dense_ids)]
             is_filler = find_fillers(self._view, question, ranking, following, stock_replies)
             ranking = replace(ranking, relevances=ranking.relevances * ~is_filler).select_relevant(min_relevance)
+        if question and len(self._groups) > 1:
+            ranking = ranking.reserve_own_places(isin_sorted(ranking.dense_ids, shared.granted))
         if len(candidates) and not len(ranking.dense_ids):
             self._notices.append("no item is relevant enough; a minimum relevance of 0 returns the best ones")
         if self._view.is_overdue():
             return self._view.abort_refusal()
         return replace(ranking, notices=tuple(dict.fromkeys(self._notices)))
+
+
+def _split_shared(view: ReadView, mask: Mask) -> list[Mask]:
+    """Return the own and the shared part of a mask; the mask itself if it hasn't both."""
+    shared = view.scope.select_granted(mask)
+    if not len(shared):
+        return [mask]
+    own = mask.copy()
+    own[shared] = False
+    return [own, mask & ~own] if own.any() else [mask]
+
+
+def _merge_hits(groups: Sequence[Hits]) -> Hits:
+    """Return the hits of all groups, best first."""
+    if len(groups) == 1:
+        return groups[0]
+    dense_ids, scores = (np.concatenate(columns) for columns in zip(*groups, strict=True))
+    order = np.lexsort((dense_ids, -scores))
+    return dense_ids[order], scores[order]
 
 
 _NO_IDS: DenseIds = np.empty(0, np.int64)

@@ -12,7 +12,7 @@ from dataclasses import replace
 from functools import cached_property
 
 from engine import tracing
-from engine.projections.columns.visibility import Mask
+from engine.projections.columns.visibility import Mask, Scope
 from engine.read.read_view import ReadView
 from engine.search.query_vectors import GivenVector, QueryVectors
 from engine.search.question_parser import Question, find_names, parse_question
@@ -122,12 +122,18 @@ class SearchSession:
         years."""
         if text not in self._questions:
             years = self._years if has_time_phrase(compose(text)) else None
-            self._questions[text] = parse_question(text, self._find_authors(text), self._view.scope.valid_at, years)
+            scope = self._view.scope
+            question = parse_question(text, self._find_authors(text, scope), scope.valid_at, years)
+            if question.speakers and scope.shared.owners:
+                # A sharer can give its authors any names, and must not take these words out of the question.
+                authors = self._find_authors(text, replace(scope, shared=scope.shared.without_grants))
+                question = replace(question, text=parse_question(text, authors, scope.valid_at, years).text)
+            self._questions[text] = question
         return self._questions[text]
 
-    def _find_authors(self, text: str) -> dict[int, str]:
+    @staticmethod
+    def _find_authors(text: str, scope: Scope) -> dict[int, str]:
         """Return the authors whose names occur in the text, by code, if the principal may access an item of theirs."""
-        scope = self._view.scope
         columns, accessible = scope.columns, scope.accessible_mask[scope.rows]
         authors = columns.column("author")[scope.rows]
         codes = columns.author_codes.copy() if isinstance(scope.rows, slice) else set(authors.tolist())

@@ -336,6 +336,11 @@ class Scope:
         granted = self.shared.granted
         return granted[: np.searchsorted(granted, self.count)]
 
+    def select_granted(self, mask: Mask) -> Numbers:
+        """Return the versions of a mask that the principal reads only by a grant, in ascending order."""
+        granted: Numbers = self._granted[mask[self._granted]]
+        return granted
+
     def for_owner(self, owner: str) -> "Scope":
         """Return a scope that has at least what this one has of an owner's items and the shared ones, and never more
         than this one. Its masks may be much cheaper."""

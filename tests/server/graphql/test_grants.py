@@ -190,6 +190,49 @@ async def test_hit_and_prompt_say_whose_it_is(ann: Caller, bob: Caller) -> None:
     assert shared.endswith("Ann: My boiler is loud.")
 
 
+async def find_hits(caller: Caller, text: str, first: int = 10, **fields: Any) -> list[tuple[str, str | None]]:
+    document = """query ($input: SearchInput!, $first: Int!) { search(input: $input, first: $first) {
+        edges { score explanation { parts { signal share } } node { sharedBy properties } } } }"""
+    fields["atLeast"] = (await caller.ask("{ position }"))["position"]
+    edges = (await caller.ask(document, input={"text": text, **fields}, first=first))["search"]["edges"]
+    sums = [sum(part["share"] for part in edge["explanation"]["parts"]) for edge in edges]
+    assert sorted((edge["score"] for edge in edges), reverse=True) == pytest.approx(sums)
+    return [(edge["node"]["properties"]["text"], edge["node"]["sharedBy"]) for edge in edges]
+
+
+async def test_own_hits_keep_their_places_among_many_shared_ones(ann: Caller, bob: Caller) -> None:
+    question = "When was the boiler serviced?"
+    await remember(bob, "A plumber from town serviced our old boiler.", "Our boiler gets serviced by Tom.", "Tea.")
+    own = await find_hits(bob, question)
+    writes = [{"remember": {"text": f"When the boiler was serviced: {number}."}} for number in range(220)]
+    await ann.ask("mutation ($w: [WriteInput!]!) { writeBatch(input: {writes: $w}) { __typename } }", w=writes)
+    await share(ann, kinds=["Memory"])
+
+    hits = await find_hits(bob, question)
+    assert (len(own), len(hits)) == (2, 10)
+    assert set(own) <= set(hits[:3])
+    assert set(await find_hits(bob, question, 1)) < set(own)
+    query = f"SEARCH m:Memory MATCHES '{question}', SIMILAR TO '{question}' LIMIT 10 RETURN m.text"
+    assert await rows(bob, query) == [[text] for text, _ in hits]
+
+
+async def test_name_of_a_shared_author_takes_no_word_from_a_question(ann: Caller, bob: Caller) -> None:
+    await remember(bob, "Tom serviced our boiler.")
+    await share(ann, itemIds=await remember(ann, "Nothing to see.", author="Boiler Serviced"))
+    assert await find_hits(bob, "When was the boiler last serviced?", 1) == [("Tom serviced our boiler.", None)]
+
+
+async def test_search_finds_a_shared_fact_unless_it_finds_its_memory(ann: Caller, bob: Caller) -> None:
+    await say(ann, "health", "I am allergic to peanuts.")
+    await share(ann, kinds=["Fact"])
+    question, fact = "Is Ann allergic to peanuts?", ("Ann is allergic to peanuts", "ann")
+    assert await find_hits(bob, question) == [fact]
+    assert await find_hits(bob, question, where={"not": {"text": {"eq": question}}}) == [fact]
+    assert await find_hits(bob, question, kinds=["Memory"]) == []
+    await share(ann, kinds=["Memory"])
+    assert await find_hits(bob, question) == [("I am allergic to peanuts.", "ann")]
+
+
 async def test_recipient_changes_nothing_and_passes_nothing_on(admin: Caller, ann: Caller, bob: Caller) -> None:
     (id_,) = await remember(ann, "The boiler is loud.")
     grant = await share(ann, itemIds=[id_])

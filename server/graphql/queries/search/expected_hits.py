@@ -111,6 +111,8 @@ def _find_expected_item(
     state = find_item(builder.view, read_reference(item, place), ReferenceContext(place))
     if state is None or state.kind not in _QUOTED_KINDS or state.kind in (input_.kinds or DEFAULT_KINDS):
         return state
+    if builder.view.is_granted(state) and find_searched_items(builder.view, input_, DEFAULT_KINDS)[state.dense]:
+        return state
     events = builder.unwrap(builder.view.sources([state.root]), {}).get(state.root, ())
     memories = find_derived_items(builder, [event.root for event in events], ["Memory"])
     roots = sorted(root for derived in memories.values() for root in derived)

@@ -18,6 +18,7 @@ from engine.lifecycle.insights.groups import find_themes
 from engine.projections.columns.visibility import Mask
 from engine.query.read_times import early_read_notice, future_events_notice
 from engine.read import lookup
+from engine.read.grants import find_facts_without_memory
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.search.passages import find_passages
@@ -65,6 +66,7 @@ class ScoreSignal(Enum):
     IMPORTANCE = member("importance", "Boost, if it has a weight: the importance of the hit.")
     RECENCY = member("recency", "Boost, if it has a weight: how new the hit is, compared with the newest candidate.")
     USE = member("use", "Boost, if it has a weight: the activation of the hit.")
+    OWN = member("own", "Keeps the first and every second place for relevant hits that are not from a grant.")
 
 
 @strawberry.type(description="What one signal contributed to the score of a hit.")
@@ -237,6 +239,8 @@ def rank_items(
         given_vector = builder.unwrap(read_query_embedding(view, input_.embedding), None) if input_.embedding else None
         session = SearchSession(view, given_vector)
         items = find_searched_items(view, input_, kinds, session)
+        if not input_.kinds and view.scope.shared.owners:
+            kinds = (*kinds, "Fact")
         mask = apply_filter(builder, kinds, input_.where, items)
         if builder.refusal:
             return EMPTY_RANKING, 0
@@ -257,11 +261,19 @@ def find_searched_items(
     view: ReadView, input_: SearchInput, kinds: Sequence[str], session: SearchSession | None = None
 ) -> Mask:
     """Return the items of these kinds that are true at the time of the search. Without kinds in the input, themes are
-    left out."""
+    left out, and the facts that were shared without their memories are added."""
     is_timed = input_.valid_at is not None
     session = session or SearchSession(view)
-    items = view.scope.visible_of_kinds(*kinds) if is_timed else session.valid_items(input_.text, kinds)
-    return items if input_.kinds else items & ~find_themes(view.scope)
+
+    def find_valid(*names: str) -> Mask:
+        return view.scope.visible_of_kinds(*names) if is_timed else session.valid_items(input_.text, names)
+
+    if input_.kinds:
+        return find_valid(*kinds)
+    items = find_valid(*kinds) & ~find_themes(view.scope)
+    if view.scope.shared.owners:
+        items[find_facts_without_memory(view, items | find_valid("Fact"))] = True
+    return items
 
 
 def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[SearchSignal], Fusion]:

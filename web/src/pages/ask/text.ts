@@ -123,6 +123,7 @@ export const text = {
     MENTIONED_TIME: ["Time in text", "It mentions the time that the question names."],
     ANY_TIME: ["Names a time", "The question asks for a time, and it names one."],
     NAMES: ["Names", "It names people, places or things, so it tells more."],
+    OWN: ["Your own", "It keeps its place among what others have shared."],
     ANSWER: ["Answers", "It answers what was said before it, which matches."],
     IMPORTANCE: ["Importance", "How important it is."],
     RECENCY: ["Recency", "How new it is, compared with the newest candidate."],
