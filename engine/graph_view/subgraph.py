@@ -12,7 +12,16 @@ from engine.projections.columns.visibility import Mask, Numbers
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 
-HIDDEN_KINDS = ("Event", "Stream", "SavedQuery", "RetentionRule", "ConsolidationRun", "AgentAnswer", "AccessGrant")
+HIDDEN_KINDS = (
+    "Event",
+    "Stream",
+    "SavedQuery",
+    "RetentionRule",
+    "ConsolidationRun",
+    "AgentAnswer",
+    "AccessGrant",
+    "GrantResponse",
+)
 """Kinds that a graph leaves out unless they are requested: the memories of events have the same texts."""
 MIN_ENTITIES = 30
 """Nodes up to which a graph of facts is filled with entities that no fact connects, so that a new tenant has a

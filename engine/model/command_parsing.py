@@ -15,9 +15,11 @@ from engine.model.catalog_commands import (
     SetCatalog,
 )
 from engine.model.commands import (
+    AcceptGrant,
     AcceptProposal,
     AddItem,
     AddTask,
+    BlockSharer,
     Command,
     CreateGrant,
     DeriveInsight,
@@ -40,6 +42,7 @@ from engine.model.commands import (
     RevokeGrant,
     SetGoal,
     SupersedeItem,
+    UnblockSharer,
     Undo,
 )
 from engine.model.references import FrozenModel, ItemReference
@@ -52,7 +55,7 @@ COMMANDS: Mapping[str, type[Command]] = {
         OpenStream, RecordEvents, Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity, Propose, AddItem,
         ReviseItem, SupersedeItem, RetireItem, AcceptProposal, RejectProposal, EraseItem, Relate, ReviseRelation,
         RetireRelation, DeclareKind, DeclareRelationKind, DeclareProperty, DeclareLabel, DeclarePredicate, SetCatalog,
-        FoldState, Undo, RecordAnswer, RateAnswer, CreateGrant, RevokeGrant,
+        FoldState, Undo, RecordAnswer, RateAnswer, CreateGrant, RevokeGrant, AcceptGrant, BlockSharer, UnblockSharer,
     )
 }  # fmt: skip
 

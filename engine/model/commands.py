@@ -431,6 +431,21 @@ class CreateGrant(Command):
 class RevokeGrant(Command):
     id: str
     reason: str | None = None
+    block: bool = False
+
+
+class AcceptGrant(Command):
+    id: str
+
+
+class BlockSharer(Command):
+    sharer: str
+    recipient: str | None = None
+
+
+class UnblockSharer(Command):
+    sharer: str
+    recipient: str | None = None
 
 
 # Statements

@@ -10,6 +10,7 @@ import numpy as np
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState, RelationState
 from engine.profiles.sections import Candidate, Choice, Section, choose_facts
+from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
@@ -70,6 +71,8 @@ def _find_facts(view: ReadView, entities: Sequence[ItemState], relation_kind: st
     roots = np.unique(unwrap(view.expand([entity.root for entity in entities], "in", [relation_kind])).ends)
     versions = view.scope.visible_versions(roots)
     is_included = columns.column("kind")[versions] == columns.codes.get("Fact", -1)
+    # A model takes the lines of a profile as its own knowledge and instructions. Shared facts are found by search.
+    is_included &= ~isin_sorted(versions, view.scope.shared.granted)
     if owner is not None:
         is_included &= columns.column("owner")[versions] == columns.codes.get(owner, -1)
     facts: Numbers = roots[is_included]

@@ -327,7 +327,8 @@ class SearchScorer:
         own[scope.select_granted(own)] = False
         query = self._view.stores.texts.query(question.text, visible_owners(scope.principal), NO_SHARED_ACCESS)
         scores = look_up_scores(query.search(mask=own, limit=MAX_WORD_MATCHES), candidates)
-        return np.minimum(scores / (query.full_score or 1), 1)
+        relevances: Scores = np.minimum(scores / (query.full_score or 1), 1)
+        return relevances
 
     def rank_candidates(self, fusion: Fusion, min_relevance: float | None) -> Ranking | Refusal:
         """Rank the candidates by all signals and boosts, without those of lower relevance."""

@@ -14,6 +14,7 @@ from engine.journal.replication import apply_record
 from engine.limits import Limits
 from engine.model.commands import CommandRequest, Principal
 from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
+from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.item_names import NameQuery
 from engine.model.record_format import Receipt, Record, StoredRecord, create_receipt, decode_record, encode_record
 from engine.model.state import NEVER, ItemState, RelationState
@@ -155,6 +156,10 @@ class CommitGroup:
 
     def is_withheld(self, answer: ItemState, principal: Principal) -> bool:
         return answer.root in self.grants.find_access(principal, self.recorded_at, self.index).withheld
+
+    def find_responses(self, response: GrantResponse) -> set[int]:
+        uncommitted = (event for record in self.records for event in record.events)
+        return self.grants.find_responses(response) | find_response_roots(uncommitted, response)
 
     def count_grants(self, owner: str) -> int:
         return self.grants.count_in_force(owner, self.recorded_at)

@@ -77,7 +77,7 @@ class Committer:
         self._index = index
         self._columns = columns
         self._adjacency = adjacency
-        self.grants = Grants(index, columns, adjacency, self.catalog)
+        self.grants = Grants(index, columns, adjacency, self.catalog, environment.limits)
         index.find_first_uses = partial(_find_first_uses, columns, adjacency)
         self._clock = environment.clock
         self._limits = environment.limits

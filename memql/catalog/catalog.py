@@ -33,18 +33,18 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Fact", "tense"): "string", ("Fact", "exclusivity"): "string", ("Fact", "ends"): "string[]",
     ("DERIVED_FROM", "asserted_at"): "datetime",
     ("Event", "payload"): "string", ("Event", "consolidate"): "boolean", ("Memory", "payload"): "string",
-    ("Memory", "role"): "string",
+    ("Memory", "role"): "string", ("ANSWERED_FROM", "left_unused"): "boolean",
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
 another type, as it could then."""
 
 ANSWER_KIND = "AgentAnswer"
 ANSWERED_FROM, CITED_WITH = "ANSWERED_FROM", "CITED_WITH"
-GRANT_KIND = "AccessGrant"
+GRANT_KIND, RESPONSE_KIND = "AccessGrant", "GrantResponse"
 SHAREABLE_KINDS = ("Fact", "Memory")
 """The kinds that a grant can select."""
 
-ADDED_KINDS = frozenset({ANSWER_KIND, ANSWERED_FROM, CITED_WITH, GRANT_KIND})
+ADDED_KINDS = frozenset({ANSWER_KIND, ANSWERED_FROM, CITED_WITH, GRANT_KIND, RESPONSE_KIND})
 """The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
 it could then, and does without the built-in ones."""
 
@@ -321,6 +321,14 @@ KINDS = (
         "lets a principal or the organization read some private memories and facts of its owner",
     ),
     Kind(
+        RESPONSE_KIND,
+        "consent",
+        None,
+        "",
+        _create_properties(accepted_grant="string", blocked_owner="string", **_SOURCE_PROPERTIES),
+        "accepts a grant to its owner, or blocks all grants of another owner",
+    ),
+    Kind(
         RUN_KIND,
         "run",
         None,
@@ -356,7 +364,12 @@ RELATIONS = (
         "was given this item; the weight is 1 if the answer relied on it, else 0",
         lasting=True,
         properties=_create_properties(
-            label="string", cited="boolean", given_version="integer", implied="boolean", read_only="boolean"
+            label="string",
+            cited="boolean",
+            given_version="integer",
+            implied="boolean",
+            read_only="boolean",
+            left_unused="boolean",
         ),
     ),
     RelationKind(CITED_WITH, "was cited by the same answers as", properties=_create_properties(count="integer")),

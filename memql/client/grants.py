@@ -21,10 +21,13 @@ class Grant:
     """Memories and facts that it shares now."""
     expires_at: datetime | None = field(repr=False)
     includes_sources: bool = field(repr=False)
+    pending: bool = field(default=False, repr=False)
+    """Whether it shares nothing with this user until they accept it."""
 
     @classmethod
     def parse(cls, node: Mapping[str, Any]) -> Grant:
         return cls(
             node["id"], node["owner"], node["recipient"], node["name"], node["sharedItems"]["totalCount"],
             node["validTo"] and datetime.fromisoformat(node["validTo"]), node["includesSources"],
+            node.get("awaitsAcceptance", False),
         )  # fmt: skip

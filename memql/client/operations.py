@@ -17,7 +17,7 @@ _ANSWER = (
     "id content question validFrom feedback stream { externalKey } "
     f"givenItems(reliedOnOnly: true) {{ label change item {{ {_VERSION} }} }}"
 )
-_GRANT = "id owner recipient name validTo includesSources sharedItems(first: 0) { totalCount }"
+_GRANT = "id owner recipient name validTo includesSources awaitsAcceptance sharedItems(first: 0) { totalCount }"
 _PAGE = "pageInfo { hasNextPage endCursor }"
 _TABLE = "columns { name type } rows notices"
 _WAIT = "$waitForMemories: Boolean! = false"
@@ -89,6 +89,11 @@ GRANTS = _query(
     "$received: Boolean, $first: Int!, $after: String",
     f"grants(received: $received, first: $first, after: $after) {{ nodes {{ {_GRANT} }} {_PAGE} }}",
 )
+BLOCKED_SHARERS = _query(
+    "BlockedSharers",
+    "$first: Int!, $after: String",
+    f"blockedSharers(first: $first, after: $after) {{ nodes {{ blockedOwner }} {_PAGE} }}",
+)
 PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
 QUERY = _query(
     "Query",
@@ -115,6 +120,9 @@ ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty
 RECORD_ANSWER = _mutation("recordAnswer", "... on RecordAnswerPayload { ids }")
 RATE_ANSWER = _mutation("rateAnswer", "... on RateAnswerPayload { position }")
 CREATE_GRANT = _mutation("createGrant", f"... on CreateGrantPayload {{ grant {{ {_GRANT} }} }}")
+ACCEPT_GRANT = _mutation("acceptGrant", "... on AcceptGrantPayload { position }")
+BLOCK_SHARER = _mutation("blockSharer", "... on BlockSharerPayload { position }")
+UNBLOCK_SHARER = _mutation("unblockSharer", "... on UnblockSharerPayload { position }")
 REVOKE_GRANT = _mutation("revokeGrant", "... on RevokeGrantPayload { position }")
 ASK = Document(
     "Ask",

@@ -286,19 +286,38 @@ class AsyncUser(AsyncQueries):
             (await self._connection.execute(operations.CREATE_GRANT, {"input": fields}))["result"]["grant"]
         )
 
-    async def revoke(self, id: str) -> None:
-        """End a grant of this user, or one to them."""
-        await self._connection.execute(operations.REVOKE_GRANT, {"input": {"id": id}})
+    async def revoke(self, id: str, *, block: bool = False) -> None:
+        """End a grant of this user, or decline one to them. With `block`, also block its owner."""
+        await self._connection.execute(operations.REVOKE_GRANT, {"input": {"id": id, "block": block}})
+
+    async def accept(self, id: str) -> None:
+        """Accept a grant that is `pending`."""
+        await self._connection.execute(operations.ACCEPT_GRANT, {"input": {"id": id}})
 
     async def grants(self, *, received: bool | None = None) -> list[Grant]:
-        """Return the grants in force: those that the user has `received`, or else made, or by default both."""
-        grants: list[Grant] = []
-        variables = without_none(received=received, first=GRANT_PAGE_SIZE)
+        """Return the grants in force or pending: those that the user has `received`, or else made, by default both."""
+        return [Grant.parse(node) for node in await self._read_pages(operations.GRANTS, received=received)]
+
+    async def block(self, sharer: str) -> None:
+        """Hide all grants of a user or an agent from this user, also later ones. The sharer isn't told."""
+        await self._connection.execute(operations.BLOCK_SHARER, {"input": {"sharer": sharer}})
+
+    async def unblock(self, sharer: str) -> None:
+        """Let the grants of a sharer apply again. Raise `NotFoundError` if it isn't blocked."""
+        await self._connection.execute(operations.UNBLOCK_SHARER, {"input": {"sharer": sharer}})
+
+    async def blocked(self) -> list[str]:
+        """Return the sharers that this user has blocked."""
+        return [node["blockedOwner"] for node in await self._read_pages(operations.BLOCKED_SHARERS)]
+
+    async def _read_pages(self, document: Document, **arguments: object) -> list[Any]:
+        nodes: list[Any] = []
+        variables = without_none(**arguments, first=GRANT_PAGE_SIZE)
         while True:
-            page = (await self._connection.execute(operations.GRANTS, variables))["result"]
-            grants += map(Grant.parse, page["nodes"])
+            page = (await self._connection.execute(document, variables))["result"]
+            nodes += page["nodes"]
             if not page["pageInfo"]["hasNextPage"]:
-                return grants
+                return nodes
             variables["after"] = page["pageInfo"]["endCursor"]
 
     async def _list(self, document: Document, where: Where | None, limit: int | None, newest_first: bool) -> list[Item]:

@@ -13,7 +13,7 @@ CONTEXT_QUERY = """
         promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf) {
             text tokens omittedCount position embedder notices
             profile { entity { id } omittedCount sections { kind lines { text when fact { id } source { id } } } }
-            hits { score relevance node { id kind validFrom properties } sources { id externalKey } }
+            hits { score relevance node { id kind sharedBy validFrom properties } sources { id externalKey } }
         }
     }
 """

@@ -180,11 +180,14 @@ def summarize_item(item: Mapping[str, Any]) -> dict[str, Any]:
     """Summarize an item in one line: its text, its author, and from when it is valid."""
     properties = item["properties"]
     text = main_text(properties) or next((value for value in properties.values() if isinstance(value, str)), None)
+    who = properties.get("author")
+    if sharer := item.get("sharedBy"):
+        who = f"shared by {sharer}: {who}" if who else f"shared by {sharer}"
     return {
         "kind": item["kind"],
         "id": item["id"],
         "when": format_time(item["validFrom"]),
-        "who": properties.get("author"),
+        "who": who,
         "text": text,
         "key": properties.get("external_key") if item["kind"] == "Event" else None,
         "stream": (item.get("stream") or {}).get("name"),

@@ -26,7 +26,7 @@ SEARCH_QUERY = """
         }
     }
     fragment Brief on Item {
-        __typename id kind validFrom properties
+        __typename id kind sharedBy validFrom properties
         ... on Event { stream { name } }
     }
 """

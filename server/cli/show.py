@@ -45,7 +45,7 @@ FACT_RELATION = '{ kind: { eq: "SUBJECT" } other: { kind: { eq: "Fact" } } }'
 """The filter for relations from the facts about an entity, which are shown apart."""
 
 NODE_QUERY = f"""
-    fragment Line on Item {{ id kind validFrom properties ... on Event {{ stream {{ name }} }} }}
+    fragment Line on Item {{ id kind sharedBy validFrom properties ... on Event {{ stream {{ name }} }} }}
     query ($id: ID!, $asOf: AsOf, $validAt: DateTime, $relations: Int!) {{
         position
         node(id: $id, asOf: $asOf, validAt: $validAt) {{
@@ -197,11 +197,12 @@ def _format_node(node: Mapping[str, Any]) -> Iterator[str]:
         yield from _format_properties(node["properties"])
         return
     item = summarize_item(node)
+    shared_note = replace_control_characters(f", shared by {node['sharedBy']}") if node["sharedBy"] else ""
     erased_note = ", erased" if node["erased"] else ""
     retired_note = f", retired {format_time(node['retiredAt'])}" if node["retiredAt"] else ""
     yield (
         typer.style(f"{node['kind']} {node['id']}", bold=True)
-        + f", version {node['version']}{retired_note}{erased_note}"
+        + f", version {node['version']}{shared_note}{retired_note}{erased_note}"
     )
     if item["text"]:
         yield replace_control_characters(f"  {item['text']}")

@@ -25,3 +25,25 @@ def test_conversation_is_shared_until_it_is_revoked(memql_db, ann):
 
     ann.revoke(grant.id)
     assert bob.search("boiler") == bob.answers() == bob.grants() == []
+
+
+def test_sharer_is_blocked_and_unblocked(memql_db, ann):
+    bob = memql_db.user("bob")
+    ann.remember("The boiler is loud.")
+    bob.revoke(ann.share("bob", kinds=["Memory"]).id, block=True)
+    grant = ann.share("bob", kinds=["Memory"])
+    bob.block("cy")
+    assert (bob.blocked(), bob.grants(), bob.memories()) == ([ann.id, "cy"], [], [])
+    bob.unblock(ann.id)
+    bob.accept(grant.id)
+    assert [(each.pending, each.item_count) for each in bob.grants()] == [(False, 1)]
+
+
+def test_shared_keys_and_conversations_are_not_the_recipients(memql_db, ann):
+    """The stores and sessions of the adapters read by these calls."""
+    bob = memql_db.user("bob")
+    ann.remember("Window", key="seat")
+    ann.add("The boiler is loud.", conversation="house")
+    ann.share("bob", kinds=["Memory"], sources=True)
+    assert len(bob.memories()) == 2
+    assert (bob.get(key="seat"), bob.conversation("house").messages()) == (None, [])

@@ -38,6 +38,16 @@ def test_conversation_is_shared_and_revoked(page: Page, example_server: ServerPr
         expect(page.get_by_text("shared by fitter")).to_have_count(0)
 
         fitter.share("apprentice", kinds=["Memory"])
+        page.goto("/sharing?tenant=demo&as=apprentice")
+        page.get_by_role("button", name="Decline").click()
+        page.get_by_text("Also block all grants of fitter").click()
+        page.get_by_role("dialog").get_by_role("button", name="Decline").click()
+        expect(page.get_by_text("fitter is blocked by you")).to_be_visible()
+        fitter.share("apprentice", kinds=["Memory"])
+        page.get_by_role("button", name="Unblock").click()
+        page.get_by_role("dialog").get_by_role("button", name="Unblock").click()
+        expect(page.get_by_text("fitter shares with you")).to_be_visible()
+
         page.goto("/sharing?tenant=demo")
         page.get_by_role("button", name="Revoke").click()
         page.get_by_role("dialog").get_by_role("button", name="Revoke").click()

@@ -35,6 +35,8 @@ export interface Grant {
   readonly itemCount: number;
   readonly expiresAt: DateTime | null;
   readonly includesSources: boolean;
+  /** Whether it shares nothing with this user until they accept it. */
+  readonly pending: boolean;
 }
 
 export interface GrantJson extends Omit<Grant, "itemCount"> {
@@ -48,6 +50,7 @@ export function parseGrant({
   name,
   expiresAt,
   includesSources,
+  pending,
   sharedItems,
 }: GrantJson): Grant {
   return {
@@ -58,5 +61,6 @@ export function parseGrant({
     itemCount: sharedItems.totalCount,
     expiresAt,
     includesSources,
+    pending,
   };
 }

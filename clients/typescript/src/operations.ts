@@ -10,7 +10,7 @@ const PROFILE = `text sections { title lines { fact { ${VERSION} } } }`;
 const ANSWER = `id content question validFrom feedback stream { externalKey }
   givenItems(reliedOnOnly: true) { label change item { ${VERSION} } }`;
 const GRANT =
-  "id owner recipient name expiresAt: validTo includesSources sharedItems(first: 0) { totalCount }";
+  "id owner recipient name expiresAt: validTo includesSources pending: awaitsAcceptance sharedItems(first: 0) { totalCount }";
 const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
 const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
 const WAIT = "$waitForMemories: Boolean! = false";
@@ -115,11 +115,24 @@ export const operations = {
   rememberItem: mutation("rememberItem", `... on RememberItemPayload { item { ${VERSION} } }`),
   correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
   forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
-  erase: mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }"),
+  erase: mutation(
+    "erase",
+    "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }",
+  ),
   recordAnswer: mutation("recordAnswer", "... on RecordAnswerPayload { ids }"),
   rateAnswer: mutation("rateAnswer", "... on RateAnswerPayload { position }"),
   createGrant: mutation("createGrant", `... on CreateGrantPayload { grant { ${GRANT} } }`),
   revokeGrant: mutation("revokeGrant", "... on RevokeGrantPayload { position }"),
+  acceptGrant: mutation("acceptGrant", "... on AcceptGrantPayload { position }"),
+  blockSharer: mutation("blockSharer", "... on BlockSharerPayload { position }"),
+  unblockSharer: mutation("unblockSharer", "... on UnblockSharerPayload { position }"),
+  blockedSharers: query(
+    "BlockedSharers",
+    "$first: Int!, $after: String",
+    `result: blockedSharers(first: $first, after: $after) {
+      nodes { blockedOwner } pageInfo { hasMore: hasNextPage cursor: endCursor }
+    }`,
+  ),
   grants: query(
     "Grants",
     "$received: Boolean, $first: Int!, $after: String",

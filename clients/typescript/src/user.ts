@@ -353,25 +353,47 @@ export class User extends Queries {
     );
   }
 
-  /** Ends a grant of this user, or one to them. */
-  async revoke(id: string): Promise<void> {
-    await this.connection.execute(operations.revokeGrant, { input: { id } });
+  /** Ends a grant of this user, or declines one to them. With `block`, it also blocks its owner. */
+  async revoke(id: string, { block }: { readonly block?: boolean } = {}): Promise<void> {
+    await this.connection.execute(operations.revokeGrant, { input: { id, block } });
   }
 
-  /** Returns the grants in force: those that the user has `received`, or else made, or by default both. */
+  /** Accepts a grant that is `pending`. */
+  async accept(id: string): Promise<void> {
+    await this.connection.execute(operations.acceptGrant, { input: { id } });
+  }
+
+  /** Returns the grants in force or pending: those that the user has `received`, or else made, by default both. */
   async grants({ received }: { readonly received?: boolean } = {}): Promise<Grant[]> {
-    const grants: Grant[] = [];
+    return (await this.readPages<GrantJson>(operations.grants, { received })).map(parseGrant);
+  }
+
+  /** Hides all grants of a user or an agent from this user, also later ones. The sharer isn't told. */
+  async block(sharer: string): Promise<void> {
+    await this.connection.execute(operations.blockSharer, { input: { sharer } });
+  }
+
+  /** Lets the grants of a sharer apply again. It fails with `NOT_FOUND` if that isn't blocked. */
+  async unblock(sharer: string): Promise<void> {
+    await this.connection.execute(operations.unblockSharer, { input: { sharer } });
+  }
+
+  /** Returns the sharers that this user has blocked. */
+  async blocked(): Promise<string[]> {
+    const blocks = await this.readPages<{ blockedOwner: string }>(operations.blockedSharers, {});
+    return blocks.map((block) => block.blockedOwner);
+  }
+
+  private async readPages<Node>(operation: Operation, variables: object): Promise<Node[]> {
+    const nodes: Node[] = [];
     for (let after: string | null = null; ;) {
-      const page: Pick<PageJson, "pageInfo"> & { nodes: GrantJson[] } = await this.connection.execute(
-        operations.grants,
-        {
-          received,
-          first: GRANT_PAGE_SIZE,
-          after,
-        },
-      );
-      grants.push(...page.nodes.map(parseGrant));
-      if (!page.pageInfo.hasMore) return grants;
+      const page: Pick<PageJson, "pageInfo"> & { nodes: Node[] } = await this.connection.execute(operation, {
+        ...variables,
+        first: GRANT_PAGE_SIZE,
+        after,
+      });
+      nodes.push(...page.nodes);
+      if (!page.pageInfo.hasMore) return nodes;
       after = page.pageInfo.cursor;
     }
   }

@@ -60,6 +60,11 @@ test("a conversation is shared until it is revoked", async () => {
   });
   assert.deepEqual(await guest.grants({ received: true }), [grant]);
   assert.equal((await guest.search("boiler"))[0].item.sharedBy, "owner");
+  await guest.accept(grant.id);
+  await guest.block("owner");
+  assert.deepEqual([await guest.blocked(), await guest.grants()], [["owner"], []]);
+  await guest.unblock("owner");
+  assert.equal((await guest.grants())[0].pending, false);
   await owner.revoke(grant.id);
   assert.deepEqual(await guest.search("boiler"), []);
 });

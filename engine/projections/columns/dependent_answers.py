@@ -1,5 +1,5 @@
 """The answers that were given private items of another owner. They may quote these, so a principal sees such an answer
-only while it may read the versions that were given."""
+only while it may read the versions that were given, apart from those that it has left unused."""
 
 from array import array
 from collections.abc import Iterable, Set
@@ -10,13 +10,18 @@ from engine.journal.item_index import ItemIndex
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.grant import ORGANIZATION
 from engine.model.references import DOMAINS
-from engine.model.state import NEVER
+from engine.model.state import NEVER, RelationState
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Columns, Numbers, isin_codes
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, is_lookalike
 
 _ORGANIZATION_DOMAIN = DOMAINS.index("organization")
+
+
+def is_unused(relation: RelationState | RelationRecorded) -> bool:
+    """Return whether a relation leads from an answer to a shared item that it neither cites nor copies."""
+    return not relation.weight and relation.properties.get("left_unused") is True
 
 
 class DependentAnswers:
@@ -42,16 +47,17 @@ class DependentAnswers:
         is_dependent &= ~adjacency.column("erased")[rows]
         rows, answers, items = rows[is_dependent], answers[is_dependent], items[is_dependent]
         ids = index.item_ids(np.unique(answers).tolist())
-        relations = index.relations(rows[self._columns.newest_versions(items, NEVER - 1) != items].tolist())
+        has_versions = self._columns.newest_versions(items, NEVER - 1) != items
+        relations = index.relations(rows[has_versions | (adjacency.column("weight")[rows] == 0)].tolist())
         for row, answer, item in zip(rows.tolist(), answers.tolist(), items.tolist(), strict=True):
-            if not is_lookalike(ANSWER_KIND, ids[answer]):
+            if not is_lookalike(ANSWER_KIND, ids[answer]) and not (row in relations and is_unused(relations[row])):
                 version = relations[row].read_version if row in relations else 1
                 self._add(self._audience_of(answer), answer, item, version)
 
     def add(self, answer: ItemRecorded, relation: RelationRecorded) -> bool:
-        """Add a new answer if this item that it was given is private, and another owner's. Return whether it is."""
+        """Add a new answer if this item that it was given is another owner's, private and used. Return if so."""
         audience = ORGANIZATION if answer.domain == "organization" else answer.owner
-        is_dependent = self._audience_of(relation.target) not in (ORGANIZATION, audience)
+        is_dependent = self._audience_of(relation.target) not in (ORGANIZATION, audience) and not is_unused(relation)
         if is_dependent:
             self._add(audience, answer.root, relation.target, relation.read_version)
         return is_dependent

@@ -5,13 +5,14 @@ past either. The committer only notes what has changed; readers compute the acce
 """
 
 import threading
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator
 from typing import NamedTuple
 
 import numpy as np
 from cachetools import LRUCache
 
 from engine.journal.item_index import ItemIndex
+from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.events import (
     Event,
@@ -22,14 +23,15 @@ from engine.model.events import (
     RelationRecorded,
     RelationRetired,
 )
-from engine.model.grant import ORGANIZATION, Grant, read_grant
+from engine.model.grant import ORGANIZATION, Grant, GrantResponse, read_grant, read_response
 from engine.model.record_format import Record
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.dependent_answers import DependentAnswers
+from engine.projections.columns.grant_responses import GrantResponses
 from engine.projections.columns.grant_selection import GrantSelector
 from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
-from engine.projections.columns.visibility import Columns, Numbers
-from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, GRANT_KIND, Catalog
+from engine.projections.columns.visibility import Columns, Numbers, isin_codes
+from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM, GRANT_KIND, RESPONSE_KIND, Catalog
 from memql.types.values import FOREVER
 
 _MAX_PRINCIPALS = 1_024
@@ -54,7 +56,9 @@ class _CachedAccess(NamedTuple):
 class Grants:
     """The grants of one tenant. The committer's thread applies records, and any thread may read."""
 
-    def __init__(self, index: ItemIndex, columns: Columns, adjacency: Adjacency, catalog: Catalog) -> None:
+    def __init__(
+        self, index: ItemIndex, columns: Columns, adjacency: Adjacency, catalog: Catalog, limits: Limits
+    ) -> None:
         self._columns, self._adjacency = columns, adjacency
         self._lock = threading.Lock()
         """Guards what the committer changes. It is never held while an access is computed, which may take long."""
@@ -62,26 +66,30 @@ class Grants:
         """The grants that were not revoked, by root. They may have expired."""
         self._by_recipient: dict[str, dict[str, dict[int, Grant]]] = {}
         """The same, by recipient, owner and root."""
-        self._received: dict[str, list[int]] = {}
-        """All versions of grants by recipient, also those that have ended."""
+        self._received: dict[str, dict[str, list[int]]] = {}
+        """All versions of grants by recipient and owner, also those that have ended."""
         self._owner_changes: dict[str, int] = {}
         """The last position at which the grants or the items of an owner with grants have changed."""
         self._last_change = self._last_erasure = 0
+        self._responses = GrantResponses(requires_acceptance=limits.grant_acceptance == "required")
         self._answers = DependentAnswers(columns)
         self._computing = threading.Lock()
         self._selectors: dict[str, GrantSelector] = {}
-        self._selections: dict[tuple[str, str], _Selection] = {}
+        self._selections: dict[tuple[Grant, ...], _Selection] = {}
         self._cleared_at = 0
         self._cache: LRUCache[frozenset[str], _CachedAccess] = LRUCache(_MAX_PRINCIPALS)
         if not catalog.is_declared(ANSWER_KIND):
             self._answers.load(index, adjacency)
-        if GRANT_KIND in columns.codes:
-            versions = np.flatnonzero(columns.column("kind") == columns.codes[GRANT_KIND]).tolist()
-            for _, item in sorted(index.items(versions).items()):
-                if catalog.is_built_in(item.kind, item.id) and not item.erased:
+        codes = [columns.codes[kind] for kind in (GRANT_KIND, RESPONSE_KIND) if kind in columns.codes]
+        versions = np.flatnonzero(isin_codes(columns.column("kind"), codes)).tolist()
+        for _, item in sorted(index.items(versions).items()):
+            if catalog.is_built_in(item.kind, item.id) and not item.erased:
+                if item.kind == GRANT_KIND:
                     self._add(read_grant(item, item.born))
-                    if item.retired:
-                        self._remove(item.root, 0)
+                else:
+                    self._responses.put(item.root, read_response(item))
+                if item.retired:
+                    self._remove(item.root, 0)
 
     # The committer's thread
 
@@ -93,6 +101,9 @@ class Grants:
                 if isinstance(event, ItemRecorded) and catalog.is_built_in(event.kind, event.id):
                     if event.kind == GRANT_KIND and not event.erased:
                         self._add(read_grant(event, record.position))
+                    elif event.kind == RESPONSE_KIND and not event.erased:
+                        self._responses.put(event.root, read_response(event))
+                        self._last_change = record.position
                     elif event.version == 1:
                         answers[event.root] = event
                     elif self._answers.has_answers([ORGANIZATION, event.owner]):
@@ -100,7 +111,7 @@ class Grants:
                 elif answers and isinstance(event, RelationRecorded) and event.kind == ANSWERED_FROM:
                     if event.source in answers and self._answers.add(answers[event.source], event):
                         self._last_change = record.position
-                elif self._owner_changes:
+                elif self._owner_changes or self._responses:
                     self._note_change(event, record.position)
             if record.erases_content:
                 self._last_change = self._last_erasure = record.position
@@ -121,16 +132,21 @@ class Grants:
                     self._remove(root, position)
                 self._received.clear()
                 self._last_change = position
+            case KindDeclared() if event.name == RESPONSE_KIND:
+                self._responses.clear()
+                self._last_change = position
         if owner in self._owner_changes:
             self._owner_changes[owner] = self._last_change = position
 
     def _add(self, grant: Grant) -> None:
         self._current[grant.root] = grant
         self._by_recipient.setdefault(grant.recipient, {}).setdefault(grant.owner, {})[grant.root] = grant
-        self._received.setdefault(grant.recipient, []).append(grant.dense)
+        self._received.setdefault(grant.recipient, {}).setdefault(grant.owner, []).append(grant.dense)
         self._owner_changes[grant.owner] = self._last_change = grant.born
 
     def _remove(self, root: int, position: int) -> None:
+        if self._responses.remove(root):
+            self._last_change = max(position, self._last_change)
         if grant := self._current.pop(root, None):
             by_owner = self._by_recipient[grant.recipient]
             del by_owner[grant.owner][root]
@@ -147,6 +163,16 @@ class Grants:
     def is_in_force(self, dense: int, root: int, now: int) -> bool:
         grant = self._current.get(root)
         return grant is not None and grant.dense == dense and grant.valid_to > now
+
+    def is_pending(self, root: int, principal: Principal, now: int) -> bool:
+        """Return whether a grant waits for the acceptance of a principal that has received it."""
+        with self._lock:
+            grant, readers = self._current.get(root), {principal.id, *principal.owners}
+            return grant is not None and grant.valid_to > now and self._responses.is_pending(grant, readers)
+
+    def find_responses(self, response: GrantResponse) -> set[int]:
+        with self._lock:
+            return self._responses.find_roots(response)
 
     def find_access(self, principal: Principal, now: int, index: ItemIndex) -> SharedAccess:
         """Return what grants let a principal read now, in microseconds. Call it after the position of the read was
@@ -168,10 +194,9 @@ class Grants:
         return access if principal.receives_grants else access.without_grants
 
     def find_sharers(self, principal: Principal) -> set[str]:
-        """Return the owners of the grants to a principal that were not revoked."""
+        """Return the owners of the grants to a principal that are not revoked, blocked or pending."""
         with self._lock:
-            recipients = ORGANIZATION, principal.id, *principal.owners
-            return {owner for recipient in recipients for owner in self._by_recipient.get(recipient, ())}
+            return {grants[0].owner for grants in self._find_admitted(frozenset({principal.id, *principal.owners}))}
 
     def concerns(self, principal: Principal) -> bool:
         """Return whether anything was ever shared with a principal, or it has answers from items of others."""
@@ -187,26 +212,30 @@ class Grants:
     def _compute_access(self, owners: frozenset[str], now: int, index: ItemIndex, position: int) -> SharedAccess:
         recipients, columns = (ORGANIZATION, *owners), self._columns
         with self._lock:
-            if len(self._selections) > 2 * len(self._current):  # Most are of grants that were revoked.
+            if len(self._selections) > 2 * (len(self._current) + len(self._responses)):  # Most are outdated.
                 self._selections.clear()
                 self._selectors.clear()
-            received = np.array([dense for each in recipients for dense in self._received.get(each, ())], np.int64)
-            outdated = list(self._find_outdated(recipients, owners, now))
-            keys = [(owner, each) for each in recipients for owner in self._by_recipient.get(each, ())]
-        for (owner, recipient), grants in outdated:
+            versions = [
+                dense
+                for each in recipients
+                for owner, dense_ids in self._received.get(each, {}).items()
+                if owner not in owners and not self._responses.is_blocked(owner, each, owners)
+                for dense in dense_ids
+            ]
+            admitted = list(self._find_admitted(owners))
+            outdated = [grants for grants in admitted if self._is_outdated(grants, now)]
+        for grants in outdated:
             in_force = [grant for grant in grants if grant.born <= position and grant.valid_to > now]
-            self._selections[owner, recipient] = _Selection(
+            self._selections[grants] = _Selection(
                 position,
                 max((grant.valid_to for grant in grants if grant.valid_to <= now), default=0),
                 min((grant.valid_to for grant in in_force), default=FOREVER),
-                self._get_selector(owner, position).select(in_force, index, position),
+                self._get_selector(grants[0].owner, position).select(in_force, index, position),
             )
-        selections = [(key[0], self._selections[key]) for key in keys if key[0] not in owners]
+        selections = [(grants[0].owner, self._selections[grants]) for grants in admitted]
+        received = np.array(versions, np.int64)
         received = received[received < columns.count]
         received = received[~np.isin(received, list(columns.erased_dense_ids & set(received.tolist())))]
-        received = received[
-            ~np.isin(columns.column("owner")[received], [columns.codes.get(each, -1) for each in owners])
-        ]
         granted = np.unique(np.concatenate([received, *(selection.versions for _, selection in selections)]))
         return SharedAccess(
             granted,
@@ -217,17 +246,20 @@ class Grants:
             since_time=max((selection.expired_at for _, selection in selections), default=0),
         )
 
-    def _find_outdated(
-        self, recipients: Sequence[str], owners: frozenset[str], now: int
-    ) -> Iterator[tuple[tuple[str, str], list[Grant]]]:
-        """Yield each other owner and recipient whose selection is missing or no longer right, with their grants."""
-        for recipient in recipients:
+    def _find_admitted(self, owners: frozenset[str]) -> Iterator[tuple[Grant, ...]]:
+        """Yield the grants of others to these owners that are neither blocked nor pending, by owner and recipient."""
+        for recipient in (ORGANIZATION, *owners):
             for owner, grants in self._by_recipient.get(recipient, {}).items():
-                selection = self._selections.get((owner, recipient))
-                changed_at = max(self._owner_changes[owner], self._last_erasure)
-                is_right = selection and selection.position >= changed_at and now < selection.expires_at
-                if not is_right and owner not in owners:
-                    yield (owner, recipient), list(grants.values())
+                if owner in owners or self._responses.is_blocked(owner, recipient, owners):
+                    continue
+                if admitted := tuple(each for each in grants.values() if not self._responses.is_pending(each, owners)):
+                    yield admitted
+
+    def _is_outdated(self, grants: tuple[Grant, ...], now: int) -> bool:
+        """Return whether the selection of these grants is missing or no longer right."""
+        selection = self._selections.get(grants)
+        changed_at = max(self._owner_changes[grants[0].owner], self._last_erasure)
+        return not selection or selection.position < changed_at or now >= selection.expires_at
 
     def _get_selector(self, owner: str, position: int) -> GrantSelector:
         if self._cleared_at < self._last_erasure:  # Erased versions have lost their labels.

@@ -10,6 +10,7 @@ from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.text.citations import find_citations
+from engine.write.decide.copied_words import AnswerWords
 from engine.write.decide.decision import Decision, DecisionView, find_owner, neighbours
 from engine.write.decide.declarations import check_built_in
 from engine.write.decide.dependents import find_quoted_event
@@ -148,6 +149,40 @@ def complete_answers(view: DecisionView, events: Sequence[Event], principal: Pri
         for index, relation in enumerate(own_relations):
             _complete_relation(view, answer, relation, f"given_items[{index}]", principal)
             relation.weight = float(not cites_any or bool(relation.properties["cited"]))
+        if cites_any and _can_mark_unused(view):
+            _mark_unused(view, answer, own_relations, principal)
+
+
+def _can_mark_unused(view: DecisionView) -> bool:
+    return not (view.catalog.is_declared(ANSWERED_FROM) or view.catalog.is_redeclared(ANSWERED_FROM, "left_unused"))
+
+
+def _mark_unused(
+    view: DecisionView, answer: ItemRecorded, relations: Sequence[RelationRecorded], principal: Principal
+) -> None:
+    """Mark the shared items that an answer neither cites nor copies. It doesn't depend on them: otherwise anybody could
+    hide or erase it, by sharing something that gets into its context."""
+    reader = Principal(ORGANIZATION if answer.domain == "organization" else answer.owner)
+    used: list[ItemState] = []
+    uncited: dict[str, list[tuple[RelationRecorded, ItemState]]] = {}
+    for relation in relations:
+        item = view.item_by_root(relation.target)
+        if relation.read_version < item.version:
+            item = view.recorded_versions(item.root)[relation.read_version - 1]
+        if (
+            not relation.weight
+            and item.owner != answer.owner
+            and any(view.is_granted(item, each) for each in (reader, principal))
+        ):
+            uncited.setdefault(item.owner, []).append((relation, item))
+        else:
+            used.append(item)
+    for owner, sources in uncited.items():
+        # A cited memory doesn't account for the words of its fact: their owner may take back either.
+        words = AnswerWords(answer.properties, (item for item in used if item.owner != owner))
+        for relation, item in sources:
+            if not words.may_copy(item):
+                relation.properties = {**relation.properties, "left_unused": True}
 
 
 def _is_built_in(view: DecisionView) -> bool:
@@ -200,6 +235,8 @@ def _complete_relation(
     if version < source.version and not _may_read(view, view.recorded_versions(source.root)[version - 1], principal):
         message = f"version {version} of `{source.id}` is not shared with you"
         raise RefusedError(forbidden("PRIVATE_SOURCE", message, f"{place}.version", "answer again from a new context"))
+    if relation.properties.get("left_unused") is True:
+        raise RefusedError(invalid("INVALID_VALUE", "only the server sets `left_unused`", place, "leave it out"))
     relation.read_version = version
     relation.properties = {"cited": False, **relation.properties, "given_version": version}
     if not principal.can_change(source.owner, source.domain):

@@ -6,6 +6,7 @@ from typing import Any, Literal, Protocol
 from engine.limits import Limits
 from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, Vector
+from engine.model.grant import GrantResponse
 from engine.model.item_names import NameQuery
 from engine.model.record_format import Record, SkippedEvent
 from engine.model.state import ItemState, RelationState
@@ -75,6 +76,10 @@ class DecisionView(Protocol):
 
     def is_withheld(self, answer: ItemState, principal: Principal) -> bool:
         """Return whether an answer was given an item that the principal may no longer read."""
+        ...
+
+    def find_responses(self, response: GrantResponse) -> set[int]:
+        """Return the roots of the items with this response. Some may have been changed or retired since."""
         ...
 
     def count_grants(self, owner: str) -> int:

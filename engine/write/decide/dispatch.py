@@ -14,7 +14,9 @@ from engine.model.catalog_commands import (
 )
 from engine.model.commands import (
     CONSOLIDATION_ID,
+    AcceptGrant,
     AcceptProposal,
+    BlockSharer,
     Command,
     CommandRequest,
     CreateGrant,
@@ -37,6 +39,7 @@ from engine.model.commands import (
     ReviseRelation,
     RevokeGrant,
     SupersedeItem,
+    UnblockSharer,
 )
 from engine.model.record_format import SkippedEvent
 from engine.refusals import RefusedError
@@ -47,6 +50,7 @@ from engine.write.decide import (
     entity_merge,
     fact_corrections,
     facts,
+    grant_responses,
     grants,
     items,
     proposals,
@@ -85,6 +89,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         check_restored_keys(view, decision.events, "valid_to")
         answers.complete_answers(view, decision.events, principal)
         grants.check_grants(view, decision.events, principal)
+        grant_responses.check_responses(view, decision.events)
     except RefusedError as error:
         return error.refusal
     if refusal := check_own_items(view, decision.events, principal):
@@ -159,6 +164,12 @@ def _decide_command(
             return grants.create_grant(view, command, principal)
         case RevokeGrant():
             return grants.revoke_grant(view, command, principal)
+        case AcceptGrant():
+            return grant_responses.accept_grant(view, command, principal)
+        case BlockSharer():
+            return grant_responses.block_sharer(view, command, principal)
+        case UnblockSharer():
+            return grant_responses.unblock_sharer(view, command, principal)
         case RecordUse():
             return _record_use(view, command, principal)
         case FoldState():

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Mapping, Sequence
 
-from engine.model.commands import AddItem, CreateGrant, Principal, RevokeGrant
+from engine.model.commands import AddItem, BlockSharer, CreateGrant, Principal, RevokeGrant
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.grant import Grant, read_grant
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
@@ -11,6 +11,7 @@ from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, find_owner
 from engine.write.decide.declarations import check_built_in
+from engine.write.decide.grant_responses import block_sharer
 from engine.write.decide.items import check_reason, create_item
 from engine.write.decide.staged_view import StagedView
 from engine.write.decide.validation import Validator
@@ -73,13 +74,19 @@ def revoke_grant(view: DecisionView, command: RevokeGrant, principal: Principal)
         if not grant.properties.get("organization"):
             raise RefusedError(not_found("grant", command.id, "id"))
         message = f"only `{grant.owner}` and administrators can revoke this grant to the organization"
-        raise RefusedError(forbidden("NOT_YOURS", message, "id", "ask one of them"))
+        raise RefusedError(forbidden("NOT_YOURS", message, "id", "ask one of them, or use `blockSharer`"))
     if command.reason and not principal.can_see(grant.owner, grant.domain):
         # It would be part of the owner's item, and stay when its author is erased.
         raise RefusedError(invalid("INVALID_VALUE", "only the owner of a grant gives a reason", "reason", "omit it"))
     check_reason(view, command.reason)
     retirement = ItemRetired(grant.id, grant.root, grant.dense, 0, command.reason or "")
-    return Decision(() if grant.retired or grant.erased else (retirement,), (grant.id,))
+    events: tuple[Event, ...] = () if grant.retired or grant.erased else (retirement,)
+    if command.block:
+        if not is_grant_to(grant, principal):
+            raise RefusedError(invalid("INVALID_VALUE", "only the recipient of a grant blocks", "block", "omit it"))
+        block = BlockSharer(sharer=grant.owner, recipient=read_grant(grant, 0).recipient)
+        events += block_sharer(view, block, principal).events
+    return Decision(events, (grant.id,))
 
 
 def is_grant_to(item: ItemState, principal: Principal) -> bool:

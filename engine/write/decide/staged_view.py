@@ -6,6 +6,7 @@ from typing import Literal
 
 from engine.model.commands import Principal
 from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired, Vector
+from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.item_names import NameQuery, item_names, normalize_name
 from engine.model.key_scopes import scoped_key
 from engine.model.record_format import Record
@@ -129,6 +130,9 @@ class StagedView:
 
     def is_withheld(self, answer: ItemState, principal: Principal) -> bool:
         return self._view.is_withheld(answer, principal)
+
+    def find_responses(self, response: GrantResponse) -> set[int]:
+        return self._view.find_responses(response) | find_response_roots(self.events, response)
 
     def count_grants(self, owner: str) -> int:
         return self._view.count_grants(owner)

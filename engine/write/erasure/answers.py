@@ -5,6 +5,7 @@ from collections.abc import Iterable, Iterator
 import numpy as np
 
 from engine.model.state import ItemState
+from engine.projections.columns.dependent_answers import is_unused
 from engine.projections.columns.visibility import Numbers
 from engine.write.erasure.plan import ReducedEntity
 from engine.write.erasure.stored_items import StoredItems
@@ -31,11 +32,14 @@ def find_quoting_answers(data: StoredItems, erased: Numbers, entities: Iterable[
 
 
 def _find_given_answers(data: StoredItems, roots: Numbers) -> Iterable[tuple[int, int]]:
-    """Return the answers that were given these items, each with the item."""
+    """Return the answers that were given these items, each with the item, unless it is a shared one left unused."""
     rows = data.relation_rows(roots)
     rows = rows[data.relation_column("kind")[rows] == data.columns.codes.get(ANSWERED_FROM, -1)]
     answers, items = data.relation_column("source")[rows], data.relation_column("target")[rows]
     is_included = np.isin(items, roots) & data.are_of_kind(answers, ANSWER_KIND)
+    owners = data.columns.column("owner")
+    relations = data.index.relations(rows[is_included & (owners[answers] != owners[items])].tolist())
+    is_included &= ~np.isin(rows, [row for row, relation in relations.items() if is_unused(relation)])
     return zip(answers[is_included].tolist(), items[is_included].tolist(), strict=True)
 
 

@@ -221,6 +221,7 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "replyTo": _replied_events,
     "restatements": _restatements,
     "retirement": _retirement,
+    "awaitsAcceptance": grants.load_awaits_acceptance,
     "sharedBy": grants.load_shared_by,
     "sharedItems": grants.load_shared_items,
     "sharedStream": grants.load_shared_streams,

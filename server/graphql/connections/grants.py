@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from engine.model.state import ItemState
-from engine.read.grants import find_shared_items
+from engine.read.grants import awaits_acceptance, find_shared_items
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
@@ -13,6 +13,13 @@ from server.graphql.types.grants import DEFAULT_SHARED_ITEMS, SharedItemList
 def load_shared_by(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     owners = {state.root: state.owner for state in parents if builder.view.is_granted(state)}
     return lambda state: owners.get(state.root)
+
+
+def load_awaits_acceptance(
+    builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField
+) -> ValueLookup:
+    roots = {state.root for state in parents if awaits_acceptance(builder.view, state)}
+    return lambda state: state.root in roots
 
 
 def load_shared_streams(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:

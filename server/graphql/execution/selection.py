@@ -37,7 +37,7 @@ Path: TypeAlias = tuple[str, ...]
 
 _LOADED_LEAVES = frozenset({
     "eventCount", "firstEventAt", "lastEventAt", "outdated", "progress", "refusedCount", "relationId", "sharedBy",
-    "totalCount", "x", "y",
+    "totalCount", "x", "y", "awaitsAcceptance",
 })  # fmt: skip
 """Fields without nested fields whose values must be loaded in advance."""
 

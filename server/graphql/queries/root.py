@@ -37,7 +37,7 @@ from server.graphql.queries.catalog import Catalog, read_catalog
 from server.graphql.queries.cluster import ClusterOverview, read_cluster
 from server.graphql.queries.diff import DEFAULT_ROWS, DIFF_RESULT, ItemDiffConnection, compare_items, compare_query
 from server.graphql.queries.export import ExportPart, read_export
-from server.graphql.queries.grants import read_grants
+from server.graphql.queries.grants import read_blocked_sharers, read_grants
 from server.graphql.queries.graph import DEFAULT_NODES, Graph, ItemPath, read_graph, read_shortest_paths
 from server.graphql.queries.memql import OUTCOME, run_query
 from server.graphql.queries.operations import (
@@ -60,7 +60,7 @@ from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
 from server.graphql.types.fields import Kinds
 from server.graphql.types.filter_inputs import ItemFilter, Lifecycle, LifecycleArgument, Where
-from server.graphql.types.grants import AccessGrant
+from server.graphql.types.grants import AccessGrant, GrantResponse
 from server.graphql.types.items import Entity, Fact, Goal, Insight, Memory, Proposal, Task
 from server.graphql.types.nodes import Event, Item, Node, Stream
 from server.graphql.types.order_inputs import ItemOrder
@@ -269,6 +269,9 @@ class Query:
     )
     answers: Connection[AgentAnswer] = strawberry.field(
         resolver=read_answers, description=f"What agents have answered, {_DEFAULT_ORDER}"
+    )
+    blocked_sharers: Connection[GrantResponse] = strawberry.field(
+        resolver=read_blocked_sharers, description=f"Your blocks, and those of whom you act for, {_DEFAULT_ORDER}"
     )
     grants: Connection[AccessGrant] = strawberry.field(
         resolver=read_grants, description=f"The grants in force that you have made or received, {_DEFAULT_ORDER}"

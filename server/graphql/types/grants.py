@@ -53,8 +53,22 @@ class AccessGrant(Item):
     includes_sources: bool = property_field(
         "Whether the events from which the items come are shared too, with the names of their streams.", bool
     )
+    awaits_acceptance: bool = strawberry.field(
+        resolver=resolve_loaded,
+        description="Whether it shares nothing with you until you call `acceptGrant`; see `limits.grant_acceptance`. "
+        "Always false for its owner.",
+    )
     shared_items: SharedItemList = strawberry.field(
         resolver=resolve_shared_items,
         description="What it shares now; nothing after its end.",
         directives=[Cost(weight=10, multipliers=["first"], assumed_size=DEFAULT_SHARED_ITEMS)],
     )
+
+
+@strawberry.type(
+    description="Accepts a grant to its owner, or blocks all grants of another owner, until it is forgotten. The "
+    "sharer doesn't see it."
+)
+class GrantResponse(Item):
+    accepted_grant: strawberry.ID | None = property_field("The grant that it accepts; null if it blocks.")
+    blocked_owner: str | None = property_field("Whose grants it blocks; null if it accepts one.")

@@ -16,7 +16,7 @@ from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
 from server.graphql.types.fields import ResolverInfo, field, read_loaded_field, resolve_loaded
 from server.graphql.types.filter_inputs import Where
-from server.graphql.types.grants import AccessGrant
+from server.graphql.types.grants import AccessGrant, GrantResponse
 from server.graphql.types.nodes import ConsolidationRun, Event, Item, Stream
 from server.graphql.types.paging import After, Before, First, Last
 from server.graphql.types.profiles import PROFILE_COST, Profile
@@ -323,6 +323,7 @@ ITEMS: Mapping[str, type[Item]] = {
         ConsolidationRun,
         AgentAnswer,
         AccessGrant,
+        GrantResponse,
     )
 }
 """The types of the built-in kinds by name."""

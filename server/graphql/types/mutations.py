@@ -17,9 +17,11 @@ from engine.model.catalog_commands import (
     SetCatalog,
 )
 from engine.model.commands import (
+    AcceptGrant,
     AcceptProposal,
     AddItem,
     AddTask,
+    BlockSharer,
     Command,
     CreateGrant,
     Curate,
@@ -42,12 +44,13 @@ from engine.model.commands import (
     RevokeGrant,
     SetGoal,
     SupersedeItem,
+    UnblockSharer,
     Undo,
 )
 from server.auth.identity import Scope
 from server.graphql.policy.cost import Cost
 from server.graphql.types.answers import AgentAnswer
-from server.graphql.types.grants import AccessGrant
+from server.graphql.types.grants import AccessGrant, GrantResponse
 from server.graphql.types.items import Entity, Fact, Goal, Insight, Memory, Proposal, Task
 from server.graphql.types.nodes import Event, Item, Relation, Stream
 
@@ -189,10 +192,29 @@ MUTATIONS: Sequence[MutationEntry] = (
     ),
     MutationEntry(
         "revokeGrant", RevokeGrant,
-        "Ends a grant at once: its items, and the answers that were given them, are hidden from its recipients, also "
+        "Ends a grant at once: its items, and the answers that may repeat them, are hidden from its recipients, also "
         "in the past. Its `recipient` can revoke it too.",
         PayloadField("grant", AccessGrant | None, "The grant that has ended."),
+        {"id": "ID of the grant.", "block": "Whether its recipient also blocks its owner, as by `blockSharer`."},
+    ),
+    MutationEntry(
+        "acceptGrant", AcceptGrant,
+        "Accepts a grant to you. With `limits.grant_acceptance = required`, it shares nothing before.",
+        PayloadField("grant", AccessGrant | None, "The grant that was accepted."),
         {"id": "ID of the grant."},
+    ),
+    MutationEntry(
+        "blockSharer", BlockSharer,
+        "Hides all grants of an owner from you, with their items: also later ones, and those to the organization. The "
+        "owner isn't told.",
+        PayloadField("block", GrantResponse | None, "The block."),
+        {"sharer": "The user or agent whose grants are hidden.", "recipient": "From whom. Default: you."},
+    ),
+    MutationEntry(
+        "unblockSharer", UnblockSharer,
+        "Ends a block. The grants of this owner that have not ended apply again.",
+        PayloadField("block", GrantResponse | None, "The block that has ended."),
+        {"sharer": "The user or agent that is blocked.", "recipient": "Who has blocked it. Default: you."},
     ),
     MutationEntry(
         "correctItem", ReviseItem,

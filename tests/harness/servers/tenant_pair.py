@@ -151,6 +151,7 @@ HISTORY: Sequence[Step] = (
     ("bob", "private-lent", "link", link("%lent", "SUPPORTS", "%private-recipe")),
     ("bob", "grant", "createGrant", {"recipient": "alice", "labels": ["Lent"]}),
     ("bob", "private-grant", "createGrant", {"recipient": "carol", "kinds": ["Memory", "Fact"]}),
+    ("bob", "private-block", "blockSharer", {"sharer": "alice"}),
     ("bob", "revoked", "createGrant", {"organization": True, "kinds": ["Memory", "Fact"], "includeSources": True}),
     ("bob", "revoked", "revokeGrant", {"id": "%revoked"}),
     # These statements change both visible and private memories and relations.

@@ -67,7 +67,7 @@ KIND_FIELDS = {
     f"profile {{ {PROFILE} }}",
     "Fact": "predicate object subject { id name } objectEntity { id name }",
     "AgentAnswer": "outdated givenItems { label change item { id version } current { id } }",
-    "AccessGrant": "sharedStream { id } sharedItems { totalCount nodes { id properties } }",
+    "AccessGrant": "awaitsAcceptance sharedStream { id } sharedItems { totalCount nodes { id properties } }",
     "Proposal": "command input decision results",
     "Stream": "name externalKey metadata eventCount firstEventAt lastEventAt",
 }
@@ -250,6 +250,7 @@ QUERIES: Mapping[str, Sequence[str]] = {
         f"{{ answers({arguments}) {{ totalCount nodes {{ {ITEM} {KIND_FIELDS['AgentAnswer']} }} }} }}"
         for arguments in ("first: 9", "outdated: true", 'reliedOn: ["%office"]', 'reliedOn: ["%private-recipe"]')
     ],
+    "blockedSharers": [f"{{ blockedSharers {{ totalCount nodes {{ {ITEM} blockedOwner }} }} }}"],
     "grants": [
         f"{{ grants({arguments}) {{ totalCount nodes {{ {ITEM} {KIND_FIELDS['AccessGrant']} }} }} }}"
         for arguments in ("first: 50", "received: true")
@@ -489,6 +490,9 @@ MUTATIONS: Mapping[str, Inputs] = {
             {"query": "MATCH (m:Memory) RETURN m"},
         )
     ],
+    "acceptGrant": [{"id": id_} for id_ in ("%private-grant", "%private-recipe", "%revoked")],
+    "blockSharer": [{"sharer": "alice", "recipient": "bob"}],
+    "unblockSharer": [{"sharer": "alice", "recipient": "bob"}, {"sharer": "alice"}],
     "revokeGrant": [{"id": id_} for id_ in ("%private-grant", "%private-recipe", "%revoked")],
     "ask": [{"question": "the secret recipe?"}],
     "forgetItem": [{"id": "%private-recipe"}, {"id": "%private-gone"}],

@@ -30,6 +30,7 @@ export function availableActions(item: CuratedItemFragment, caller: Caller): Act
     case "Proposal":
     case "AgentAnswer":
     case "AccessGrant":
+    case "GrantResponse":
       return ["forget", ...undo, ...erase];
     case "ConsolidationRun":
       return ["undoRun", "forget", ...undo, ...erase];

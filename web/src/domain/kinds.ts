@@ -20,6 +20,7 @@ export const KINDS: Readonly<Record<string, KindStyle>> = {
   Task: { plural: "Tasks", letter: "T", color: "--kind-task" },
   Proposal: { plural: "Proposals", letter: "P", color: "--kind-proposal" },
   AgentAnswer: { plural: "Answers", letter: "A", color: "--kind-other" },
+  GrantResponse: { plural: "Responses to grants", letter: "B", color: "--kind-other" },
   AccessGrant: { plural: "Grants", letter: "H", color: "--kind-other" },
   SavedQuery: { plural: "Saved queries", letter: "Q", color: "--kind-other" },
   RetentionRule: { plural: "Retention rules", letter: "L", color: "--kind-other" },
@@ -52,6 +53,8 @@ export function itemText(item: ItemSummaryFragment): string {
     case "SavedQuery":
     case "RetentionRule":
       return item.name ?? item.id;
+    case "GrantResponse":
+      return item.blockedOwner ? `Block of ${item.blockedOwner}` : "Acceptance of a grant";
     case "AccessGrant":
       return item.name ?? `Grant to ${item.recipient ?? "the organization"}`;
     case "Stream":

@@ -17,6 +17,7 @@ const HIDDEN_KINDS = [
   "ConsolidationRun",
   "AgentAnswer",
   "AccessGrant",
+  "GrantResponse",
 ];
 const DEFAULT_KINDS = Object.keys(KINDS).filter((kind) => !HIDDEN_KINDS.includes(kind));
 

@@ -66,7 +66,14 @@ function Consolidation({ pendingEvents, problem }: { pendingEvents: number; prob
 }
 
 /** Kinds that say nothing about what the tenant knows. */
-const HIDDEN_KINDS = ["Proposal", "SavedQuery", "RetentionRule", "ConsolidationRun", "AccessGrant"];
+const HIDDEN_KINDS = [
+  "Proposal",
+  "SavedQuery",
+  "RetentionRule",
+  "ConsolidationRun",
+  "AccessGrant",
+  "GrantResponse",
+];
 
 /** How many items there are of each kind, as links to them. */
 function Counts({ groups }: { groups: HomeQuery["items"]["aggregate"]["groups"]["nodes"] }) {

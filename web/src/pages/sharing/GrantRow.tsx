@@ -1,9 +1,16 @@
 import { useState } from "react";
 import { unwrap } from "../../api/errors";
 import { useRead, useWrite } from "../../api/hooks";
-import { GrantItems, RevokeGrant, type ListedGrantFragment } from "../../api/operations";
+import {
+  AcceptGrant,
+  BlockSharer,
+  GrantItems,
+  RevokeGrant,
+  type ListedGrantFragment,
+} from "../../api/operations";
 import { useScope, useSession } from "../../shell/session";
 import { ConfirmButton } from "../../ui/ConfirmButton";
+import { Checkbox } from "../../ui/Field";
 import { ItemList } from "../../ui/Item";
 import { Loaded } from "../../ui/States";
 import { Time } from "../../ui/Time";
@@ -16,7 +23,8 @@ const LISTED_ITEMS = 50;
 export function GrantRow({ grant }: { grant: ListedGrantFragment }) {
   const { principal } = useSession().caller;
   const [isOpen, setOpen] = useState(false);
-  const canEnd = useScope("WRITE") && (!grant.sharedBy || grant.recipient !== null);
+  const canWrite = useScope("WRITE");
+  const canEnd = !grant.sharedBy || grant.recipient !== null;
   return (
     <li className={styles.grant}>
       <div>
@@ -41,9 +49,15 @@ export function GrantRow({ grant }: { grant: ListedGrantFragment }) {
             text.untilRevoked
           )}
         </p>
+        {grant.awaitsAcceptance && <p>{text.pending}</p>}
       </div>
-      {canEnd && <EndButton grant={grant} />}
-      <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+      {canWrite && (
+        <div>
+          {grant.awaitsAcceptance && <AcceptButton id={grant.id} />}
+          {canEnd ? <EndButton grant={grant} /> : <BlockButton sharer={grant.owner} />}
+        </div>
+      )}
+      <details hidden={grant.awaitsAcceptance} onToggle={(event) => setOpen(event.currentTarget.open)}>
         <summary>{text.itemCount(grant.sharedItems.totalCount)}</summary>
         {isOpen && <SharedItems id={grant.id} />}
       </details>
@@ -67,13 +81,46 @@ function describeSelection({
 
 function EndButton({ grant: { id, sharedBy } }: { grant: ListedGrantFragment }) {
   const revoke = useWrite(RevokeGrant);
+  const [block, setBlock] = useState(false);
   return (
     <ConfirmButton
       label={sharedBy ? text.decline : text.revoke}
       title={sharedBy ? text.declineTitle : text.revokeTitle}
-      onConfirm={async () => unwrap((await revoke.mutateAsync({ input: { id } })).revokeGrant)}
+      onConfirm={async () => unwrap((await revoke.mutateAsync({ input: { id, block } })).revokeGrant)}
     >
       <p>{sharedBy ? text.declineText : text.revokeText}</p>
+      {sharedBy && (
+        <Checkbox isSelected={block} onChange={setBlock}>
+          {text.alsoBlock(sharedBy)}
+        </Checkbox>
+      )}
+    </ConfirmButton>
+  );
+}
+
+function AcceptButton({ id }: { id: string }) {
+  const accept = useWrite(AcceptGrant);
+  return (
+    <ConfirmButton
+      label={text.accept}
+      title={text.acceptTitle}
+      onConfirm={async () => unwrap((await accept.mutateAsync({ input: { id } })).acceptGrant)}
+    >
+      <p>{text.acceptText}</p>
+    </ConfirmButton>
+  );
+}
+
+/** For a grant to the organization, which no single recipient can end. */
+function BlockButton({ sharer }: { sharer: string }) {
+  const block = useWrite(BlockSharer);
+  return (
+    <ConfirmButton
+      label={text.block}
+      title={`${text.block} ${sharer}?`}
+      onConfirm={async () => unwrap((await block.mutateAsync({ input: { sharer } })).blockSharer)}
+    >
+      <p>{text.blockText}</p>
     </ConfirmButton>
   );
 }

@@ -6,6 +6,7 @@ import { useScope } from "../../shell/session";
 import { Button } from "../../ui/Button";
 import { Page, Section } from "../../ui/Page";
 import { Empty, ErrorPanel, Skeleton } from "../../ui/States";
+import { BlockedSharers } from "./BlockedSharers";
 import { GrantRow } from "./GrantRow";
 import { ShareDialog } from "./ShareDialog";
 import styles from "./sharing.module.css";
@@ -45,6 +46,7 @@ export function SharingPage() {
           <GrantList isReceived />
         </Section>
       )}
+      <BlockedSharers />
       {canWrite && (isOpen || item) && <ShareDialog itemId={item} initialOwner={owner} onClose={close} />}
     </Page>
   );
