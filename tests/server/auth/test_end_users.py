@@ -94,3 +94,11 @@ async def test_internal_principals_cannot_be_used(caller: Any) -> None:
             "/graphql", json={"query": "{ me { principal } }"}, headers={HEADER: principal}
         )
         assert response.status_code == status
+
+
+@pytest.mark.parametrize(("headers", "role"), [({}, "MEMBER"), ({"x-memql-end-user": "true"}, "USER")])
+async def test_administrator_chooses_the_role_of_a_principal(caller, headers, role):
+    """With TEST_FORWARDED, the choice and the ID of the request pass through another node."""
+    headers = headers | {"x-memql-principal": "ann", "x-request-id": "job-7"}
+    response = await caller.http.post("/graphql", json={"query": "{ position me { role } }"}, headers=headers)
+    assert (response.json()["data"]["me"]["role"], response.headers["x-request-id"]) == (role, "job-7")
