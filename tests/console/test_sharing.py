@@ -1,8 +1,11 @@
 """An owner shares a conversation; the recipient reads it, and loses it when the grant is revoked."""
 
-from playwright.sync_api import Page, expect
+from pathlib import Path
+
+from playwright.sync_api import Browser, Page, expect
 
 import memql
+from server.config.auth_settings import ADMIN_KEY
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
 
@@ -38,17 +41,38 @@ def test_conversation_is_shared_and_revoked(page: Page, example_server: ServerPr
         expect(page.get_by_text("shared by fitter")).to_have_count(0)
 
         fitter.share("apprentice", kinds=["Memory"])
-        page.goto("/sharing?tenant=demo&as=apprentice")
-        page.get_by_role("button", name="Decline").click()
-        page.get_by_text("Also block all grants of fitter").click()
-        page.get_by_role("dialog").get_by_role("button", name="Decline").click()
-        expect(page.get_by_text("fitter is blocked by you")).to_be_visible()
-        fitter.share("apprentice", kinds=["Memory"])
-        page.get_by_role("button", name="Unblock").click()
-        page.get_by_role("dialog").get_by_role("button", name="Unblock").click()
-        expect(page.get_by_text("fitter shares with you")).to_be_visible()
-
         page.goto("/sharing?tenant=demo")
         page.get_by_role("button", name="Revoke").click()
         page.get_by_role("dialog").get_by_role("button", name="Revoke").click()
         expect(page.get_by_text("Nothing is shared.")).to_be_visible()
+
+
+def confirm(page: Page, action: str, option: str = "") -> None:
+    page.get_by_role("button", name=action).click()
+    if option:
+        page.get_by_text(option).click()
+    page.get_by_role("dialog").get_by_role("button", name=action).click()
+
+
+def test_recipient_accepts_declines_and_unblocks(browser: Browser, tmp_path: Path) -> None:
+    server = ServerProcess(tmp_path / "data", **{"auth.local": False, "limits.grant_acceptance": "required"})
+    server.start()
+    try:
+        admin_key = (tmp_path / "data" / ADMIN_KEY).read_text().strip()
+        with memql.connect(server.url, key=admin_key) as db, browser.new_page() as page:
+            create = 'mutation { createKey(input: {name: "bob", principal: "bob"}) { ... on KeyPayload { secret } } }'
+            fitter = db.user("fitter")
+            fitter.remember(SHARED)
+            fitter.share("bob", kinds=["Memory"])
+            page.goto(server.url.replace("graphql", "sharing"))
+            page.get_by_label("API key").fill(db.graphql(create)["createKey"]["secret"])
+            page.get_by_role("button", name="Sign in").click()
+            confirm(page, "Accept")
+            expect(page.get_by_text("1 item now")).to_be_visible()
+            confirm(page, "Decline", "Also block all grants of fitter")
+            expect(page.get_by_text("fitter is blocked by you")).to_be_visible()
+            fitter.share("bob", kinds=["Memory"])
+            confirm(page, "Unblock")
+            expect(page.get_by_text("It shares nothing until you accept it.")).to_be_visible()
+    finally:
+        server.stop()
