@@ -1,0 +1,85 @@
+"""Read three public data sets as histories of one user, each with requests and their evidence. Provide your own copies:
+LoCoMo (Snap Research), BEAM (Tavakoli et al.), and chats assembled from LongMemEval, PrefEval and Memora."""
+
+import json
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import Any
+
+from bench.locomo import CATEGORIES, read_conversations
+
+
+@dataclass(frozen=True)
+class Request:
+    """Its evidence is given as `sentences`, or as the IDs of `messages`."""
+
+    text: str
+    kind: str
+    answer: str = ""
+    sentences: Sequence[str] = ()
+    messages: frozenset[str] = frozenset()
+
+
+@dataclass(frozen=True)
+class History:
+    """Each message has `id`, `role`, `content` and `time`, and perhaps `author`."""
+
+    conversations: Sequence[Sequence[Mapping[str, str]]]
+    requests: Sequence[Request]
+
+
+def read_histories(path: Path) -> list[History]:
+    entries = json.loads(path.read_text())
+    if "qa" in entries[0]:
+        return list(_read_locomo(path, entries))
+    return [(_read_sessions if "sessions" in entry else _read_beam)(entry) for entry in entries]
+
+
+def _read_sessions(entry: Mapping[str, Any]) -> History:
+    conversations = [
+        [
+            {**message, "id": f"{number}:{index}", "time": f"{session['time']}Z"}
+            for index, message in enumerate(session["messages"])
+        ]
+        for number, session in enumerate(entry["sessions"])
+    ]
+    requests = [
+        Request(each["question"], each["type"], str(each.get("answer", "")), each["evidence"])
+        for each in entry["questions"]
+    ]
+    return History(conversations, requests)
+
+
+def _read_beam(entry: Mapping[str, Any]) -> History:
+    conversations = []
+    for messages in entry["conversations"]:
+        start = datetime.strptime(messages[0]["time_anchor"], "%B-%d-%Y").replace(tzinfo=UTC)
+        times = ((start + timedelta(minutes=index)).isoformat() for index in range(len(messages)))
+        conversations.append(
+            [
+                {"id": str(each["id"]), "role": each["role"], "content": each["content"], "time": time}
+                for each, time in zip(messages, times, strict=True)
+            ]
+        )
+    questions = (each for each in entry["questions"] if each["evidence"])
+    return History(
+        conversations,
+        [Request(each["question"], each["kind"], messages=frozenset(map(str, each["evidence"]))) for each in questions],
+    )
+
+
+def _read_locomo(path: Path, entries: Sequence[Mapping[str, Any]]) -> Iterator[History]:
+    for conversation, entry in zip(read_conversations(path), entries, strict=True):
+        sessions: dict[int, list[Mapping[str, str]]] = defaultdict(list)
+        for each in conversation.messages:
+            fields = {"author": each.speaker, "content": each.text or ".", "time": each.occurred_at.isoformat()}
+            sessions[each.session].append({"id": each.id, "role": "user", **fields})
+        answers = {each["question"]: str(each.get("answer", "")) for each in entry["qa"]}
+        requests = [
+            Request(each.text, CATEGORIES[each.category], answers[each.text], messages=each.evidence)
+            for each in conversation.questions
+        ]
+        yield History(list(sessions.values()), requests)
