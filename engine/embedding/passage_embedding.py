@@ -1,6 +1,6 @@
 """Embed texts for storage: a text with one vector, or a long one with a vector for each of its passages."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 
 import numpy as np
 
@@ -10,24 +10,30 @@ from engine.model.commands import Embedding
 from engine.text.control_characters import remove_control_characters
 from engine.text.machine_text import find_log_words
 from engine.text.passages import Span, split_passages
+from engine.text.sentences import find_embedded_sentences
 from engine.turns import TURN_CHARACTERS, InTurns, finish
 from memql.errors import Reason, Refusal
 from memql.text.cleaning import clean_text
 
 _PASSAGES_PER_CALL = 128
+_MIN_LOG_CHARACTERS = 1_000
 _COMPARED_LOG_PASSAGES = 64
 """The last different passages of a log with which the next one is compared."""
 
 
-def embed_accepted_texts(embedder: Embedder, texts: Sequence[str]) -> list[Embedding | Refusal] | Refusal:
+def embed_accepted_texts(
+    embedder: Embedder, texts: Sequence[str], spoken: Set[str] = frozenset()
+) -> list[Embedding | Refusal] | Refusal:
     """Return for each text its embedding, or why the embedder rejects this text. Return a refusal alone if the
-    embedder is not available."""
-    return finish(embed_in_turns(embedder, texts))
+    embedder is not available. The texts in `spoken` are messages of people: their sentences get vectors too."""
+    return finish(embed_in_turns(embedder, texts, spoken))
 
 
-def embed_in_turns(embedder: Embedder, texts: Sequence[str]) -> InTurns[list[Embedding | Refusal] | Refusal]:
+def embed_in_turns(
+    embedder: Embedder, texts: Sequence[str], spoken: Set[str]
+) -> InTurns[list[Embedding | Refusal] | Refusal]:
     """Do the same as `embed_accepted_texts`, with a turn for each call of the embedder."""
-    embeddings = (yield from _embed_all(embedder, texts)) if texts else []
+    embeddings = (yield from _embed_all(embedder, texts, spoken)) if texts else []
     if not isinstance(embeddings, Refusal):
         return [*embeddings]
     if embeddings.reason is not Reason.INVALID:
@@ -36,15 +42,19 @@ def embed_in_turns(embedder: Embedder, texts: Sequence[str]) -> InTurns[list[Emb
         return [embeddings]
     results: list[Embedding | Refusal] = []
     for half in (texts[: len(texts) // 2], texts[len(texts) // 2 :]):
-        half_results = yield from embed_in_turns(embedder, half)
+        half_results = yield from embed_in_turns(embedder, half, spoken)
         if isinstance(half_results, Refusal):
             return half_results
         results += half_results
     return results
 
 
-def _embed_all(embedder: Embedder, texts: Sequence[str]) -> InTurns[list[Embedding] | Refusal]:
-    passages_by_text = [split_passages(text, embedder.passage_tokens, embedder.count_tokens) for text in texts]
+def _embed_all(embedder: Embedder, texts: Sequence[str], spoken: Set[str]) -> InTurns[list[Embedding] | Refusal]:
+    passages_by_text = [
+        split_passages(text, embedder.passage_tokens, embedder.count_tokens)
+        + (find_embedded_sentences(text) if text in spoken else [])
+        for text in texts
+    ]
     parts_by_text = [list(_read_parts(text, spans)) for text, spans in zip(texts, passages_by_text, strict=True)]
     distinct_parts = list(dict.fromkeys(part for parts in parts_by_text for part in parts))
     vectors: dict[str, bytes] = {}
@@ -74,7 +84,7 @@ def _read_parts(text: str, spans: Sequence[Span]) -> Iterator[str]:
     for start, end in spans:
         part = cleaned.excerpt(start, end)
         part = plain if (plain := remove_control_characters(part)).strip() else part
-        if len(spans) > 1 and (words := find_log_words(part)):
+        if len(text) > _MIN_LOG_CHARACTERS and (words := find_log_words(part)):
             if words <= log_words:
                 _, part = min((len(words ^ other), each) for other, each in log_passages[-_COMPARED_LOG_PASSAGES:])
             else:

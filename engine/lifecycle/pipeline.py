@@ -40,6 +40,7 @@ from engine.refusals import RefusedError, describe_for_log, unwrap
 from engine.text.event_text import clean_content, read_content
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
 from engine.text.questions import question_share
+from engine.text.speakers import is_from_person
 from engine.turns import TURN_CHARACTERS, InTurns
 from memql.errors import Refusal
 
@@ -120,7 +121,8 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
     if not context.embedder:
         return
     texts = [read_content(pending.event) for pending in batch.pending]
-    results = unwrap((yield from embed_in_turns(context.embedder, texts)))
+    spoken = {read_content(pending.event) for pending in batch.pending if is_from_person(pending.event)}
+    results = unwrap((yield from embed_in_turns(context.embedder, texts, spoken)))
     embedded_events = []
     for pending, result in zip(batch.pending, results, strict=True):
         if isinstance(result, Refusal):

@@ -8,7 +8,8 @@ from numpy.typing import NDArray
 
 from engine.embedding.contract import Embedder
 from engine.lifecycle.batch import WORKER, Batch, PendingEvent, SimilarMemory, StepContext
-from engine.model.commands import Relate
+from engine.model.commands import Embedding, Relate
+from engine.model.events import Vector
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers, Scope, isin_codes
@@ -87,7 +88,7 @@ class _EmbeddedEvents:
     @classmethod
     def create(cls, pending: Sequence[PendingEvent], width: int) -> "_EmbeddedEvents":
         passages = [
-            _unit_vectors(np.frombuffer(event.embedding.vector, "<f4").reshape(-1, width))  # type: ignore[arg-type]
+            _unit_vectors(_read_passages(event.embedding).reshape(-1, width))
             if event.embedding
             else np.zeros((1, width), np.float32)
             for event in pending
@@ -101,6 +102,12 @@ class _EmbeddedEvents:
             np.concatenate(passages),
             passage_events,
         )
+
+
+def _read_passages(embedding: Embedding) -> NDArray[np.float32]:
+    assert isinstance(embedding.vector, bytes), "it was computed here"
+    passages, _ = Vector(embedding.model, embedding.vector, embedding.passages).split_sentences()
+    return np.frombuffer(passages.data, "<f4")
 
 
 def _search_similar(

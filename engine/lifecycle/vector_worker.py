@@ -2,7 +2,7 @@
 
 It starts when a tenant is opened, and goes through the current versions from the oldest to the newest. Until then,
 searches find their texts by words. After an interruption it continues with the last vector recorded. Memories that
-quote events also get their relations to similar ones.
+quote events also get their relations to similar ones, and those of earlier releases the vectors of their sentences.
 """
 
 import time
@@ -19,9 +19,13 @@ from engine.model.commands import RecordVectors, VectorInput
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
+from engine.projections.vectors.projection import SENTENCES
 from engine.read.read_options import ReadOptions
+from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_bug, unwrap
 from engine.tenant_interface import TenantInterface
+from engine.text.sentences import find_embedded_sentences
+from engine.text.speakers import is_from_person
 from engine.worker import Worker, WorkerPhase, WorkerStatus
 from memql.catalog.catalog import RUN_KIND
 from memql.errors import Refusal
@@ -32,6 +36,9 @@ _WITHOUT_VECTORS = frozenset({"Event", "Entity", "Stream", "Fact", RUN_KIND})
 """Kinds that are found by their words alone."""
 _BATCH_ITEMS = 64
 """Items whose vectors become one record: half a second of work for a local model."""
+_SCANNED_ITEMS = 512
+"""Items among which a batch is chosen: many memories have only one sentence, and need nothing."""
+_FIRST_STEPS_WITH_SENTENCES = 3
 _REST = 1.0
 """Pause after a batch, as a multiple of the time that it took: half of the processor stays free for requests."""
 _MIN_BACKOFF, _MAX_BACKOFF = 1.0, 300.0
@@ -93,20 +100,32 @@ class VectorWorker(Worker):
             kinds = [kind.name for kind in view.catalog.kinds.values() if kind.name not in _WITHOUT_VECTORS]
             dense_ids: Numbers = np.flatnonzero(view.scope.visible_of_kinds(*kinds))
             missing = view.stores.vectors.find_missing(self._embedder.model, dense_ids[dense_ids > self._last_dense])
-            items = view.items(missing[:_BATCH_ITEMS].tolist())
+            scanned = view.items(np.union1d(missing, self._find_older_messages(view))[:_SCANNED_ITEMS].tolist())
+            without_vector = set(missing[:_SCANNED_ITEMS].tolist())
+            items = [item for item in scanned if item.dense in without_vector or _has_sentences(item)][:_BATCH_ITEMS]
             texts = [view.catalog.text_of(item.kind, item.properties) for item in items]
         if not self.remaining_count and len(missing):
             log.info("computing missing vectors", items=len(missing), model=self._embedder.model)
         self.remaining_count = len(missing)
-        if not items:
+        if not scanned:
             return False
         with_text = [(item, text) for item, text in zip(items, texts, strict=True) if text.strip()]
         if vectors := self._embed(with_text):
             # The relations come first: an item with a vector is not read again.
-            self._relate_memories(items, vectors)
+            self._relate_memories([item for item in items if item.dense in without_vector], vectors)
             unwrap(self._tenant.write_sync(RecordVectors(vectors=tuple(vectors)), WORKER))
-        self._last_dense, self._position = items[-1].dense, items[-1].born
+        last = items[-1] if len(items) == _BATCH_ITEMS else scanned[-1]
+        self._last_dense, self._position = last.dense, last.born
         return True
+
+    def _find_older_messages(self, view: ReadView) -> Numbers:
+        """Return the memories of events from before consolidation embedded sentences, as far as they aren't done."""
+        runs = view.items(np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND)))
+        older = [run for run in runs if run.properties.get("steps_version") in range(_FIRST_STEPS_WITH_SENTENCES)]
+        end = next((run.dense for run in runs if not older or run.dense > older[-1].dense), None)
+        memories = np.flatnonzero(view.scope.visible_of_kinds("Memory")[:end])
+        memories = memories[(memories > self._last_dense) & (view.scope.columns.column("stream")[memories] > 0)]
+        return view.stores.vectors.find_missing(self._embedder.model + SENTENCES, memories)
 
     def _relate_memories(self, items: Sequence[ItemState], vectors: Sequence[VectorInput]) -> None:
         embeddings = {vector.id: vector.embedding for vector in vectors}
@@ -123,7 +142,8 @@ class VectorWorker(Worker):
 
     def _embed(self, items: Sequence[tuple[ItemState, str]]) -> list[VectorInput]:
         """Return the vectors of these items, without those whose text the embedder refuses."""
-        results = unwrap(embed_accepted_texts(self._embedder, [text for _, text in items]))
+        spoken = {text for item, text in items if _has_sentences(item)}
+        results = unwrap(embed_accepted_texts(self._embedder, [text for _, text in items], spoken))
         vectors = []
         for (item, _), result in zip(items, results, strict=True):
             if isinstance(result, Refusal):
@@ -131,3 +151,9 @@ class VectorWorker(Worker):
             else:
                 vectors.append(VectorInput(id=item.id, dense=item.dense, embedding=result))
         return vectors
+
+
+def _has_sentences(item: ItemState) -> bool:
+    """Return whether an item quotes a person's message with sentences that get vectors of their own."""
+    is_spoken = item.kind == "Memory" and item.stream > 0 and is_from_person(item)
+    return is_spoken and bool(find_embedded_sentences(str(item.properties.get("text"))))

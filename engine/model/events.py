@@ -29,6 +29,17 @@ class Vector:
         """The number of dimensions."""
         return len(self.data) // 4 // max(1, len(self.passages))
 
+    def split_sentences(self) -> "tuple[Vector, Vector | None]":
+        """Return the vectors that cover the text, and those of single sentences if it has any. These are further
+        passages after the one with which the text ends."""
+        ends = [end for _, end in self.passages]
+        count = ends.index(max(ends)) + 1 if ends else 0
+        if count == len(ends):
+            return self, None
+        size = 4 * self.width * count
+        covering = Vector(self.model, self.data[:size], self.passages[:count] if count > 1 else ())
+        return covering, Vector(self.model, self.data[size:], self.passages[count:])
+
 
 @dataclass(slots=True)
 class ItemRecorded:

@@ -71,14 +71,19 @@ def decide_vectors(view: DecisionView, data: StoredItems, command: RecordVectors
         item = data.index.item(added.id)
         if item is None or item.dense != added.dense or item.retired or item.erased:
             continue
-        known_vector = view.vector(item)
-        if known_vector and known_vector.model == added.embedding.model:
-            continue
         text = view.catalog.text_of(item.kind, item.properties)
-        if vector := validator.check_embedding(added.embedding, text, f"vectors[{index}].embedding"):
+        vector = validator.check_embedding(added.embedding, text, f"vectors[{index}].embedding")
+        if vector and _adds_to(view.vector(item), vector):
             events.append(VectorRecorded(item.root, item.dense, _last_position(data.columns, item.root), vector))
     validator.raise_problems()
     if events:
         roots = [event.root for event in events if isinstance(event, VectorRecorded)]
         events.append(StateFolded({VECTOR_POSITION: tuple((root, float(position)) for root in roots)}, {}))
     return Decision(tuple(events))
+
+
+def _adds_to(known: Vector | None, vector: Vector) -> bool:
+    """Return whether a vector is of another model than the known one, or has the sentences that this lacks."""
+    if known is None or known.model != vector.model:
+        return True
+    return known.split_sentences()[1] is None and vector.split_sentences()[1] is not None

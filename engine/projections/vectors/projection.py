@@ -5,6 +5,7 @@ text has a row for each of its passages, and its cosine is that of the nearest o
 
 The vectors of one model and width form a space, and each space is stored in a Lance table. The rows of a space ascend
 by dense id. Vectors that were added to older versions are therefore in a space of their own, and reads combine the two.
+The vectors of single sentences, which only contexts read, have two more.
 As long as a tenant's vectors fit `limits.vector_memory` they are also in memory; of larger spaces only the newest rows
 are. Few qualifying rows are all compared. Among many, Lance's index (IVF_SQ) selects candidates. Scores are always
 exact: the index only decides which rows are scored.
@@ -18,6 +19,9 @@ import threading
 from collections import defaultdict
 from collections.abc import Callable, Mapping, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor, wait
+from dataclasses import replace
+from functools import partial
+from itertools import compress
 from pathlib import Path
 
 import numpy as np
@@ -39,7 +43,7 @@ from engine.projections.vectors.nearest import (
     merge_hits,
     rank_newest_first,
 )
-from engine.projections.vectors.snapshot import SearchPlan
+from engine.projections.vectors.snapshot import PassageRows, SearchPlan, read_passage_rows
 from engine.projections.vectors.space import Space
 from engine.projections.vectors.table import FORMAT, REWRITTEN_FILE, Table, translate_errors
 from memql.errors import Refusal, invalid
@@ -59,6 +63,8 @@ def _select_ascending(
 
 ADDED = "\0added"
 """Suffix of the model's name for the space of vectors that were added later."""
+SENTENCES = "\0sentences"
+"""Suffix of the model's name under which the vectors of single sentences are read."""
 MAX_UNSTORED_ROWS = 50_000
 """New rows of a space that wait in memory during maintenance. Further records wait until it is complete."""
 _PURGE_STEP_SECONDS = 0.02
@@ -152,7 +158,11 @@ class VectorIndex:
             for event in record.events:
                 if isinstance(event, ItemRecorded | VectorRecorded) and event.vector:
                     suffix = "" if isinstance(event, ItemRecorded) else ADDED
-                    new_events[event.vector.model + suffix, event.vector.width].append(event)
+                    passages, sentences = event.vector.split_sentences()
+                    model, width = passages.model, passages.width
+                    new_events[model + suffix, width].append(replace(event, vector=passages) if sentences else event)
+                    if sentences:
+                        new_events[model + SENTENCES + suffix, width].append(replace(event, vector=sentences))
                 elif isinstance(event, ItemErased):
                     erased_roots.add(event.root)
                 elif isinstance(event, VersionsErased):
@@ -160,10 +170,14 @@ class VectorIndex:
             position = record.position
         self._is_consistent = False
         with self._write_lock:
-            for (model, width), events in new_events.items():
+            for (model, width), events in sorted(new_events.items()):
                 remaining_events = [
                     event for event in events if event.root not in erased_roots and event.dense not in erased_versions
                 ]
+                if model.endswith(ADDED) and (first := self._spaces.get((model.removesuffix(ADDED), width))):
+                    # A vector that adds the sentences repeats the passages.
+                    is_new = ~np.isin([event.dense for event in remaining_events], first.dense_ids)
+                    remaining_events = list(compress(remaining_events, is_new))
                 if remaining_events:
                     space = self._spaces.get((model, width)) or self._add_space(model, width)
                     space.extend(_select_ascending(remaining_events, space.last_dense))
@@ -296,7 +310,8 @@ class VectorIndex:
         """Return the number of rows of each model and width."""
         counts: dict[tuple[str, int], int] = defaultdict(int)
         for (name, width), space in sorted(self._spaces.items()):
-            counts[name.removesuffix(ADDED), width] += space.remaining_count
+            if SENTENCES not in name:
+                counts[name.removesuffix(ADDED), width] += space.remaining_count
         return dict(counts)
 
     def find_missing(self, model: str, dense_ids: DenseIds) -> DenseIds:
@@ -316,7 +331,11 @@ class VectorIndex:
             dense_ids = space.dense_ids
             own_mask = has_vector.setdefault(name.removesuffix(ADDED), np.zeros(len(mask), np.bool_))
             own_mask[dense_ids[dense_ids < len(mask)]] = True
-        return {model: int(np.count_nonzero(own_mask & mask)) for model, own_mask in has_vector.items()}
+        return {
+            model: int(np.count_nonzero(own_mask & mask))
+            for model, own_mask in has_vector.items()
+            if SENTENCES not in model
+        }
 
     def _combined_spaces(self, model: str, width: int) -> list[Space]:
         """Return the spaces that have vectors of a model and width: none, one or two. No version is in both."""
@@ -385,6 +404,14 @@ class VectorIndex:
             if len(passages[0]):
                 return passages
         return np.empty(0, np.intp), np.empty(0, np.float32)
+
+    def passage_rows(self, model: str, width: int, dense_ids: DenseIds) -> PassageRows:
+        """Return the vectors of all passages of these versions."""
+        read = partial(read_passage_rows, dense_ids=dense_ids, width=width)
+        parts = [space.read(read) for space in self._combined_spaces(model, width)]
+        if not parts:
+            return PassageRows(np.empty(0, np.intp), np.empty(0, np.intp), np.empty((0, width), np.float32))
+        return parts[0] if len(parts) == 1 else PassageRows(*map(np.concatenate, zip(*parts, strict=True)))
 
     def dump(self) -> list[tuple[int, str, bytes]]:
         """Return dense id, model and bytes of every row, sorted. Tests compare a store with its rebuilt copy by it."""

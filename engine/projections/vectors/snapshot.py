@@ -207,6 +207,19 @@ def passage_cosines(snapshot: SpaceSnapshot, query: Query, dense: int) -> tuple[
     return snapshot.passages[offsets, 1].astype(np.intp), _row_cosines(snapshot, query, offsets)
 
 
+class PassageRows(NamedTuple):
+    """For each passage: the index of its version among those that were asked for, its first character, its vector."""
+
+    indexes: Offsets
+    starts: Offsets
+    vectors: UnitVectors
+
+
+def read_passage_rows(snapshot: SpaceSnapshot, dense_ids: DenseIds, width: int) -> PassageRows:
+    offsets, indexes = _locate(snapshot, dense_ids)
+    return PassageRows(indexes, snapshot.passages[offsets, 1].astype(np.intp), _row_vectors(snapshot, offsets, width))
+
+
 def read_vectors(snapshot: SpaceSnapshot, dense_ids: DenseIds, query: Query | None, width: int) -> UnitVectors:
     """Return the vector of each version; zeros for those without one. Versions may repeat."""
     if (single_rows := _copy_single_rows(snapshot, dense_ids)) is not None:

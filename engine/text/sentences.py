@@ -1,0 +1,56 @@
+"""Split a message into the sentences that a context can quote. Line breaks separate too, as in lists, but not within a
+paragraph that was wrapped."""
+
+import re
+from collections.abc import Iterator
+
+from engine.text.machine_text import blank_machine_text
+from engine.text.markup import blank_markup
+from engine.text.noise_filter import detect_noise
+from engine.text.passages import Span
+
+MAX_SENTENCE_CHARACTERS = 600
+"""A longer one is cut between words."""
+_MAX_EMBEDDED_CHARACTERS = 8_000
+"""A longer message is a document, which is found by its passages."""
+_MAX_EMBEDDED_SENTENCES = 32
+_BOUNDARY = re.compile(r"[.!?؟][\"')\]»”’*]{0,3}\s+|[。！？][」』）]?\s*|\n\s*")
+_ABBREVIATION = re.compile(
+    r"(?:\b(?:[A-HJ-Z]|Mrs?|Ms|Dr|Prof|St|Mt|Jr|Sr|vs|approx|(?:[a-zA-Z]\.)+[a-zA-Z])|^\W*\d{1,3}|\.\.)\Z", re.MULTILINE
+)
+_MIN_WRAPPED_LINE = 50
+
+
+def find_sentences(text: str) -> list[Span]:
+    """Return the spans of the sentences in their order, without the white space around them."""
+    spans, start = [], 0
+    for end in (*_find_ends(text), len(text)):
+        while start < end:
+            cut = end
+            if end - start > MAX_SENTENCE_CHARACTERS:
+                cut = text.rfind(" ", start, start + MAX_SENTENCE_CHARACTERS) + 1 or start + MAX_SENTENCE_CHARACTERS
+            part = text[start:cut]
+            if part.strip():
+                spans.append((cut - len(part.lstrip()), start + len(part.rstrip())))
+            start = cut
+    return spans
+
+
+def _find_ends(text: str) -> Iterator[int]:
+    for boundary in _BOUNDARY.finditer(text):
+        start, end = boundary.span()
+        if boundary[0] == "\n" and text[end : end + 1].islower():
+            line = text[max(0, start - _MIN_WRAPPED_LINE) : start]
+            if len(line) == _MIN_WRAPPED_LINE and "\n" not in line and line.rstrip("\r,")[-1:].isalpha():
+                continue
+        if boundary[0] != ". " or not _ABBREVIATION.search(text, max(0, start - 10), start):
+            yield end
+
+
+def find_embedded_sentences(text: str) -> list[Span]:
+    """Return the sentences of a person's message that get vectors of their own: none if it has only one."""
+    spans = find_sentences(text) if len(text) <= _MAX_EMBEDDED_CHARACTERS else []
+    if len(spans) < 2:
+        return []
+    prose = blank_machine_text(blank_markup(text))
+    return [(start, end) for start, end in spans if not detect_noise(prose[start:end])][:_MAX_EMBEDDED_SENTENCES]
