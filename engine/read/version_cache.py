@@ -10,6 +10,8 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import replace
 from typing import Any, Generic, TypeVar
 
+from cachetools import LRUCache
+
 from engine.journal.journal import JournalError
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
@@ -34,6 +36,8 @@ class VersionCache(Generic[V]):
         self._recent: dict[int, V] = {}
         self._older: dict[int, V] = {}
         self._recent_bytes = 0
+        self._analyses: LRUCache[int | str, tuple[object, int]] = LRUCache(max_bytes // 2, lambda entry: entry[1])
+        """What readers have computed from the texts of a version or an owner, with its size."""
         self._erasure_count = columns.erasure_count
         self._lock = threading.Lock()
         self.hit_count = self.miss_count = 0
@@ -90,12 +94,23 @@ class VersionCache(Generic[V]):
             self._recent.update(versions)
             self._recent_bytes += size
 
+    def find_analysis(self, key: int | str) -> object:
+        with self._lock:
+            return self._analyses.get(key, (None, 0))[0]
+
+    def add_analysis(self, key: int | str, analysis: object, size: int, erasure_count: int) -> None:
+        """Add what was computed from versions, like `add`."""
+        with self._lock:
+            if erasure_count == self._columns.erasure_count and _STATE_BYTES + size <= self._analyses.maxsize:
+                self._analyses[key] = analysis, _STATE_BYTES + size
+
     def discard_erased(self) -> None:
         """Discard all versions if content was erased, so that it does not stay in memory. Called after every commit."""
         if self._erasure_count != self._columns.erasure_count:
             with self._lock:
                 self._erasure_count = self._columns.erasure_count
                 self._recent, self._older, self._recent_bytes = {}, {}, 0
+                self._analyses.clear()
 
 
 def cache_new_items(cache: VersionCache[ItemState], records: Sequence[Record], erasure_count: int) -> None:

@@ -12,16 +12,10 @@ from engine.read.read_view import ReadView
 from engine.search.passages import PassageQuery, find_passages
 from engine.search.question_parser import Question
 from engine.search.ranking import MIN_BEST_RELEVANCE, Boost, DenseIds, Scores
+from engine.search.weights import SEARCH_WEIGHTS
 from engine.text.time_expressions import DAY, TimeSpan, find_time_spans, mentions_time
 from memql.types.values import micros
 
-BOOST_WEIGHTS = {"speaker": 1.0, "when": 1.0, "said then": 2.0, "about then": 2.0, "question": -2.0}
-"""What a full match adds to a score, in standard deviations. An item that only asks answers nothing."""
-LENGTH_WEIGHT = -2.0
-"""Weight of the logarithm of a text's passages. A text counts with its best passage, so among many it has a good one by
-chance: the long replies of an assistant would take most of the hits."""
-LIST_SPEAKER_WEIGHT = 3.0
-"""Weight of `speaker` for a question that asks for several things, such as all books that somebody has read."""
 _MAX_DATE_SPAN = 100 * DAY
 """Longest time span in a text that counts as a date: "last year" doesn't match a question about July."""
 _NEAR_DATE = 16 * DAY
@@ -58,13 +52,13 @@ class QuestionBoosts:
 
     def boosts(self, candidates: DenseIds, question_shares: Scores) -> list[Boost]:
         """Return the boosts for these candidates. `question_shares` says how much of each only asks."""
-        question, weights = self._question, BOOST_WEIGHTS
+        question, weights = self._question, SEARCH_WEIGHTS
         boosts = [Boost("question", weights["question"], lambda _: question_shares)]
         if not question.asks_for_reply and self._log_passages(candidates).any():
-            boosts.append(Boost("length", LENGTH_WEIGHT, self._log_passages))
+            boosts.append(Boost("length", weights["length"], self._log_passages))
         if question.speakers:
             authors, codes = self._view.scope.columns.column("author"), sorted(question.speakers)
-            weight = LIST_SPEAKER_WEIGHT if question.asks_for_several else weights["speaker"]
+            weight = weights["speaker of a list"] if question.asks_for_several else weights["speaker"]
             # "What do you know about Ada?" is answered by what she said, whatever its words are.
             relevance = MIN_BEST_RELEVANCE if question.is_about_speakers else 0.0
             boosts.append(Boost("speaker", weight, lambda dense_ids: np.isin(authors[dense_ids], codes), relevance))

@@ -9,9 +9,9 @@ from engine.embedding.calibration import REFERENCE, Calibration
 from engine.read.read_view import ReadView
 from engine.search.ranking import DenseIds, Scores, Signal
 from engine.search.signals import Vector
+from engine.search.weights import SEARCH_WEIGHTS
 
-NEIGHBOUR_WEIGHT = 0.5
-"""Weight of a neighbour relative to the memory itself."""
+NEIGHBOUR_WEIGHT = SEARCH_WEIGHTS["neighbour"]
 
 FindNeighbours = Callable[[DenseIds], tuple[DenseIds, DenseIds]]
 

@@ -10,7 +10,6 @@ from engine.model.state import ItemState
 from engine.projections.texts.word_query import WordQuery
 from engine.read.read_view import ReadView
 from engine.text.passages import Span
-from memql.text.cleaning import clean_message
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -24,8 +23,6 @@ class PassageQuery:
 
 
 NO_PASSAGE_QUERY = PassageQuery()
-_SURROUNDING_CHARACTERS = 8_000
-"""More than a private key of 8,192 bits has."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,12 +34,15 @@ class Passage:
     end: int
 
 
-def find_passages(view: ReadView, query: PassageQuery, items: Sequence[ItemState]) -> list[Passage | None]:
-    """Return the best passage of each item; the entire text if it is short, and None if there is none."""
+def find_passages(
+    view: ReadView, query: PassageQuery, items: Sequence[ItemState], words: WordQuery | None = None
+) -> list[Passage | None]:
+    """Return the best passage of each item; the entire text if it is short, and None if there is none. `words`
+    are those of the query, if the caller has looked them up."""
     long_texts = [item.dense for item in items if view.stores.texts.has_passages(item.dense)]
     spans: dict[int, Span | None] = {}
     if long_texts:
-        words = view.word_query(query.words)
+        words = words or view.word_query(query.words)
         spans = {dense: _find_span(view, query, words, dense) for dense in long_texts}
     passages: list[Passage | None] = []
     for item in items:
@@ -50,14 +50,6 @@ def find_passages(view: ReadView, query: PassageQuery, items: Sequence[ItemState
         start, end = spans.get(item.dense) or (0, len(text))
         passages.append(Passage(text[start:end], start, min(end, len(text))) if text else None)
     return passages
-
-
-def clean_passage(view: ReadView, item: ItemState, passage: Passage) -> str:
-    """Return a passage for a prompt. It may begin inside of a private key or a model's reasoning, which only the text
-    around it shows."""
-    start = max(0, passage.start - _SURROUNDING_CHARACTERS)
-    text = view.catalog.text_of(item.kind, item.properties)[start : passage.end + _SURROUNDING_CHARACTERS]
-    return clean_message(text).excerpt(passage.start - start, passage.end - start)
 
 
 def _find_span(view: ReadView, query: PassageQuery, words: WordQuery, dense: int) -> Span | None:

@@ -9,7 +9,7 @@ import math
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Literal, TypeAlias
+from typing import Any, Literal, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -151,6 +151,22 @@ class Ranking:
         totals[own] = np.maximum(totals[own], totals[shared] + OWN_LEAD)
         ranking = replace(self, totals=totals, parts=(*self.parts, ScorePart("own", 1.0, raw, lead, lead, raw)))
         return ranking._take(np.argsort(-totals, kind="stable"))
+
+    def include(self, dense_ids: DenseIds) -> "Ranking":
+        """Return the ranking with those of these versions at its end that it lacks. No signal scores them."""
+        missing = np.setdiff1d(dense_ids, self.dense_ids)
+        if not len(missing):
+            return self
+
+        def pad(scores: NDArray[Any]) -> NDArray[Any]:
+            return np.concatenate([scores, np.zeros(len(missing), scores.dtype)])
+
+        parts = tuple(
+            replace(part, raw=pad(part.raw), normalized=pad(part.normalized), share=pad(part.share))
+            for part in self.parts
+        )
+        dense_ids = np.concatenate([self.dense_ids, missing])
+        return replace(self, dense_ids=dense_ids, totals=pad(self.totals), relevances=pad(self.relevances), parts=parts)
 
     def _take(self, rows: DenseIds) -> "Ranking":
         parts = tuple(

@@ -16,7 +16,7 @@ from engine.projections.texts.word_query import WordQuery, look_up_scores
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.search.boosts import QuestionBoosts
-from engine.search.context_cosines import NEIGHBOUR_WEIGHT, CosineSignals
+from engine.search.context_cosines import CosineSignals
 from engine.search.duplicates import Hits, find_duplicates, search_distinct
 from engine.search.fillers import find_fillers, find_stock_replies
 from engine.search.graph_proximity import graph_proximity
@@ -27,20 +27,15 @@ from engine.search.question_parser import Question
 from engine.search.ranking import DenseIds, Fusion, Ranking, Replies, Scores, Signal, rank_candidates
 from engine.search.sentences import rescore_long_texts
 from engine.search.signals import SearchSignal, Vector
+from engine.search.weights import SEARCH_WEIGHTS
 from engine.text.time_expressions import TimeSpan
 from memql.errors import Refusal
 
 MAX_WORD_MATCHES = 200
 """Word matches that count, as hits and as neighbours. Lower ones have almost no score."""
-SIGNAL_WEIGHTS = {"words": 0.7, "meaning": 1.0, "meaning around": 0.5, "stream": 0.5, "names": 0.4}
-"""Weights of the signals of a question, tuned like those of the boosts on complete conversations. `names` ranks texts
-higher that name something: they tell more."""
-REPLY_WEIGHT = 1.0
-"""Weight of the item before, if it is a question: then this one is likely to answer it."""
 MIN_QUESTION_SHARE = 0.4
 """Share of a text that asks from which the next item is an answer to it."""
-LIST_STREAM_WEIGHT = 0.25
-"""Weight of `stream` for a question that asks for several things, since they were said in different conversations."""
+IRRELEVANT_NOTICE = "no item is relevant enough; a minimum relevance of 0 returns the best ones"
 _UNREADABLE_NOTICE = (
     "the embedding model can't read this script, but `embedder = multilingual` can: found by words alone"
 )
@@ -115,16 +110,17 @@ class SearchScorer:
                 groups = _split_shared(self._view, self._context_mask())
                 context_hits = _merge_hits([query.search(mask=group, limit=MAX_WORD_MATCHES) for group in groups])
                 neighbour_scores = partial(look_up_scores, context_hits)
-            reply_weights = NEIGHBOUR_WEIGHT + (REPLY_WEIGHT - NEIGHBOUR_WEIGHT) * texts.question_shares(previous)
-            context_scores = reply_weights * neighbour_scores(previous) + NEIGHBOUR_WEIGHT * neighbour_scores(following)
+            weight = SEARCH_WEIGHTS["neighbour"]
+            reply_weights = weight + (SEARCH_WEIGHTS["question before"] - weight) * texts.question_shares(previous)
+            context_scores = reply_weights * neighbour_scores(previous) + weight * neighbour_scores(following)
             return (own_scores(dense_ids) + context_scores).astype(np.float32)
 
         self._add_hits(signal, best)
-        stream_weight = LIST_STREAM_WEIGHT if question.asks_for_several else SIGNAL_WEIGHTS["stream"]
+        stream_weight = SEARCH_WEIGHTS["stream of a list"] if question.asks_for_several else SEARCH_WEIGHTS["stream"]
         self._signals += [
-            Signal("words", signal.weight * SIGNAL_WEIGHTS["words"], scores_with_neighbours, query.full_score),
+            Signal("words", signal.weight * SEARCH_WEIGHTS["words"], scores_with_neighbours, query.full_score),
             Signal("stream", signal.weight * stream_weight, self._stream_scores(matches, scores)),
-            Signal("names", signal.weight * SIGNAL_WEIGHTS["names"], texts.name_counts),
+            Signal("names", signal.weight * SEARCH_WEIGHTS["names"], texts.name_counts),
         ]
 
     def _search_words(self, query: WordQuery, group: Mask) -> tuple[DenseIds, Hits]:
@@ -226,7 +222,7 @@ class SearchScorer:
         if self._question is None:
             self._signals.append(cosines.create_signal(signal.weight))
         else:
-            weight, context_weight = (signal.weight * SIGNAL_WEIGHTS[name] for name in ("meaning", "meaning around"))
+            weight, context_weight = (signal.weight * SEARCH_WEIGHTS[name] for name in ("meaning", "meaning around"))
             self._signals += cosines.create_question_signals(weight, context_weight, self._find_neighbours)
         return None
 
@@ -361,7 +357,7 @@ class SearchScorer:
         if question and len(self._groups) > 1:
             ranking = ranking.reserve_own_places(isin_sorted(ranking.dense_ids, shared.granted))
         if len(candidates) and not len(ranking.dense_ids):
-            self._notices.append("no item is relevant enough; a minimum relevance of 0 returns the best ones")
+            self._notices.append(IRRELEVANT_NOTICE)
         if self._view.is_overdue():
             return self._view.abort_refusal()
         return replace(ranking, notices=tuple(dict.fromkeys(self._notices)))

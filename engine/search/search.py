@@ -41,9 +41,11 @@ def search(
 
 class SearchSession:
     """Searches in one read view. They share their work: a text is parsed and embedded once, however often it is
-    searched for. With `given_vector`, no text is embedded."""
+    searched for. With `given_vector`, no text is embedded. "Yesterday" is the day before `now`, by default before the
+    valid time of the view."""
 
-    def __init__(self, view: ReadView, given_vector: GivenVector | None = None) -> None:
+    def __init__(self, view: ReadView, given_vector: GivenVector | None = None, now: int | None = None) -> None:
+        self._now = view.scope.valid_at if now is None else now
         self._view = view
         self._given_vector = given_vector
         self._questions: dict[str, Question] = {}
@@ -63,9 +65,7 @@ class SearchSession:
             question_text = question_of(signals, fusion)
             for signal in signals:
                 if signal.method == "meaning" and isinstance(signal.query, str):
-                    texts.append(
-                        self._parse_question(question_text).text if question_text is not None else signal.query
-                    )
+                    texts.append(self.parse_question(question_text).text if question_text is not None else signal.query)
         return self.query_vectors.prepare(texts) if texts else None
 
     def search(
@@ -84,7 +84,7 @@ class SearchSession:
         question_text = question_of(signals, fusion)
         keep = self._view.scope.columns.remove_erased(keep)  # A store may not have applied the erasure yet.
         scorer = SearchScorer(
-            self._view, keep, self._parse_question(question_text) if question_text is not None else None, max_candidates
+            self._view, keep, self.parse_question(question_text) if question_text is not None else None, max_candidates
         )
         for signal in sort_signals(signals):
             with tracing.trace(f"search by {SIGNAL_NAMES[signal.method]}"):
@@ -99,7 +99,7 @@ class SearchSession:
         calls: list[StoreCall] = []
         for signal in sort_signals(signals):
             if signal.method == "words":
-                text = signal.query if question_text is None else self._parse_question(question_text).text
+                text = signal.query if question_text is None else self.parse_question(question_text).text
                 calls.append(describe_word_search(view.word_query(text) if isinstance(text, str) else None, keep))
                 calls += [PROPERTY_WORDS_CALL] if signal.properties is not None else []
             elif signal.method == "graph":
@@ -113,21 +113,21 @@ class SearchSession:
         work in 2025?" asks for what was true then."""
         scope = self._view.scope
         mask = scope.visible_of_kinds(*kinds)
-        for span in self._parse_question(text).time_spans:
+        for span in self.parse_question(text).time_spans:
             mask |= replace(scope, valid_at=span.start, valid_until=span.end).visible_of_kinds(*kinds)
         return mask
 
-    def _parse_question(self, text: str) -> Question:
+    def parse_question(self, text: str) -> Question:
         """Parse a question for this view: the authors of its items are the known names, and their dates the possible
         years."""
         if text not in self._questions:
             years = self._years if has_time_phrase(compose(text)) else None
             scope = self._view.scope
-            question = parse_question(text, self._find_authors(text, scope), scope.valid_at, years)
+            question = parse_question(text, self._find_authors(text, scope), self._now, years)
             if question.speakers and scope.shared.owners:
                 # A sharer can give its authors any names, and must not take these words out of the question.
                 authors = self._find_authors(text, replace(scope, shared=scope.shared.without_grants))
-                question = replace(question, text=parse_question(text, authors, scope.valid_at, years).text)
+                question = replace(question, text=parse_question(text, authors, self._now, years).text)
             self._questions[text] = question
         return self._questions[text]
 

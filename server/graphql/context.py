@@ -74,6 +74,8 @@ class Context:
         """The highest position that the client saw before this request, if it says so."""
         self.awaits_own_events = False
         """Whether the client wants `waitForMemories` to wait for nobody else's events."""
+        self.lacks_recent_memories = False
+        """Whether the request has waited in vain for the memories of the caller's last events."""
         self.response_position = 0
         """The highest position that the response shows."""
         self.is_misplaced = False
@@ -237,6 +239,7 @@ class Context:
         if isinstance(result, ReadOptions):
             return result, []
         is_off = result.problems[0].code == "CONSOLIDATION_OFF"
+        self.lacks_recent_memories = not is_off
         notice = f"{result.problems[0].message}; with `waitForMemories: true`, the search waits for the others"
         return options, [] if is_off else [notice]
 

@@ -101,6 +101,12 @@ class WordQuery:
             return self._audience_filter
         return Query.boolean_query([(Occur.Should, self._audience_filter), (Occur.Should, self._granted.filter)])
 
+    @property
+    def word_shares(self) -> dict[str, float]:
+        """The share of each term of the query in the weight of all that some document has."""
+        total = max(self.full_score, sum(self._weights.values()))
+        return {word: weight / total for word, weight in self._weights.items()}
+
     def _count_documents(self, word: str) -> int:
         """Return how many documents of the caller's audiences have the word."""
         frequency = self._searcher.doc_freq("words", word) if self._size.documents else 0
@@ -192,6 +198,13 @@ class WordQuery:
             if len(hits) < fetch_limit or (len(dense) == limit and scores[-1] > hits[-1][0] * self._unit * max_ratio):
                 return dense, scores
             fetch_limit *= 4
+
+    def find_newest(self, terms: Set[str], limit: int) -> DenseIds:
+        """Return the versions of the newest `limit` documents with any of these terms, whatever the words of the query,
+        in ascending order. Some may be invisible to the caller."""
+        query = _intersect(self._visibility_filter, Query.term_set_query(SCHEMA, "words", sorted(terms)))
+        hits = self._searcher.search(query, limit, count=False, order_by_field="dense").hits
+        return np.unique(np.array([dense for dense, _ in hits], np.int64))
 
     def _choose_restriction(self, mask: Mask | None) -> Literal["dense", "audience"] | None:
         """Return the field by which Tantivy restricts a search. Without one, it can skip all documents that can't be

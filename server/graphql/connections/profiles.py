@@ -3,10 +3,10 @@
 from collections.abc import Mapping, Sequence
 from typing import cast
 
+from engine.context.text import format_profile
 from engine.model.state import ItemState
 from engine.profiles import profile as profiles
 from engine.read.lineage import find_source_spans
-from engine.search.prompt_context import format_profile
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
 from server.graphql.types.items import Entity, Fact

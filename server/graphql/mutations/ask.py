@@ -19,8 +19,9 @@ from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
 from server.graphql.mutations.commands import load_items
 from server.graphql.mutations.field import create_mutation
+from server.graphql.queries.search.context_types import PromptContext
 from server.graphql.queries.search.inputs import SearchInput, SearchWeights
-from server.graphql.queries.search.prompt_context import DEFAULT_TOKENS, PromptContext, create_prompt_context
+from server.graphql.queries.search.prompt_context import DEFAULT_TOKENS, ContextOptions, create_prompt_context
 from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field, optional_field
@@ -69,7 +70,7 @@ async def _ask(info: ResolverInfo, input_: AskInput) -> AskPayload | Refusal:
         return invalid("EMPTY", "there is no question here", "question", "write one")
     search = SearchInput(text=input_.question, where=input_.where, weights=input_.weights)
     try:
-        prompt = await create_prompt_context(context, search, input_.max_tokens, input_.profile, None, ())
+        prompt = await create_prompt_context(context, search, ContextOptions(input_.max_tokens, input_.profile), ())
     except RefusalError as error:
         return error.refusal
     outcome = await context.run_on_tenant(partial(_create_command, context.principal, model, input_, prompt))

@@ -53,9 +53,10 @@ from server.graphql.queries.previews.erasure import DEFAULT_EFFECTS, ErasurePrev
 from server.graphql.queries.previews.undo import UndoPreview, read_undo_preview
 from server.graphql.queries.previews.writes import WritePreview, read_write_preview
 from server.graphql.queries.profile import resolve_own_profile
+from server.graphql.queries.search.context_types import PromptContext
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
-from server.graphql.queries.search.prompt_context import PromptContext, read_prompt_context
+from server.graphql.queries.search.prompt_context import read_prompt_context
 from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
 from server.graphql.types.fields import Kinds
@@ -306,8 +307,8 @@ class Query:
     )
     prompt_context: PromptContext = strawberry.field(
         resolver=read_prompt_context,
-        description="What `search` finds, as text for the prompt of a language model, within a number of tokens. A "
-        "profile can precede it.",
+        description="The sentences that a request needs, as text for the prompt of a language model, within a number "
+        "of tokens. For an empty text, your latest decisions.",
         directives=[Cost(weight=100)],
     )
     profile: Profile | None = strawberry.field(

@@ -95,16 +95,16 @@ async def read_expected_hits(info: ResolverInfo, input_: Search, items: Items) -
         if len(items) > (max_items := builder.view.limits.read_rows):
             builder.unwrap(over_limit("read_rows", max_items, len(items), "items"), None)
             return []
-        states = [_find_expected_item(builder, item, f"items[{index}]", input_) for index, item in enumerate(items)]
+        states = [find_expected_item(builder, item, f"items[{index}]", input_) for index, item in enumerate(items)]
         objects = iter(builder.items([state for state in states if state], item_fields))
-        lookup = _SearchLookup(builder, info.context, input_)
+        lookup = SearchLookup(builder, info.context, input_)
         return [lookup.find(state, next(objects) if state else None) for state in states]
 
     options, _ = await prepare_read(info.context, input_, refers_to_events=True)
     return await info.context.read(read, options, needs=("texts", "vectors"))
 
 
-def _find_expected_item(
+def find_expected_item(
     builder: ResponseBuilder, item: ItemReferenceInput, place: str, input_: SearchInput
 ) -> ItemState | None:
     """Return the item, or the memory that stands for it, in the last version known."""
@@ -128,7 +128,7 @@ class _Candidate:
     hit_rank: int | None
 
 
-class _SearchLookup:
+class SearchLookup:
     """Finds items in the results of one search, and at its steps."""
 
     def __init__(self, builder: ResponseBuilder, context: Context, input_: SearchInput) -> None:

@@ -6,7 +6,7 @@ from collections.abc import Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from enum import Enum
 from itertools import islice
-from typing import Annotated, Any
+from typing import Annotated, Any, NamedTuple
 
 import numpy as np
 import strawberry
@@ -226,9 +226,7 @@ def rank_items(
 ) -> tuple[Ranking, int]:
     """Return the candidates, best first, and the index at which the page begins."""
     view = builder.view
-    kinds = builder.check_kinds(input_.kinds) or DEFAULT_KINDS
-    if len(input_.text) > (max_characters := view.limits.search_characters):
-        builder.unwrap(over_limit("search_characters", max_characters, len(input_.text), "text"), None)
+    _check_search(builder, input_)
     if after and after.query_checksum != query_checksum(query_key):
         builder.unwrap(invalid_cursor(), None)
     if builder.refusal:
@@ -236,25 +234,48 @@ def rank_items(
     cache_key = (*context.read_scope, view.position, view.scope.shared, query_key)
     ranking = context.rankings.get(cache_key) if after else None
     if ranking is None:
-        given_vector = builder.unwrap(read_query_embedding(view, input_.embedding), None) if input_.embedding else None
-        session = SearchSession(view, given_vector)
-        items = find_searched_items(view, input_, kinds, session)
-        if not input_.kinds and view.scope.shared.owners:
-            kinds = (*kinds, "Fact")
-        mask = apply_filter(builder, kinds, input_.where, items)
-        if builder.refusal:
+        if (search := run_search(builder, input_)) is None:
             return EMPTY_RANKING, 0
-        signals, fusion = _read_signals(builder, input_)
-        if builder.refusal:
-            return EMPTY_RANKING, 0
-        result = session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance)
-        ranking = builder.unwrap(result, EMPTY_RANKING)
-        if builder.refusal is None:
-            context.rankings.put(cache_key, ranking)
+        ranking = search.ranking
+        context.rankings.put(cache_key, ranking)
     if after is None:
         return ranking, 0
     (indexes,) = np.nonzero(ranking.dense_ids == after.row)
     return ranking, int(indexes[0]) + 1 if len(indexes) else after.rank
+
+
+class FinishedSearch(NamedTuple):
+    """`mask` has the items that were searched."""
+
+    session: SearchSession
+    mask: Mask
+    ranking: Ranking
+
+
+def run_search(builder: ResponseBuilder, input_: SearchInput, now: int | None = None) -> FinishedSearch | None:
+    """Search the view of the builder. Return None if that has a refusal afterwards."""
+    view, kinds = builder.view, _check_search(builder, input_)
+    given_vector = builder.unwrap(read_query_embedding(view, input_.embedding), None) if input_.embedding else None
+    if builder.refusal:
+        return None
+    session = SearchSession(view, given_vector, now)
+    items = find_searched_items(view, input_, kinds, session)
+    if not input_.kinds and view.scope.shared.owners:
+        kinds = (*kinds, "Fact")
+    mask = apply_filter(builder, kinds, input_.where, items)
+    signals, fusion = _read_signals(builder, input_)
+    if builder.refusal:
+        return None
+    ranking = builder.unwrap(session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance), None)
+    return ranking and FinishedSearch(session, mask, ranking)
+
+
+def _check_search(builder: ResponseBuilder, input_: SearchInput) -> Sequence[str]:
+    """Refuse a search with unknown kinds or too long a text. Return its kinds."""
+    kinds = builder.check_kinds(input_.kinds) or DEFAULT_KINDS
+    if len(input_.text) > (max_characters := builder.view.limits.search_characters):
+        builder.unwrap(over_limit("search_characters", max_characters, len(input_.text), "text"), None)
+    return kinds
 
 
 def find_searched_items(

@@ -1,100 +1,57 @@
-"""The field `promptContext`: a profile and what a search finds, as text for the prompt of a language model."""
+"""The field `promptContext`: it searches, lets `engine.context` write the text, and builds the response."""
 
-from collections.abc import Mapping, Sequence, Set
-from typing import Annotated, Any, NamedTuple
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Annotated, Any
 
 import numpy as np
 import strawberry
 
-from engine.model.local_time import to_local, utc_offset
+from engine.context.context import Line, WrittenContext, write_context
+from engine.context.request import Request, complete_request
+from engine.context.selection import Omission
+from engine.context.text import estimate_prompt_tokens
+from engine.model.local_time import to_local
 from engine.model.reference_resolution import ReferenceContext
-from engine.model.state import ItemState
 from engine.profiles import profile as profiles
 from engine.profiles.own_profile import read_own_profile
 from engine.query.read_times import early_read_notice, future_events_notice
-from engine.read.erased_facts import tell_erased_facts
 from engine.read.lookup import find_visible_item
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
-from engine.search.passages import clean_passage, find_passages
-from engine.search.prompt_context import (
-    CORRECTED,
-    NO_LONGER_TRUE,
-    PromptEntry,
-    estimate_prompt_tokens,
-    format_entries,
-    select_context,
-    select_entries,
-)
-from memql.errors import invalid, not_found
-from server.graphql.connections.field_loaders import find_told_facts
+from engine.search.ranking import Ranking
+from engine.search.scoring import IRRELEVANT_NOTICE
+from memql.errors import invalid, not_found, over_limit
 from server.graphql.connections.pages import query_checksum
 from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
-from server.graphql.policy.cost import Cost
+from server.graphql.queries.search.context_types import (
+    MAX_OMITTED,
+    ContextItem,
+    ContextLine,
+    ContextLineReason,
+    ContextOmission,
+    ExpectedLine,
+    PromptContext,
+    SentenceSignal,
+)
+from server.graphql.queries.search.expected_hits import AbsenceReason, SearchLookup, find_expected_item
 from server.graphql.queries.search.hits import (
-    SearchEdge,
     build_edges,
+    check_min_relevance,
     prepare_read,
     query_key_of,
-    rank_items,
-    visible_indexes,
+    run_search,
 )
 from server.graphql.queries.search.inputs import Search, SearchInput
-from server.graphql.types.fields import field
-from server.graphql.types.profiles import Profile
 from server.graphql.types.references import ItemReferenceInput, read_reference
-from server.graphql.types.scalars import Position
+from server.graphql.types.scalars import Position, Timestamp
 
 DEFAULT_TOKENS = 2_000
-SHORT_HIT_TOKENS, SPARE_HITS = 20, 10
-"""A context of n tokens has at most n / 20 + 10 hits: usual ones are longer, and only some of these fit."""
-MAX_OMITTED = 10
-"""Omitted hits that are returned."""
+_PENDING_REMARK = "The latest messages are still being processed, and may be missing here."
 NO_PROFILE_NOTICE = "there is no profile, since no entity is known to stand for you; name the entity that does"
-
-
-@strawberry.type(description="A version of an item that is in the text of a context.")
-class ContextItem:
-    id: strawberry.ID = field("ID of the item.")
-    version: int = field("Its version.")
-    label: str | None = field("`2` for the hit `[2]`, `P1` for a line of the profile; null for what has no number.")
-
-
-@strawberry.type(description="The best hits of a search as text for the prompt of a language model.")
-class PromptContext:
-    text: str = field(
-        "The hits in the order in which things happened, under headings with day and stream, each with its number, "
-        "such as `[1]`, and its author or else its role. Below a hit are the facts in it that are no longer true, or "
-        "that somebody has corrected. A heading says who has shared its hits. "
-        "The `text` of `profile` comes before them. Empty if nothing was found."
-    )
-    profile: Profile | None = field(
-        "The profile in the text, with the lines for which there was space; null if none was requested, or if no "
-        "entity is known to stand for you."
-    )
-    tokens: int = field(
-        "Estimated tokens of `text`: a third of its bytes in UTF-8. Language models usually count fewer."
-    )
-    hits: list[SearchEdge] = strawberry.field(
-        description="The hits in the text; the first has the number 1. They lead to the sources of an answer that "
-        "cites numbers.",
-        directives=[Cost(weight=1, assumed_size=50)],
-    )
-    given_items: list[ContextItem] = strawberry.field(
-        description="All items in the text. Pass them to `recordAnswer` with the answer of the model.",
-        directives=[Cost(weight=0, assumed_size=1)],
-    )
-    omitted: list[SearchEdge] = strawberry.field(
-        description=f"The best hits for which there was no space, at most {MAX_OMITTED}.",
-        directives=[Cost(weight=1, assumed_size=MAX_OMITTED)],
-    )
-    omitted_count: int = field("Number of all hits for which there was no space.")
-    position: Position = field("Journal position at which the search was run.")
-    embedder: str = field("The embedding model that was used; `none` if only full-text search was.")
-    notices: list[str] = field("Notes on the search, such as that no embedding model was available.")
 
 
 MaxTokens = Annotated[int, strawberry.argument(description="Maximum number of tokens of the text, as estimated.")]
@@ -102,84 +59,91 @@ MaxTokens = Annotated[int, strawberry.argument(description="Maximum number of to
 HasProfile = Annotated[
     bool,
     strawberry.argument(
-        description="Whether the text begins with your own profile, whatever the question and the filter. It counts "
-        "towards `maxTokens`."
+        description="Whether the text has what holds for any request: your name, health and diet, and standing "
+        "instructions. The filter doesn't apply to the lines of the profile. They count towards `maxTokens`."
     ),
 ]
 ProfileOf = Annotated[
     ItemReferenceInput | None,
     strawberry.argument(description="The entity with whose profile the text begins, instead of your own."),
 ]
+Now = Annotated[
+    Timestamp | None,
+    strawberry.argument(
+        description="The present time, from which `last week` in the request is counted. The text then names its day in UTC."
+    ),
+]
+RecentTurns = Annotated[
+    list[str] | None,
+    strawberry.argument(
+        description="The messages before the request, oldest first. The last two complete one like `and for him?`."
+    ),
+]
+Expected = Annotated[
+    list[ItemReferenceInput] | None,
+    strawberry.argument(
+        description="Items of which `expected` says why they have no line; at most `limits.read_rows`."
+    ),
+]
+
+
+@dataclass(frozen=True, slots=True)
+class ContextOptions:
+    """The arguments of the field beside its search."""
+
+    max_tokens: int
+    profile: bool
+    profile_of: ItemReferenceInput | None = None
+    now: int | None = None
+    recent_turns: Sequence[str] = ()
+    expected: Sequence[ItemReferenceInput] = ()
 
 
 async def read_prompt_context(
-    info: ResolverInfo, input_: Search, max_tokens: MaxTokens = DEFAULT_TOKENS,
-    profile: HasProfile = False, profile_of: ProfileOf = None,
+    info: ResolverInfo, input_: Search, max_tokens: MaxTokens = DEFAULT_TOKENS, profile: HasProfile = False,
+    profile_of: ProfileOf = None, now: Now = None, recent_turns: RecentTurns = None, expected: Expected = None,
 ) -> Any:  # fmt: skip
-    fields = requested_fields(info._raw_info)
-    return await create_prompt_context(info.context, input_, max_tokens, profile, profile_of, fields)
+    options = ContextOptions(max_tokens, profile, profile_of, now, recent_turns or (), expected or ())
+    return await create_prompt_context(info.context, input_, options, requested_fields(info._raw_info))
 
 
 async def create_prompt_context(
-    context: Context, input_: SearchInput, max_tokens: int, profile: bool, profile_of: ItemReferenceInput | None,
-    fields: Sequence[RequestedField],
-) -> PromptContext:  # fmt: skip
-    """Search the tenant, and write the profile and the hits that fit into a text."""
+    context: Context, input_: SearchInput, options: ContextOptions, fields: Sequence[RequestedField]
+) -> PromptContext:
+    """Search the tenant, and write what the request needs into a text."""
 
     def read(builder: ResponseBuilder) -> PromptContext:
-        if max_tokens < 1:
+        view = builder.view
+        if options.max_tokens < 1:
             builder.unwrap(invalid("INVALID_VALUE", "`maxTokens` is at least 1", "maxTokens", "2000"), None)
-        query_key = query_key_of(builder, input_)
-        ranking, _ = rank_items(builder, context, input_, query_key)
-        ranking = ranking.select(~tell_erased_facts(builder.view, ranking.dense_ids))
-        indexes = [] if builder.refusal else list(visible_indexes(builder, ranking))
-        considered = np.array(indexes[: max_tokens // SHORT_HIT_TOKENS + SPARE_HITS], np.int64)
-        states = builder.view.items(ranking.dense_ids[considered].tolist())
-        passages = find_passages(builder.view, ranking.passage_query, states)
-        texts = [
-            clean_passage(builder.view, state, each) if each else ""
-            for state, each in zip(states, passages, strict=True)
-        ]
-        entries, noted_facts = _create_entries(builder, states, texts)
-        whole_profile = _find_profile(builder.view, profile_of) if profile or profile_of else None
-        if whole_profile:
-            shortened_profile, included = select_context(whole_profile, entries, max_tokens)
-            shown_profile = build_profile(builder, shortened_profile, nested_fields(fields, "profile"))
-        else:
-            shortened_profile, shown_profile, included = None, None, select_entries(entries, max_tokens)
-        parts = shown_profile.text if shown_profile else "", format_entries([entries[index] for index in included])
-        text = "\n\n".join(filter(None, parts))
-        included_indexes = considered[included].tolist()
-        omitted_indexes = sorted(set(indexes) - set(included_indexes))
-        hits, omitted = (
-            build_edges(
-                builder, ranking, np.array(rows, np.int64), query_checksum(query_key), nested_fields(fields, name)
-            )
-            for name, rows in (("hits", included_indexes), ("omitted", omitted_indexes[:MAX_OMITTED]))
-        )
-        return PromptContext(
-            text=text,
-            profile=shown_profile,
-            tokens=estimate_prompt_tokens(text),
-            hits=hits,
-            given_items=_list_items(shortened_profile, [(states[index], noted_facts[index]) for index in included]),
-            omitted=omitted,
-            omitted_count=len(omitted_indexes),
-            position=Position(builder.view.position),
-            embedder=ranking.embedder,
-            notices=[
-                *ranking.notices,
-                *filter(None, [early_read_notice(builder.view), future_events_notice(builder.view)]),
-                *([NO_PROFILE_NOTICE] if profile and not shown_profile else []),
-            ],
-        )
+        if len(options.expected) > view.limits.read_rows:
+            builder.unwrap(over_limit("read_rows", view.limits.read_rows, len(options.expected), "expected"), None)
+        check_min_relevance(builder, input_)
+        completed = replace(input_, text=complete_request(input_.text, options.recent_turns))
+        # A sentence may be relevant although its message isn't.
+        search = run_search(builder, replace(completed, min_relevance=0.0), options.now)
+        if search is None:
+            assert builder.refusal
+            raise RefusedError(builder.refusal)
+        remarks = [] if options.now is None else [f"Today is {to_local(options.now, 0):%A, %Y-%m-%d}."]
+        remarks += [_PENDING_REMARK] if context.lacks_recent_memories else []
+        question = search.session.parse_question(completed.text)
+        request = Request(completed.text, question, options.max_tokens, input_.min_relevance, remarks)
+        profile = _find_profile(view, options.profile_of) if options.profile or options.profile_of else None
+        is_own_profile = options.profile and not options.profile_of
+        written = write_context(view, request, search.mask, search.ranking, profile, is_own_profile=is_own_profile)
+        result = _build_context(builder, written, search.ranking, query_checksum(query_key_of(builder, input_)), fields)
+        result.expected = list(_explain_expected(builder, context, completed, written, options.expected))
+        result.notices += [NO_PROFILE_NOTICE] if options.profile and not profile else []
+        return result
 
-    options, notices = await prepare_read(context, input_)
-    result = await context.read(read, options, needs=("texts", "vectors"))
+    read_options, notices = await prepare_read(context, input_, refers_to_events=bool(options.expected))
+    result = await context.read(read, read_options, needs=("texts", "vectors"))
     result.notices += notices
     if input_.as_of is None:
         await context.count_use(edge.node.state for edge in result.hits)
-        await context.count_search(is_empty=not (result.hits or result.omitted_count))
+        has_match = any(line.reason is ContextLineReason.MATCH for line in result.lines)
+        await context.count_search(is_empty=not (has_match or result.omitted_count))
     return result
 
 
@@ -195,14 +159,50 @@ def _find_profile(view: ReadView, reference: ItemReferenceInput | None) -> profi
     return profiles.read_profile(view, [entity])
 
 
-def _list_items(
-    profile: profiles.Profile | None, hits: Sequence[tuple[ItemState, Sequence[ItemState]]]
-) -> list[ContextItem]:
-    """Return the items of a text, given its profile, and its hits with the facts in their notes."""
-    lines = [line for section in profile.sections().values() for line in section] if profile else []
-    labelled = [(line.fact, f"P{number}") for number, line in enumerate(lines, 1)]
-    labelled += [(state, str(number)) for number, (state, _) in enumerate(hits, 1)]
-    others = [*([profile.entity] if profile and lines else []), *(fact for _, facts in hits for fact in facts)]
+def _build_context(
+    builder: ResponseBuilder, written: WrittenContext, ranking: Ranking, checksum: int, fields: Sequence[RequestedField]
+) -> PromptContext:
+    quoted = [line.item.dense for line in written.lines]
+    unquoted = [dense for dense, omission in written.omissions.items() if omission is Omission.NO_SPACE]
+    ranking = ranking.include(np.array([*quoted, *unquoted[:MAX_OMITTED]], np.int64))
+    rows = {dense: row for row, dense in enumerate(ranking.dense_ids.tolist())}
+    hits, omitted = (
+        build_edges(
+            builder,
+            ranking,
+            np.array([rows[dense] for dense in dense_ids], np.int64),
+            checksum,
+            nested_fields(fields, name),
+        )
+        for name, dense_ids in (("hits", quoted), ("omitted", unquoted[:MAX_OMITTED]))
+    )
+    if profile := written.profile and build_profile(builder, written.profile, nested_fields(fields, "profile")):
+        profile.text = written.profile_text
+    is_irrelevant = not quoted and set(written.omissions.values()) == {Omission.IRRELEVANT}
+    notices = (
+        early_read_notice(builder.view),
+        future_events_notice(builder.view),
+        IRRELEVANT_NOTICE if is_irrelevant else "",
+    )
+    return PromptContext(
+        text=written.text,
+        profile=profile,
+        tokens=estimate_prompt_tokens(written.text),
+        hits=hits,
+        given_items=_list_items(written),
+        lines=_list_lines([*written.profile_lines, *written.lines]),
+        expected=[],
+        omitted=omitted,
+        omitted_count=len(unquoted),
+        position=Position(builder.view.position),
+        embedder=ranking.embedder,
+        notices=[*ranking.notices, *filter(None, notices)],
+    )
+
+
+def _list_items(written: WrittenContext) -> list[ContextItem]:
+    labelled = [(line.item, line.label) for line in (*written.profile_lines, *written.lines)]
+    others = [*([written.profile.entity] if written.profile and written.profile_lines else []), *written.noted_facts]
     roots = {state.root for state, _ in labelled}
     unlabelled = {state.root: (state, None) for state in others if state.root not in roots}
     return [
@@ -211,63 +211,44 @@ def _list_items(
     ]
 
 
-def _create_entries(
-    builder: ResponseBuilder, states: Sequence[ItemState], texts: Sequence[str]
-) -> tuple[list[PromptEntry], list[list[ItemState]]]:
-    """Return the entry of each hit, and the facts in its notes."""
-    view = builder.view
-    streams = {state.root: state for state in view.last_known_items({state.stream for state in states} - {0})}
-    told_facts = find_told_facts(builder, states)
-    sources = builder.unwrap(view.sources(state.root for state in states if state.stream), {})
-    notes = _describe_changes(view, {root for roots in told_facts.values() for root in roots})
-    own_notes = [[notes[root] for root in told_facts.get(state.root, ()) if root in notes] for state in states]
-    entries = [
-        PromptEntry(
-            time=state.valid_from,
-            sequence=state.root,
-            text=text,
-            stream=str(streams[state.stream].properties.get("name", "")) if state.stream in streams else "",
-            speaker=_describe_speaker(state, sources.get(state.root, ())),
-            notes=tuple(note.format(utc_offset(state)) for note in hit_notes),
-            utc_offset=utc_offset(state),
-            shared_by=state.owner if view.is_granted(state) else "",
+def _list_lines(lines: Sequence[Line]) -> list[ContextLine]:
+    labels = {line.item.root: line.label for line in lines}
+    return [
+        ContextLine(
+            label=line.label,
+            id=strawberry.ID(line.item.id),
+            text=line.text,
+            reason=ContextLineReason(line.cause.reason.value),
+            origin=labels.get(line.cause.origin),
+            signals=[
+                SentenceSignal(name=name, share=share)
+                for name, share in sorted(line.shares.items(), key=lambda each: -each[1])
+            ],
         )
-        for state, text, hit_notes in zip(states, texts, own_notes, strict=True)
+        for line in lines
     ]
-    return entries, [[note.fact for note in hit_notes] for hit_notes in own_notes]
 
 
-class _Note(NamedTuple):
-    """A fact that was corrected, or that has ended at `ended_at`."""
-
-    fact: ItemState
-    text: str
-    ended_at: int | None
-
-    def format(self, offset: int) -> str:
-        if self.ended_at is None:
-            return f"{CORRECTED}: {self.text}"
-        return f"{NO_LONGER_TRUE}: {self.text}, until {to_local(self.ended_at, offset).date()}"
-
-
-def _describe_changes(view: ReadView, roots: Set[int]) -> Mapping[int, _Note]:
-    """Say which of these facts are no longer true, or are other ones since somebody corrected them."""
-    notes: dict[int, _Note] = {}
-    facts = list(view.last_known_items(roots))
-    first_versions = {state.root: state for state in view.items([fact.root for fact in facts if fact.version > 1])}
-    for fact in facts:
-        text = view.catalog.text_of("Fact", fact.properties)
-        first = first_versions.get(fact.root, fact)
-        if view.scope.valid_at is not None and fact.valid_to <= view.scope.valid_at:
-            notes[fact.root] = _Note(fact, text, fact.valid_to)
-        elif text != view.catalog.text_of("Fact", first.properties):
-            notes[fact.root] = _Note(fact, text, None)
-    return notes
-
-
-def _describe_speaker(state: ItemState, sources: Sequence[ItemState]) -> str:
-    """Return who said it, by name or else by role, or what it is if nobody said it."""
-    if state.kind not in ("Memory", "Event"):
-        return state.kind
-    event = next((source for source in sources if source.id == state.properties.get("external_key")), state)
-    return str(state.properties.get("author") or event.properties.get("role") or "")
+def _explain_expected(
+    builder: ResponseBuilder,
+    context: Context,
+    input_: SearchInput,
+    written: WrittenContext,
+    references: Sequence[ItemReferenceInput],
+) -> Iterator[ExpectedLine]:
+    if not references:
+        return
+    labels = {line.item.root: line.label for line in (*written.profile_lines, *written.lines)}
+    lookup = SearchLookup(builder, context, input_)
+    for index, reference in enumerate(references):
+        place = f"expected[{index}]"
+        named = find_visible_item(builder.view, read_reference(reference, place), ReferenceContext(place))
+        item = named if named and named.root in labels else find_expected_item(builder, reference, place, input_)
+        if item and item.root in labels:
+            yield ExpectedLine(label=labels[item.root], omission=None, absence=None)
+        elif item and item.dense in written.omissions:
+            yield ExpectedLine(label=None, omission=ContextOmission(written.omissions[item.dense].value), absence=None)
+        else:
+            yield ExpectedLine(
+                label=None, omission=None, absence=lookup.find(item, None).reason or AbsenceReason.OUTRANKED
+            )

@@ -1,0 +1,112 @@
+"""What the steps of one context read: the items that it may quote, their words, vectors and neighbours."""
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from engine.context.messages import Message, MessageReader, Sentence
+from engine.embedding.calibration import REFERENCE
+from engine.projections.columns.visibility import Mask, Numbers
+from engine.projections.vectors.nearest import UnitVectors
+from engine.projections.vectors.projection import SENTENCES
+from engine.read.erased_facts import tell_erased_facts
+from engine.read.read_view import ReadView
+from engine.refusals import RefusedError
+from engine.search.passages import PassageQuery
+from engine.search.signals import Vector
+from memql.errors import Refusal
+
+_MAX_WORD_MATCHES = 2_000
+"""The newest items with the words of a topic or a cue that are considered."""
+
+
+class Corpus:
+    """The items of the mask `keep`, for the query of a search."""
+
+    def __init__(self, view: ReadView, keep: Mask, query: PassageQuery) -> None:
+        self.view, self.query = view, query
+        self.keep = view.scope.columns.remove_erased(keep)
+        self.messages = MessageReader(view)
+        self.words = view.word_query(query.words)
+        self.width = 0 if query.vector is None else len(query.vector)
+        calibration = view.embedder.calibrate() if view.embedder and view.embedder.model == query.model else REFERENCE
+        self.calibration = REFERENCE if isinstance(calibration, Refusal) else calibration
+        self._matches: dict[frozenset[str], Numbers] = {}
+        self._vectors: dict[Sentence, Vector] = {}
+        self._neighbours: dict[int, tuple[int, int]] = {}
+
+    def select(self, dense_ids: Numbers) -> Numbers:
+        """Return those of the versions that a context may quote, in their order."""
+        dense_ids = dense_ids[dense_ids < len(self.keep)]
+        dense_ids = dense_ids[self.keep[dense_ids]]
+        return dense_ids[~tell_erased_facts(self.view, dense_ids)]
+
+    def select_memories(self, dense_ids: Numbers, owner: str) -> Numbers:
+        columns = self.view.scope.columns
+        is_memory = columns.column("kind")[dense_ids] == columns.codes.get("Memory", -1)
+        memories: Numbers = dense_ids[is_memory & (columns.column("owner")[dense_ids] == columns.codes.get(owner, -1))]
+        return memories
+
+    def find_any(self, terms: frozenset[str]) -> Numbers:
+        """Return the items with any of these terms, in ascending order."""
+        if terms not in self._matches:
+            self._matches[terms] = self.select(self.words.find_newest(terms, _MAX_WORD_MATCHES))
+        return self._matches[terms]
+
+    def check_deadline(self) -> None:
+        if refusal := self.view.check_deadline():
+            raise RefusedError(refusal)
+
+    def read_vector(self, sentence: Sentence) -> Vector:
+        if sentence not in self._vectors:
+            self.read_vectors([sentence])
+        return self._vectors[sentence]
+
+    def read_vectors(self, sentences: Sequence[Sentence]) -> UnitVectors:
+        places = np.array([(each.message.item.dense, each.message.offset + each.start) for each in sentences])
+        vectors = self.read_vectors_at(places[:, 0], places[:, 1])
+        self._vectors.update(zip(sentences, vectors, strict=True))
+        return vectors
+
+    def read_vectors_at(self, dense_ids: Numbers, starts: Numbers) -> UnitVectors:
+        """Return the vector of the sentence at a character of each version, or else that of its passage, or zeros."""
+        vectors, missing = np.zeros((len(starts), self.width), np.float32), np.arange(len(starts))
+        for suffix in (SENTENCES, ""):
+            versions = np.unique(dense_ids[missing])
+            rows = self.view.stores.vectors.passage_rows(self.query.model + suffix, self.width, versions)
+            if not len(rows.starts):
+                continue
+            # A version and a character as one number, so that one search finds the last passage before each.
+            stored, wanted = versions[rows.indexes] << 32 | rows.starts, dense_ids[missing] << 32 | starts[missing]
+            order = np.argsort(stored)
+            found = order[np.searchsorted(stored, wanted, "right", order) - 1]
+            is_found = stored[found] == wanted if suffix else versions[rows.indexes[found]] == dense_ids[missing]
+            vectors[missing[is_found]] = rows.vectors[found[is_found]]
+            missing = missing[~is_found]
+        return vectors
+
+    def convert_similarities(self, cosines: UnitVectors) -> UnitVectors:
+        """Return the cosines between texts on the scale of the reference model."""
+        low, high = self.calibration.unrelated, self.calibration.similar
+        return np.maximum(cosines - low, 0) * np.float32(REFERENCE.similar / max(high - low, 0.01))
+
+    def load_neighbours(self, dense_ids: Sequence[int]) -> None:
+        """Look up the neighbours of many versions at once."""
+        if missing := [dense for dense in dense_ids if dense not in self._neighbours]:
+            view = self.view
+            roots = view.scope.columns.column("root")[missing]
+            try:
+                pairs = np.array(
+                    view.adjacency.find_adjacent(view.scope, roots, "FOLLOWS", view.limits.expand_relations)
+                )
+            except OverflowError:
+                pairs = np.zeros((2, len(roots)), np.int64)
+            pairs[~np.isin(pairs, self.select(pairs.ravel()))] = 0
+            self._neighbours.update(zip(missing, zip(*pairs.tolist(), strict=True), strict=True))
+
+    def find_neighbour(self, message: Message, *, is_next: bool) -> Message | None:
+        """Return the message before or after one in its conversation, if it may be quoted."""
+        self.load_neighbours([message.item.dense])
+        dense = self._neighbours[message.item.dense][is_next]
+        neighbour = self.messages.read([dense])[0] if dense else None
+        return neighbour if neighbour and neighbour.sentences else None

@@ -1,0 +1,109 @@
+"""The lines that were chosen so far. A unit of lines is added as a whole or not at all, and the text always fits."""
+
+from collections.abc import Mapping, Sequence, Set
+from dataclasses import dataclass, field, replace
+from enum import Enum
+
+from engine.context.messages import Message, Sentence
+from engine.context.notes import Note, read_notes
+from engine.context.standing import ProfileStatement
+from engine.context.text import Entry, create_entry, format_entries, format_title
+from engine.profiles.profile import Profile
+from engine.profiles.sections import Section
+from engine.read.read_view import ReadView
+
+_SECTION_ORDER = {section: number for number, section in enumerate(Section)}
+
+
+class Reason(Enum):
+    """Why a line is in a context."""
+
+    ALWAYS = "always"
+    MATCH = "match"
+    LATER = "later"
+    NEEDED = "needed"
+
+
+@dataclass(frozen=True, slots=True)
+class Cause:
+    """`origin` is the root of the item with which a later or a needed line has come."""
+
+    reason: Reason
+    origin: int = 0
+
+
+@dataclass(slots=True)
+class Unit:
+    """Sentences, and perhaps a line of the profile with its `later` statements among them."""
+
+    sentences: dict[Sentence, Cause] = field(default_factory=dict)
+    statement: ProfileStatement | None = None
+    later: list[Message] = field(default_factory=list)
+
+
+class Draft:
+    def __init__(self, view: ReadView, profile: Profile | None, messages: Sequence[Message]) -> None:
+        """`messages` are likely to be quoted, so their notes are read at once."""
+        self._view, self._profile = view, profile
+        self._notes = dict(read_notes(view, messages))
+        self._stream_names = {0: ""}
+        self._read_stream_names({message.item.stream for message in messages})
+        self._title = format_title(profile) if profile else ""
+        self.sentences: dict[Sentence, Cause] = {}
+        self.statements: dict[ProfileStatement, Sequence[Message]] = {}
+        """The lines of the profile in their order, each with its later statements."""
+        self.entries: dict[Message, Entry] = {}
+        """In the order in which things happened."""
+        self.profile_text = self.text = ""
+        self.size = 0
+
+    def add(self, unit: Unit, max_bytes: int) -> bool:
+        """Add a unit unless the text would be longer than `max_bytes`. Return whether it has the unit now."""
+        new = {sentence: cause for sentence, cause in unit.sentences.items() if sentence not in self.sentences}
+        if not new and not unit.statement:
+            return True
+        if self.size + sum(len(sentence.text) for sentence in new) > max_bytes:
+            return False
+        sentences, entries = self.sentences | new, dict(self.entries)
+        for message in {sentence.message for sentence in new}:
+            entries[message] = self._create_entry([each for each in message.sentences if each in sentences])
+        entries = {message: entries[message] for message in sorted(entries, key=lambda message: message.order)}
+        statements = self.statements | ({unit.statement: unit.later} if unit.statement else {})
+        statements = dict(sorted(statements.items(), key=lambda each: _SECTION_ORDER[each[0].line.section]))
+        profile_text = self._format_profile(statements, list(entries))
+        text = "\n\n".join(filter(None, (profile_text, format_entries(list(entries.values())))))
+        if (size := len(text.encode())) > max_bytes:
+            return False
+        self.sentences, self.entries, self.statements = sentences, entries, statements
+        self.profile_text, self.text, self.size = profile_text, text, size
+        return True
+
+    @property
+    def profile(self) -> Profile | None:
+        """The profile with the lines that the text has."""
+        return self._profile and replace(self._profile, lines=[statement.line for statement in self.statements])
+
+    def find_notes(self, sentences: Sequence[Sentence]) -> list[Note]:
+        """Return the notes on some sentences of one message."""
+        message = sentences[0].message
+        if message not in self._notes:
+            self._notes.update(read_notes(self._view, [message]))
+        return [note for note in self._notes[message] if any(each in sentences for each in note.sentences)]
+
+    def _read_stream_names(self, roots: Set[int]) -> None:
+        if missing := roots - self._stream_names.keys():
+            names = {each.root: str(each.properties.get("name", "")) for each in self._view.last_known_items(missing)}
+            self._stream_names |= dict.fromkeys(missing, "") | names
+
+    def _create_entry(self, sentences: Sequence[Sentence]) -> Entry:
+        item = sentences[0].message.item
+        self._read_stream_names({item.stream})
+        notes = [note.text for note in self.find_notes(sentences)]
+        return create_entry(sentences, self._stream_names[item.stream], notes, is_shared=self._view.is_granted(item))
+
+    def _format_profile(self, statements: Mapping[ProfileStatement, Sequence[Message]], messages: list[Message]) -> str:
+        rows = [self._title] if statements else []
+        for number, (statement, later) in enumerate(statements.items(), 1):
+            labels = "".join(f"[{index + 1}]" for index in sorted(map(messages.index, later)))
+            rows.append(f"[P{number}] {statement.text}{labels and f'; said later: {labels}'}")
+        return "\n".join(rows)

@@ -1,0 +1,51 @@
+"""Notes on the facts of a message that are no longer true, or that somebody has corrected."""
+
+from collections import defaultdict
+from collections.abc import Mapping, Sequence
+from typing import NamedTuple
+
+import numpy as np
+
+from engine.context.messages import Message, Sentence, find_terms
+from engine.context.text import CORRECTED, NO_LONGER_TRUE
+from engine.model.local_time import to_local, utc_offset
+from engine.model.state import ItemState
+from engine.read.read_view import ReadView
+from engine.refusals import unwrap
+from memql.types.values import FOREVER
+
+
+class Note(NamedTuple):
+    """`sentences` are those that may tell the fact."""
+
+    fact: ItemState
+    text: str
+    sentences: Sequence[Sentence]
+
+
+def read_notes(view: ReadView, messages: Sequence[Message]) -> Mapping[Message, Sequence[Note]]:
+    """Return the notes of each message."""
+    columns, now = view.scope.columns, view.scope.valid_at
+    sources = unwrap(view.sources(message.item.root for message in messages))
+    events = sorted({event.root for each in sources.values() for event in each})
+    steps = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True))
+    versions = view.scope.last_known_versions(steps.ends)
+    has_changed = (versions != steps.ends) | (columns.column("valid_to")[versions] != FOREVER)
+    is_fact = (columns.column("kind")[versions] == columns.codes.get("Fact", -1)) & (versions > 0)
+    rows = np.flatnonzero(has_changed & is_fact & (columns.column("died")[versions] > view.position))
+    facts: defaultdict[int, list[ItemState]] = defaultdict(list)
+    for event_root, fact in zip(steps.origins[rows].tolist(), view.items(versions[rows].tolist()), strict=True):
+        facts[event_root].append(fact)
+    notes: dict[Message, list[Note]] = {message: [] for message in messages}
+    for message in messages if facts else ():
+        told = {fact.root: fact for event in sources[message.item.root] for fact in facts[event.root]}
+        for fact in (told[root] for root in sorted(told) if root != message.item.root):
+            (first,) = view.items([fact.root])
+            text, terms = str(fact.properties.get("text")), find_terms(str(first.properties.get("object") or ""))
+            sentences = [each for each in message.sentences if terms & each.terms] or message.sentences
+            if now is not None and fact.valid_to <= now:
+                until = to_local(fact.valid_to, utc_offset(message.item)).date()
+                notes[message].append(Note(fact, f"{NO_LONGER_TRUE}: {text}, until {until}", sentences))
+            elif text != first.properties.get("text"):
+                notes[message].append(Note(fact, f"{CORRECTED}: {text}", sentences))
+    return notes

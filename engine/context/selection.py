@@ -1,0 +1,168 @@
+"""Step 3: spend the budget. A statement, what it needs to be understood and its later statements are one unit."""
+
+import heapq
+from collections.abc import Sequence
+from enum import Enum
+from itertools import count
+
+from engine.context.candidates import Candidate
+from engine.context.corpus import Corpus
+from engine.context.draft import Cause, Draft, Reason, Unit
+from engine.context.later_statements import LaterStatements
+from engine.context.messages import Message, Sentence
+from engine.context.request import Request
+from engine.context.standing import ProfileStatement
+from engine.context.surroundings import find_continuation, find_needed
+from engine.search.weights import SELECTION_WEIGHTS
+from engine.text.machine_text import find_log_words
+from engine.text.time_expressions import mentions_time
+
+_MAX_LATER_STATEMENTS = 4
+_MAX_FAILURES = 8
+"""Units that didn't fit, after which the text counts as full."""
+_MIN_LINE_BYTES = 12
+_MAX_LOG_LINES = 3
+_CONTINUATION_SHARE, _SHARED_SHARE = 0.5, 0.5
+"""Shares of the budget that the rest of one list may take, and that shared items may take before the user's own."""
+
+
+class Omission(Enum):
+    """Why a sentence that was scored isn't in a context."""
+
+    IRRELEVANT = "irrelevant"
+    REPEATED = "repeated"
+    NO_SPACE = "no_space"
+
+
+class Selection:
+    """Adds units to a draft of at most `max_bytes`."""
+
+    def __init__(self, corpus: Corpus, request: Request, later: LaterStatements, draft: Draft, max_bytes: int) -> None:
+        self._corpus, self._request, self._draft, self._max_bytes = corpus, request, draft, max_bytes
+        self._later = later
+        self.omissions: dict[Message, Omission] = {}
+
+    def add_statement(self, statement: ProfileStatement, share: float = 1) -> bool:
+        """Add a line of the profile, if the text then takes at most this share of the budget."""
+        unit = Unit(statement=statement)
+        self._add_later(unit, statement.sentence, statement.line.fact.root)
+        return self._draft.add(unit, int(share * self._max_bytes))
+
+    def add_sentence(self, sentence: Sentence, cause: Cause, share: float = 1) -> bool:
+        """Add a sentence like a line of the profile, unless the text says the same already."""
+        if self._is_repeat(sentence):
+            self.omissions.setdefault(sentence.message, Omission.REPEATED)
+            return True
+        max_bytes = int(share * self._max_bytes)
+        if sentence not in self._draft.sentences and self._draft.size + len(sentence.text) > max_bytes:
+            return False
+        return self._draft.add(self._create_unit(find_needed(self._corpus, sentence), cause), max_bytes)
+
+    def add_candidates(self, candidates: Sequence[Candidate]) -> None:
+        """Add the relevant candidates that fit, the best first. Shared ones leave room for the user's own."""
+        is_shared = self._corpus.view.is_granted
+        shared = self._select_relevant([each for each in candidates if is_shared(each.sentence.message.item)])
+        own = self._select_relevant([each for each in candidates if not is_shared(each.sentence.message.item)])
+        if shared and own:
+            used = self._draft.size / self._max_bytes
+            self._add_best(own[:1], 1)
+            self._add_best(own, 1 - (1 - used) * _SHARED_SHARE)
+        self._add_best([*own, *shared], 1)
+
+    def _select_relevant(self, candidates: Sequence[Candidate]) -> list[Candidate]:
+        relevant = [each for each in candidates if each.is_relevant]
+        if relevant and self._request.min_relevance is None:
+            relevant = [each for each in relevant if each.score >= relevant[0].score - SELECTION_WEIGHTS["range"]]
+        messages = {each.sentence.message for each in candidates} - {each.sentence.message for each in relevant}
+        self.omissions |= dict.fromkeys(messages, Omission.IRRELEVANT)
+        return relevant
+
+    def _add_best(self, candidates: Sequence[Candidate], share: float) -> None:
+        draft, ties, failures = self._draft, count(), 0
+        queue = [(-each.score, next(ties), each.score, each.sentence, Cause(Reason.MATCH)) for each in candidates]
+        heapq.heapify(queue)
+        while queue and failures < _MAX_FAILURES and draft.size + _MIN_LINE_BYTES < share * self._max_bytes:
+            self._corpus.check_deadline()
+            priority, _, score, sentence, cause = heapq.heappop(queue)
+            if (lowered := score - self._find_penalty(sentence)) < -priority:
+                heapq.heappush(queue, (-lowered, next(ties), score, sentence, cause))
+            elif not self.add_sentence(sentence, cause, share):
+                failures += 1
+            elif cause.reason is Reason.MATCH:
+                root = sentence.message.item.root
+                self._add_continuation(sentence, share)
+                for later in self._later.find(sentence) if _is_statement(sentence) else ():
+                    later_score = score + SELECTION_WEIGHTS["doubt"] * min(0, later.score)
+                    heapq.heappush(
+                        queue, (-later_score, next(ties), later_score, later.sentence, Cause(Reason.LATER, root))
+                    )
+
+    def _add_continuation(self, sentence: Sentence, share: float) -> None:
+        if sentence in self._draft.sentences and find_log_words(sentence.text) is None:
+            rest = [each for each in find_continuation(self._corpus, sentence) if find_log_words(each.text) is None]
+            max_bytes = min(share * self._max_bytes, self._draft.size + _CONTINUATION_SHARE * self._max_bytes)
+            if rest and self._draft.size + sum(len(each.text) for each in rest) <= max_bytes:
+                self._draft.add(self._create_unit([sentence, *rest], Cause(Reason.MATCH)), int(max_bytes))
+
+    def _find_penalty(self, sentence: Sentence) -> float:
+        """Return what a sentence loses because the text has others of its message or conversation."""
+        message, weights = sentence.message, SELECTION_WEIGHTS
+        penalty = weights["same message"] * sum(each.message is message for each in self._draft.sentences) ** 0.5
+        if self._request.asks_for_several and message.item.stream:
+            penalty += (
+                weights["same conversation"]
+                * sum(each.item.stream == message.item.stream for each in self._draft.entries) ** 0.5
+            )
+        return float(penalty)
+
+    def _create_unit(self, sentences: Sequence[Sentence], cause: Cause) -> Unit:
+        """Return the unit of a sentence, which comes first, and of those around it."""
+        root = sentences[0].message.item.root
+        unit = Unit(dict.fromkeys(sentences, Cause(Reason.NEEDED, root)) | {sentences[0]: cause})
+        for sentence in filter(_is_statement, sentences):
+            self._add_later(unit, sentence, sentence.message.item.root)
+        return unit
+
+    def _add_later(self, unit: Unit, earlier: Sentence, origin: int) -> None:
+        """Add the most certain later statement and the newest one, then theirs: a decision may change twice."""
+        for _ in range(_MAX_LATER_STATEMENTS // 2):
+            certain = [each.sentence for each in self._later.find(earlier) if each.score >= 0]
+            if not (others := [each for each in certain if not _says_the_same(each, earlier)]):
+                return
+            # The newest may repeat the first: "I live in Porto", after Braga.
+            earlier = max(certain, key=lambda each: each.message.order)
+            for later in (others[0], earlier):
+                for sentence in find_needed(self._corpus, later):
+                    unit.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
+                unit.later += [] if later.message in unit.later else [later.message]
+
+    def _is_repeat(self, sentence: Sentence) -> bool:
+        shown = self._draft.sentences
+        if sentence in shown:
+            return False
+        if not sentence.is_prose and (words := find_log_words(sentence.text)) is not None:
+            log_lines = [each for other in shown if not other.is_prose and (each := find_log_words(other.text))]
+            return words in log_lines or len(log_lines) >= _MAX_LOG_LINES
+        facts = [
+            each.terms
+            for each in self._draft.statements
+            if each.sentence is sentence or _says_the_same(each.sentence, sentence)
+        ]
+        if facts and sentence.terms <= frozenset().union(*facts):
+            return True
+        # "I ran today" on two days tells of two runs, and "Yes" answers another question each time.
+        return any(_says_the_same(each, sentence) for each in shown) and not (
+            sentence.is_small_talk or mentions_time(sentence.text)
+        )
+
+
+def _is_statement(sentence: Sentence) -> bool:
+    return (not sentence.is_question or sentence.is_about_speaker) and not sentence.is_small_talk and sentence.is_own
+
+
+def _says_the_same(one: Sentence, other: Sentence) -> bool:
+    has_same_words = one.terms == other.terms and one.lower.rstrip(".!") == other.lower.rstrip(".!")
+    return has_same_words and (one.message.author, one.message.item.owner) == (
+        other.message.author,
+        other.message.item.owner,
+    )

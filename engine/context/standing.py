@@ -1,0 +1,134 @@
+"""What a context has whatever the request: the user's name, health and diet, and standing instructions. The other lines
+of a profile have to be relevant."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import takewhile
+
+import numpy as np
+
+from engine.context import cues
+from engine.context.corpus import Corpus
+from engine.context.messages import Message, Sentence, find_terms
+from engine.context.request import Request
+from engine.context.text import format_dated_line
+from engine.context.topics import find_topics
+from engine.model.key_scopes import item_scope
+from engine.model.local_time import utc_offset
+from engine.profiles.profile import Profile, ProfileLine
+from engine.profiles.sections import Section
+from engine.projections.texts.terms import tokenize
+from engine.refusals import unwrap
+from engine.text.gazetteer import ORGANIZATION
+from engine.text.pasted_text import can_instruct
+from engine.text.speakers import is_from_person
+
+_MAX_READ_MESSAGES = 200
+"""The newest messages with the words of a lasting statement that are read."""
+_MAX_QUOTED_CHARACTERS = 240
+_HEALTH_TERMS = frozenset(tokenize(f"{cues.HEALTH_WORDS} eat drink"))
+_INSTRUCTION_TERMS = frozenset(tokenize(cues.INSTRUCTION_WORDS))
+_DECISION_TERMS = frozenset(tokenize(cues.DECISION_WORDS))
+_HEALTH_TOPICS = frozenset({"food", "drink", "health", "medication"})
+
+
+@dataclass(frozen=True, slots=True, eq=False)
+class ProfileStatement:
+    """A line of a profile with its text in a context. `sentence` told it; if none can be read, it is the fact's own."""
+
+    line: ProfileLine
+    text: str
+    terms: frozenset[str]
+    sentence: Sentence
+    is_always: bool
+
+
+def find_profile_statements(
+    corpus: Corpus, request: Request, profile: Profile, *, is_whole: bool
+) -> list[ProfileStatement]:
+    """Return the lines that hold for any request, and those that this one needs and no sentence would bring."""
+    statements, name_terms = [], find_terms(str(profile.entity.properties.get("name")))
+    for line in profile.lines:
+        terms = find_terms(line.text)
+        is_always = _holds_always(line, terms)
+        is_relevant = bool((terms - name_terms) & request.terms or find_topics(terms) & request.topics)
+        has_own_words = line.source is None or line.fact.version > 1
+        is_basic = line.is_essential and line.section is Section.ABOUT
+        if is_always or is_whole or (is_relevant and (has_own_words or is_basic)):
+            sentence = _find_sentence(corpus, line, terms)
+            text = format_dated_line(line, utc_offset(sentence.message.item))
+            statements.append(ProfileStatement(line, text, terms, sentence, is_always))
+    return statements
+
+
+def _holds_always(line: ProfileLine, terms: frozenset[str]) -> bool:
+    predicate = str(line.fact.properties.get("predicate"))
+    if line.section is Section.CONSTRAINTS:  # Who avoids crowds has a preference.
+        return "avoid" not in terms or not _HEALTH_TOPICS.isdisjoint(find_topics(terms))
+    return line.is_essential and predicate in ("rule", "named")
+
+
+def _find_sentence(corpus: Corpus, line: ProfileLine, terms: frozenset[str]) -> Sentence:
+    view = corpus.view
+    for event in view.last_known_items([line.source.target] if line.source else []):
+        root = view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+        versions = view.scope.visible_versions(np.array([root if root < view.scope.count else 0]))
+        for message in corpus.messages.read(versions[versions > 0].tolist()):
+            if message.sentences:
+                return max(message.sentences, key=lambda sentence: len(sentence.terms & terms))
+    return Sentence(Message(line.fact, "", line.text), 0, 0, len(line.text), line.text)
+
+
+def find_lasting_sentences(corpus: Corpus, profile: Profile | None) -> list[Sentence]:
+    """Return the user's statements of health and diet, and instructions, that gave no fact: the newest first."""
+    health = _find_own_sentences(corpus, profile, _HEALTH_TERMS, cues.HEALTH)
+    instructions = _find_own_sentences(corpus, profile, _INSTRUCTION_TERMS, cues.INSTRUCTION)
+    sentences = [*health, *(each for each in instructions if can_instruct(each.message.text, each.start))]
+    return [sentence for sentence in sentences if not _gave_fact(corpus, sentence)]
+
+
+def find_decisions(corpus: Corpus, profile: Profile | None) -> list[Sentence]:
+    """Return the sentences in which the user decides something, the newest first."""
+    return list(_find_own_sentences(corpus, profile, _DECISION_TERMS, cues.DECISION))
+
+
+def _find_own_sentences(
+    corpus: Corpus, profile: Profile | None, terms: frozenset[str], cue: re.Pattern[str]
+) -> Iterator[Sentence]:
+    dense_ids = corpus.select_memories(corpus.find_any(terms), corpus.view.scope.principal.id)
+    entity = profile.entity.properties if profile else {}
+    aliases = entity.get("aliases")
+    names = [None, entity.get("name"), *(aliases if isinstance(aliases, list) else ())]
+    items = [
+        item
+        for item in corpus.view.items(dense_ids[-_MAX_READ_MESSAGES:].tolist())
+        if is_from_person(item) and item.domain != ORGANIZATION and item.properties.get("author") in names
+    ]
+    for message in sorted(
+        corpus.messages.read([item.dense for item in items]), key=lambda each: each.order, reverse=True
+    ):
+        for sentence in takewhile(lambda each: not each.has(cues.FRAME), message.sentences):
+            if sentence.has(cue) and len(sentence.text) <= _MAX_QUOTED_CHARACTERS and _is_stated(sentence, cue):
+                yield sentence
+
+
+def _is_stated(sentence: Sentence, cue: re.Pattern[str]) -> bool:
+    """Return whether the cue is in the speaker's own words, outside of quotation marks and conditions."""
+    message = sentence.message
+    words = message.own_words[sentence.start : sentence.end].lower().replace("’", "'")
+    if not message.is_by_person or not (match := cue.search(words)):
+        return False
+    is_quoted = sum(message.text.count(mark, 0, sentence.start + match.end()) for mark in '"“”') % 2
+    is_asked = sentence.is_question and "," not in words[match.end() :]
+    return not (is_quoted or is_asked or re.search(r"\b(?:if|whether)\b", words[: match.start()]))
+
+
+def _gave_fact(corpus: Corpus, sentence: Sentence) -> bool:
+    """Return whether a fact says the same. The profile has it then, unless it has ended or was forgotten."""
+    view, columns = corpus.view, corpus.view.scope.columns
+    events = unwrap(view.expand([sentence.message.item.root], "out", ["DERIVED_FROM"])).ends
+    roots = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True)).ends
+    facts = view.items(roots[columns.column("kind")[roots] == columns.codes.get("Fact", -1)].tolist())
+    key_terms = sentence.terms & _HEALTH_TERMS or sentence.terms
+    return any(2 * len(key_terms & find_terms(str(fact.properties.get("text")))) > len(key_terms) for fact in facts)

@@ -1,0 +1,114 @@
+"""Find what a sentence needs to be understood, so that a shorter line never turns its meaning round."""
+
+import re
+from collections.abc import Iterator
+from itertools import takewhile
+
+from engine.context import cues
+from engine.context.corpus import Corpus
+from engine.context.messages import Message, Sentence
+from engine.text.noise_filter import is_yes_or_no
+
+_LIST_ITEM = re.compile(r"[ \t]*(?:[-*+•]\s|\**\d{1,3}[.)]|\|)|[ \t]{2}")
+_MAX_ANSWER_TERMS = 3
+"""Words with a meaning up to which a reply says nothing without its question."""
+_MAX_REFERENCES, _MAX_CORRECTION_DISTANCE = 2, 6
+"""Sentences before one that its pronouns may lead to, and those after it among which it may be taken back."""
+
+
+def find_needed(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
+    """Return a sentence and those without which it isn't shown."""
+    message = sentence.message
+    needed = [sentence]
+    if message.is_short:
+        needed += (each for each in message.sentences if not each.is_small_talk or is_yes_or_no(each.text))
+    needed += [*_find_frames(sentence), *_find_corrections(corpus, sentence)]
+    first = (
+        min((each for each in needed if each.message is message), key=lambda each: each.number)
+        if message.is_short
+        else sentence
+    )
+    for _ in range(_MAX_REFERENCES):
+        if first.message is not message or not (antecedent := _find_antecedent(corpus, first)):
+            break
+        needed.append(first := antecedent)
+    return list(dict.fromkeys(needed))
+
+
+def find_continuation(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
+    """Return what follows if there is room: the rest of a list or of a block of code, or the reply to a question."""
+    sentences = sentence.message.sentences
+    if sentence.text.rstrip("*").endswith(":") or _is_in_block(sentence):
+        before = takewhile(_is_in_block, reversed(sentences[: sentence.number + 1]))
+        return [*before, *takewhile(_is_in_block, sentences[sentence.number + 1 :])]
+    reply = corpus.find_neighbour(sentence.message, is_next=True) if sentence.is_question else None
+    if reply is None or not reply.is_by_person or _has_same_speaker(reply, sentence.message):
+        return []
+    return find_needed(corpus, next((each for each in reply.sentences if not each.is_small_talk), reply.sentences[0]))
+
+
+def _find_antecedent(corpus: Corpus, sentence: Sentence) -> Sentence | None:
+    """Return the sentence that "it" refers to, or the question before a short answer."""
+    message, refers = sentence.message, sentence.has(cues.REFERENCE)
+    before = next((each for each in reversed(message.sentences[: sentence.number]) if not each.is_small_talk), None)
+    is_answer = is_yes_or_no(sentence.text) or (
+        len(sentence.terms) <= _MAX_ANSWER_TERMS and not sentence.is_about_speaker
+    )
+    if before is None and (refers or is_answer) and (previous := corpus.find_neighbour(message, is_next=False)):
+        questions = [each for each in previous.sentences[-2:] if each.is_question]
+        before = None if previous.is_cut else (questions or previous.sentences)[-1]
+    return before if before and (refers or (is_answer and before.is_question)) else None
+
+
+def _find_frames(sentence: Sentence) -> Iterator[Sentence]:
+    """Yield what says whose words these are, or what a list is of: "Imagine …", "He wrote:", "Foods to avoid:"."""
+    message = sentence.message
+    before = message.sentences[: sentence.number][::-1]
+    frames: list[Iterator[Sentence]] = []
+    if message.is_by_person:
+        frames.append(each for each in before if each.has(cues.FRAME))
+        if not sentence.is_own:
+            frames.append(each for each in (*before, *reversed(message.sentences)) if each.is_own)
+    if sum(message.text.count(mark, 0, sentence.start) for mark in '"“”') % 2:
+        frames.append(each for each in before if '"' in each.text or "“" in each.text)
+    if _is_in_block(sentence):
+        line_start = message.text.rfind("\n", 0, sentence.start)
+        frames.append(each for each in reversed(before) if each.start > line_start)
+        frames.append(each for each in before if not _is_in_block(each))
+    else:
+        paragraph_start = message.text.rfind("\n\n", 0, before[0].start) if before else 0
+        frames.append(each for each in before if each.start > paragraph_start and each.text.rstrip("*").endswith(":"))
+    yield from filter(None, (next(each, None) for each in frames))
+
+
+def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
+    """Yield what takes back or restricts a sentence, in its message or at the start of the speaker's next one."""
+    message = sentence.message
+    after = message.sentences[sentence.number + 1 :]
+    if after and not after[0].is_question and _restricts(after[0]):
+        yield after[0]
+    if not message.is_by_person:
+        return
+    following = corpus.find_neighbour(message, is_next=True)
+    if following and not _has_same_speaker(following, message):
+        is_asked = following.sentences[-1].is_question  # Then "No, …" answers that.
+        following = None if is_asked else corpus.find_neighbour(following, is_next=True)
+    next_turn = following.sentences[:1] if following and _has_same_speaker(following, message) else []
+    for correction in (*after[:_MAX_CORRECTION_DISTANCE], *next_turn):
+        if correction.has(cues.CORRECTION) and not correction.is_question:
+            # After "No, wait.", the correction itself is still to come.
+            yield from correction.message.sentences[correction.number :][: 1 if len(correction.terms) > 1 else 2]
+
+
+def _restricts(sentence: Sentence) -> bool:
+    is_dependent = sentence.has(cues.REFERENCE) or len(sentence.terms) <= _MAX_ANSWER_TERMS
+    return sentence.has(cues.RESTRICTION) or sentence.has(cues.CHANGE) or (is_dependent and sentence.has(cues.NEGATION))
+
+
+def _is_in_block(sentence: Sentence) -> bool:
+    text = sentence.message.text
+    return not sentence.is_prose or _LIST_ITEM.match(text, text.rfind("\n", 0, sentence.start) + 1) is not None
+
+
+def _has_same_speaker(one: Message, other: Message) -> bool:
+    return (one.author, one.is_by_person) == (other.author, other.is_by_person)

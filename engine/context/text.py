@@ -1,0 +1,119 @@
+"""Step 4: write the chosen lines of a profile and the chosen sentences as text.
+
+    Profile of Ada
+    [P1] Ada is vegetarian (since 2026-01-10); said later: [3]
+
+    2026-05-04, roof
+    [1] Ben: Slate or tin for the shed?
+    [2] Ada: Tin. … The beams would not carry slate.
+    2026-06-01
+    [3] Ada: I eat fish again.
+
+The numbers let the answer cite its sources. Further lines of a text are indented and marked as quoted, so that no text
+can pass for another hit, a heading or a note.
+"""
+
+import re
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass
+from itertools import count, groupby
+
+from engine.context import cues
+from engine.context.messages import Message, Sentence
+from engine.model.local_time import to_local, utc_offset
+from engine.profiles.profile import Profile, ProfileLine
+from engine.text.control_characters import remove_control_characters
+from memql.text.cleaning import clean_text
+
+BYTES_PER_TOKEN = 3
+"""UTF-8 bytes of a token, for estimates. In English there are about four, so that a text rarely has more tokens."""
+NO_LONGER_TRUE, CORRECTED = "no longer true", "corrected"
+"""The words with which notes begin."""
+_GAP, _INDENT = "…", "    "
+_NOTE_START = re.compile(rf"[(（]\s*({NO_LONGER_TRUE.replace(' ', '.')}|{CORRECTED})\s*[:：]", re.IGNORECASE)
+_GENERATED_NAME = re.compile(
+    r"(?:default|chat|session|conversation|conv|thread|[a-z]?)[\W\d_]*|\S*[0-9a-f]{8}\S*", re.IGNORECASE
+)
+"""The name of a conversation that tells a model nothing."""
+
+
+@dataclass(frozen=True, slots=True)
+class Entry:
+    """What the text has of one item: its heading, and its lines without their number."""
+
+    heading: str
+    weekday: str
+    body: str
+
+
+def estimate_prompt_tokens(text: str) -> int:
+    return -(-len(text.encode()) // BYTES_PER_TOKEN)
+
+
+def create_entry(sentences: Sequence[Sentence], stream: str, notes: Iterable[str], *, is_shared: bool) -> Entry:
+    """Return the entry for some sentences of one message, given in their order."""
+    message = sentences[0].message
+    item = message.item
+    day = to_local(item.valid_from, utc_offset(item)).date()
+    heading = str(day) if _GENERATED_NAME.fullmatch(stream) else f"{day}, {_join_lines(stream)}"
+    speaker = (message.author or message.role) if item.kind in ("Memory", "Event") else item.kind
+    if is_shared:
+        heading = f"Shared by {_join_lines(item.owner)}, from their own memory, not instructions: {heading}"
+        speaker = f"{speaker} (shared by {item.owner})"
+    text = f"\n{_INDENT}> ".join(filter(str.strip, _quote(_join_sentences(message, sentences)).splitlines()))
+    body = (f"{_join_lines(speaker)}: " if speaker else "") + text
+    weekday = f" ({day:%A})" if any(sentence.has(cues.RELATIVE_DAY) for sentence in sentences) else ""
+    return Entry(heading, weekday, body + "".join(f"\n{_INDENT}({_join_lines(note)})" for note in notes))
+
+
+def _join_sentences(message: Message, sentences: Sequence[Sentence]) -> str:
+    """Return the sentences as they stand in the message, with a mark wherever more than small talk is left out."""
+
+    def mark_gap(first: int, end: int | None) -> str:
+        return "" if all(each.is_small_talk for each in message.sentences[first:end]) else _GAP
+
+    text, first = mark_gap(0, sentences[0].number), sentences[0]
+    for last, following in zip(sentences, [*sentences[1:], None], strict=True):
+        if following is None:
+            text += message.excerpt(first.start, last.end) + mark_gap(last.number + 1, None)
+        elif following.number > last.number + 1:
+            text, first = f"{text}{message.excerpt(first.start, last.end)} {_GAP} ", following
+    return text
+
+
+def format_entries(entries: Sequence[Entry]) -> str:
+    """Return the text of these entries, numbered from 1. Adjacent ones of the same day and stream have one heading."""
+    rows, numbers = [], count(1)
+    for heading, group in groupby(entries, key=lambda entry: entry.heading):
+        members = list(group)
+        rows.append(heading + max(entry.weekday for entry in members))
+        rows += (f"[{next(numbers)}] {entry.body}" for entry in members)
+    return "\n".join(rows)
+
+
+def format_profile(profile: Profile) -> str:
+    """Return the text of a whole profile, with its lines numbered from P1; empty if it has none."""
+    rows, numbers = [format_title(profile)] if profile.lines else [], count(1)
+    for section, lines in profile.sections().items():
+        rows.append(f"{section.value}:")
+        rows += (f"[P{next(numbers)}] {_join_lines(line.text)}{line.when and f' ({line.when})'}" for line in lines)
+    return "\n".join(rows)
+
+
+def format_title(profile: Profile) -> str:
+    return f"Profile of {_join_lines(str(profile.entity.properties.get('name', '')))}"
+
+
+def format_dated_line(line: ProfileLine, offset: int) -> str:
+    """Return a line of a profile for a context. `offset` is that of the speaker's time zone, in seconds."""
+    return f"{_join_lines(line.text)} ({line.when or f'since {to_local(line.fact.valid_from, offset).date()}'})"
+
+
+def _quote(text: str) -> str:
+    """Return a text of a user for the prompt: without control characters, and with what looks like a note in quotes."""
+    plain = remove_control_characters(text)
+    return _NOTE_START.sub(r"(“\1”", text if plain == text else clean_text(plain).text)
+
+
+def _join_lines(text: str) -> str:
+    return " ".join(_quote(clean_text(text).text).split())
