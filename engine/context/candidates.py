@@ -23,6 +23,8 @@ _MIN_MESSAGES, _TOKENS_PER_MESSAGE = 30, 25
 """The sentences of the best 30 + tokens / 25 hits are scored."""
 _MAX_SPOKEN_CHARACTERS = 4_000
 """Of a longer message, as of an assistant's reply, only the best passage competes."""
+_MIN_RELEVANCE = 0.2
+"""Twice that of a hit, which holds for preferences, between people and without vectors: these match by less."""
 _CALLERS_SIGNALS = ("graph", "importance", "recency", "use")
 
 
@@ -51,10 +53,14 @@ def find_candidates(corpus: Corpus, request: Request, ranking: Ranking) -> list[
     for sentence, cosine in zip(sentences, cosines.tolist(), strict=True):
         words = sum(share for term, share in shares.items() if term in sentence.terms)
         signals = {"meaning": cosine, "words": words, **hits.read_signals(sentence), **_read_cues(sentence, request)}
+        if cosine and not signals["topic"]:  # A taste in something else is no help.
+            signals["preference"] *= min(1, max(0, cosine) / _MIN_RELEVANCE)
         relevance = hits.read_relevance(sentence, cosine)
         if request.min_relevance is None:
-            is_relevant = (has_match and relevance >= MIN_RELEVANCE) or bool(
-                signals["topic"] and signals["about the speaker"] and not sentence.is_question
+            needs_little = not cosine or signals["preference"] or "message between people" in signals
+            is_on_topic = signals["topic"] and signals["about the speaker"] and not sentence.is_question
+            is_relevant = bool(is_on_topic) or (
+                has_match and relevance >= (MIN_RELEVANCE if needs_little else _MIN_RELEVANCE)
             )
         else:
             is_relevant = relevance >= request.min_relevance
@@ -134,7 +140,8 @@ def _read_cues(sentence: Sentence, request: Request) -> dict[str, float]:
         "reply": is_reply and not wants_reply,
         "wanted reply": is_reply and wants_reply,
         "about the speaker": is_personal or not message.item.stream,
-        "question": sentence.is_question and not request.question.asks_for_questions,
+        "question": (sentence.is_question or sentence.has(cues.WISH)) and not request.question.asks_for_questions,
+        "remark": message.is_by_person and sentence.has(cues.REMARK),
         "preference": request.asks_for_advice and message.is_by_person and sentence.has(cues.PREFERENCE),
         "account": is_personal and not request.asks_for_advice and sentence.has(cues.PAST),
         "number": request.asks_for_amount and sentence.has(cues.NUMBER),

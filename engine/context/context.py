@@ -24,10 +24,11 @@ from engine.profiles.profile import Profile
 from engine.projections.columns.visibility import Mask
 from engine.read.read_view import ReadView
 from engine.search.ranking import Ranking
-from engine.search.weights import SELECTION_WEIGHTS, SENTENCE_WEIGHTS
+from engine.search.weights import SENTENCE_WEIGHTS
 
-_PROFILE_SHARE = 0.5
-"""Share of the budget that a profile may take before the sentences that match. It gets what they leave, too."""
+_STANDING_SHARE, _PROFILE_SHARE = 0.75, 0.5
+"""Shares of the budget that what always holds, and a profile as a whole, may take before the sentences that match. Both
+get what these leave, too. The first line that always holds may take all."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,11 +61,11 @@ def write_context(
     """Return the context from the items of the mask `keep`, of which `ranking` has all candidates of the search.
     `is_own_profile`: the principal wants its own, even if there is none yet. That of another entity is shown whole."""
     corpus = Corpus(view, keep, ranking.passage_query)
-    candidates = find_candidates(corpus, request, ranking)
-    is_overview = not request.text.strip() and corpus.query.vector is None
+    candidates = [] if request.is_overview else find_candidates(corpus, request, ranking)
     is_whole = not is_own_profile or request.asks_about_user
     statements = find_profile_statements(corpus, request, profile, is_whole=is_whole) if profile else []
-    lasting = find_lasting_sentences(corpus, profile) if is_own_profile else []
+    standing = [each for each in statements if each.is_always]
+    lasting = find_lasting_sentences(corpus, profile, standing) if is_own_profile else []
 
     messages = list(dict.fromkeys(each.sentence.message for each in candidates if each.is_relevant))
     corpus.load_neighbours([message.item.dense for message in messages])
@@ -80,13 +81,13 @@ def write_context(
             return selection.add_sentence(line, Cause(Reason.ALWAYS), share)
         return selection.add_statement(line, share)
 
-    always = _sort_by_relevance([*(each for each in statements if each.is_always), *lasting], candidates)
+    always = _sort_by_relevance([*standing, *lasting], candidates)
     others = [each for each in statements if not each.is_always]
-    left = [line for line in always if not add(line, SELECTION_WEIGHTS["profile"])]
+    left = [line for line in always if not add(line, _STANDING_SHARE if draft.size else 1)]
     left += [
         line for line in others if not (is_whole or line.sentence.terms <= line.terms) or not add(line, _PROFILE_SHARE)
     ]
-    for decision in find_decisions(corpus, profile) if is_overview else ():
+    for decision in find_decisions(corpus, profile) if request.is_overview else ():
         selection.add_sentence(decision, Cause(Reason.MATCH))
     selection.add_candidates(candidates)
     for line in left:
@@ -110,8 +111,12 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
         for number, each in enumerate(draft.statements, 1)
     ]
     signals = {each.sentence: each.signals for each in candidates}
-    lines, noted_facts = [], []
-    for number, (message, entry) in enumerate(draft.entries.items(), 1):
+    lines = [
+        Line(str(number), message.item, statement.text, Cause(Reason.MATCH))
+        for number, (message, statement) in enumerate(draft.restated.items(), 1)
+    ]
+    noted_facts = []
+    for number, (message, entry) in enumerate(draft.entries.items(), len(lines) + 1):
         sentences = [each for each in draft.sentences if each.message is message]
         shares = {
             name: SENTENCE_WEIGHTS[name] * value for name, value in signals.get(sentences[0], {}).items() if value
@@ -121,7 +126,7 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
     omissions = {
         message.item.dense: selection.omissions.get(message, Omission.NO_SPACE)
         for message in (each.sentence.message for each in candidates)
-        if message not in draft.entries
+        if message not in draft.entries and message not in draft.restated
     }
     text = (draft.text + remarks).lstrip("\n")
     return WrittenContext(text, draft.profile, draft.profile_text, profile_lines, lines, noted_facts, omissions)

@@ -88,7 +88,8 @@ class Corpus:
     def convert_similarities(self, cosines: UnitVectors) -> UnitVectors:
         """Return the cosines between texts on the scale of the reference model."""
         low, high = self.calibration.unrelated, self.calibration.similar
-        return np.maximum(cosines - low, 0) * np.float32(REFERENCE.similar / max(high - low, 0.01))
+        converted: UnitVectors = np.maximum(cosines - low, 0) * np.float32(REFERENCE.similar / max(high - low, 0.01))
+        return converted
 
     def load_neighbours(self, dense_ids: Sequence[int]) -> None:
         """Look up the neighbours of many versions at once."""

@@ -12,36 +12,39 @@ _START = r"\A\W*(?:(?:oh|ok|okay|well|and|also|so|um|hmm|ha|haha|lol|wow|please|
 
 FIRST_PERSON = _any_of("i, im, ive, my, we, our")
 PREFERENCE = _any_of(
-    r"prefer\w*, dislikes?, hates?, avoids?, refuse, aversion, averse, favou?rite, fan of, can'?t stand, cannot, allerg\w+, "
-    r"intoleran\w+, phobia, afraid, sensitiv\w+, strict\w*, (?:i|we) (?:\w+ly )?(?:love|like|enjoy|only|never|always|find|"
-    r"don'?t|do not|can'?t|won'?t|will not|have no), not (?:interested|into|comfortable), uncomfortable"
+    r"prefer\w*, dislikes?, hates?, avoids?, refuse, aversion, averse, favou?rite, fan of, can'?t stand, cannot, "
+    r"allerg\w+, intoleran\w+, phobia, afraid, sensitiv\w+, strict\w*, "
+    r"(?:i|we) (?:\w+ly )?(?:love|like|enjoy|only|never|always|find|don'?t|do not|can'?t|won'?t|will not|have no), "
+    r"not (?:interested|into|comfortable), uncomfortable"
 )
 CHANGE = _any_of(
-    r"no (?:longer|more), any ?more, after all, instead, from (?:now|here) on, going forward, as of, these days, nowadays, "
-    r"used to, turns? out, quit\w*, stop(?:ped)?, switch(?:ed|ing)?, swapped, changed, change of, moved, relocated, "
-    r"replaced, (?:gave|given|giving) (?:\w+ )?(?:up|away), drop(?:ped|ping)?, ditch\w*, scrap\w*, cancel\w*, called off, "
-    r"postponed, rescheduled, pushed (?:back|to), sold, traded, left, resigned, retire\w+, graduat\w+, fired, laid off, "
-    r"promoted, broken? up, split, divorc\w+, separated, ex, died, passed away, rid of, closed, ended, (?:is|it's) (?:over|off), "
-    r"gone, done with, paid off, migrat\w+, rewr\w+, revert\w*, removed, upgraded, renamed, doubled, halved, raised, "
-    r"lowered, increased, reduced, lapsed?, expired, outgr\w+, (?:me|came|i'm) off, back (?:on|to), fell through, "
-    r"officially, former, goodbye, (?:first|last|final) (?:day|shift)"
+    r"no (?:longer|more), any ?more, after all, instead, from (?:now|here) on, going forward, as of, these days, "
+    r"nowadays, used to, turns? out, quit\w*, stop(?:ped)?, switch(?:ed|ing)?, swapped, changed, change of, moved, "
+    r"relocated, replaced, (?:gave|given|giving) (?:\w+ )?(?:up|away), drop(?:ped|ping)?, ditch\w*, scrap\w*, "
+    r"cancel\w*, called off, postponed, rescheduled, pushed (?:back|to), sold, traded, left, resigned, retire\w+, "
+    r"graduat\w+, fired, laid off, promoted, broken? up, split, divorc\w+, separated, ex, died, passed away, rid of, "
+    r"closed, ended, (?:is|it's) (?:over|off), gone, done with, paid off, migrat\w+, rewr\w+, revert\w*, removed, "
+    r"upgraded, renamed, doubled, halved, raised, lowered, increased, reduced, lapsed?, expired, outgr\w+, "
+    r"(?:me|came|i'm) off, back (?:on|to), fell through, officially, former, goodbye, "
+    r"(?:first|last|final) (?:day|shift)",
+    r"\b(?<!n't )(?<!not )(?<!never )",
 )
 """Words with which people say that something has ended or was replaced."""
 NEWS = _any_of(
-    r"now, new, old, actually, finally, final, since, again, started, joined, signed, bought, got, became, turned, today, "
-    r"yesterday, already, currently, so far, first, free, can'?t, not, no, haven'?t, won'?t"
+    "now, new, old, actually, finally, final, since, again, started, joined, signed, bought, got, became, turned, "
+    "today, yesterday, already, currently, so far, first, free, can'?t, not, no, haven'?t, won'?t"
 )
 """Words that often come with a change, and as often without one."""
-STATE = re.compile(
-    r"\A(?!.*\b(?:wondering|curious|interesting|sounds?|thanks?|glad|i think|thinking|looking for|could you|can you)\b)"
-    r"(?!(?:that|it|this|those|what|how|wow)\b)",
-    re.DOTALL,
+REMARK = re.compile(
+    r"\b(?:wondering|curious|interesting|fascinating|sounds?|thanks?|glad|hope|agree|congrat\w+|awesome|amazing|inspir\w+"
+    r"|i think|thinking|looking for|feels?|you'?re|your (?!answers|replies|responses)\w+)\b"
+    r"|\A(?:\[|(?:that|it|this)(?:'s| is| was)\b|(?:what|how|wow|yeah)\b)"
 )
-"""A sentence that may stop being true, unlike a remark or a request."""
+"""An opinion or a reaction, which seldom states or changes anything."""
 CORRECTION = _any_of(
-    r"actually, wait, no(?=[,.!]| wait), nope, sorry, oops, correction, scratch that, never ?mind, forget (?:it|that), "
-    r"i meant?, (?:just |only )?(?:kidding|joking), jk, not really, on second thoughts?, make that, or rather, edit, "
-    r"update(?=:), as if, yeah right, i wish, or so, in my dreams",
+    "actually, wait, no(?=[,.!]| wait), nope, sorry, oops, correction, scratch that, never ?mind, "
+    "forget (?:it|that), i meant?, (?:just |only )?(?:kidding|joking), jk, not really, on second thoughts?, "
+    "make that, or rather, edit, update(?=:), as if, yeah right, i wish, or so, in my dreams",
     _START,
 )
 RESTRICTION = _any_of(
@@ -60,31 +63,47 @@ REFERENCE = re.compile(
     r"(?:it|its|they|them|he|she|him|her|his|both)|because|which|otherwise)\b"
 )
 """A beginning that refers to the sentence before."""
+DENIED_WORD = re.compile(
+    r"(?:\b(?:not|no longer|no more|never|cannot|cant|wont|dont|doesnt|stopped|quit)|n't) (?:be )?(\w{3,})"
+)
+PERSON_PRONOUN = re.compile(_START + r"(?:\S+ ){0,2}?(s?he)\b")
+PEOPLE = {
+    "she": _any_of(
+        "sister, mother, mum, mom, wife, daughter, aunt, girlfriend, grandma, niece, friend, neighbou?r, boss"
+    ),
+    "he": _any_of("brother, father, dad, husband, son, uncle, boyfriend, grandpa, nephew, friend, neighbou?r, boss"),
+}
+"""Whom a later message may mean by a pronoun."""
+WISH = _any_of("looking for, (?:need|want|like) (?:some )?(?:help|advice|tips|ideas), wondering")
+"""A question without its mark."""
 NUMBER = re.compile(r"\d|\b(?:two|three|four|five|six|seven|eight|nine|ten|twelve|twice|second|third)\b")
 PAST = _any_of(
-    r"ago, last \w+, recently, yesterday, today, just, been, (?:i|we) (?:\w+ )?(?:\w{2,}ed|got|went|had|bought|took|made|did|spent)"
+    r"ago, last \w+, recently, yesterday, today, just, been, "
+    r"(?:i|we) (?:\w+ )?(?:\w{2,}ed|got|went|had|bought|took|made|did|spent)"
 )
 RELATIVE_DAY = _any_of(
-    r"(?:mon|tues|wednes|thurs|fri|satur|sun)day, (?:last|next|this|on) (?:mon|tues?|wed|thurs?|fri|sat|sun), weekend"
+    "(?:mon|tues|wednes|thurs|fri|satur|sun)day, (?:last|next|this|on) (?:mon|tues?|wed|thurs?|fri|sat|sun), weekend"
 )
 """Words whose date can't be told without the weekday on which they were said."""
 
 HEALTH_WORDS = (
-    "allergic allergy allergies intolerant intolerance anaphylaxis anaphylactic epipen vegan vegetarian pescatarian kosher "
-    "halal coeliac celiac teetotal diabetic diabetes asthma asthmatic epilepsy epileptic wheelchair pregnant deaf "
-    "colourblind colorblind dyslexic insulin"
+    "allergic allergy allergies intolerant intolerance anaphylaxis anaphylactic epipen vegan vegetarian pescatarian "
+    "kosher halal coeliac celiac teetotal diabetic diabetes asthma asthmatic epilepsy epileptic wheelchair pregnant "
+    "deaf colourblind colorblind dyslexic insulin"
 )
 HEALTH = re.compile(
     r"(?:\A\W*|\b(?:i am|i'?m|i have|i've got|i use|i take|i keep|i follow|(?:the )?user (?:is|has)) )"
-    r"(?:(?:an?|\w+ly|also|not|just|severe|mild|strict|type \w+|\w+ (?:weeks|months)) )*(?:\w+ (?=allerg[yi]e?s?\b|intoleran))?"
+    r"(?:(?:an?|\w+ly|also|not|just|severe|mild|strict|type \w+|\w+ (?:weeks|months)) )*"
+    r"(?:\w+ (?=allerg[yi]e?s?\b|intoleran))?"
     rf"(?:{'|'.join(HEALTH_WORDS.split())})\b(?! (?:recipes?|food|options?|friends?|restaurants?))"
     r"|\bi (?:can'?t|cannot|don'?t|do not|never|must not|mustn't) (?:eat|drink)\b"
+    r"|\bi(?: take|'?m on| am on) (?:\w+ )?[\d.]+ ?mg\b"
 )
-"""A statement of the speaker's own condition or diet."""
+"""A statement of the speaker's own condition, medication or diet."""
 INSTRUCTION_WORDS = "always never now forward answers replies responses"
 INSTRUCTION = re.compile(
-    _START
-    + r"(?:(?:always|never) (?!mind|been|had|thought|knew|heard|seen|a\b|the\b|good|great|happy|glad|nice|here|\w+(?:ed|ing)\b)\w"
+    _START + r"(?:(?:always|never) (?!mind|been|had|thought|knew|heard|seen|a\b|the\b"
+    r"|good|great|happy|glad|nice|here|\w+(?:ed|ing)\b)\w"
     r"|(?:from now on|going forward)\W+(?!i\b)\w|keep (?:your |the |all )?(?:answers|replies|responses)\b)"
 )
 DECISION_WORDS = (
@@ -99,8 +118,8 @@ DECISION = re.compile(
 # Requests
 
 ASKS_FOR_ADVICE = _any_of(
-    r"recommend(?:ations?)?, suggest(?:ions?)?, should, best, good, ideas?, tips?, advice, help me, could, would, plan, "
-    r"what are some, how (?:can|do) i"
+    "recommend(?:ations?)?, suggest(?:ions?)?, should, best, good, ideas?, tips?, advice, help me, could, would, "
+    "plan, what are some, how (?:can|do) i"
 )
 ASKS_ABOUT_USER = _any_of("(?:about|describe|introduce) (?:me|myself|the user), who am i, who i am, my (?:bio|profile)")
 ASKS_FOR_AMOUNT = _any_of("how (?:many|much|long|often|old), total, average")
@@ -108,5 +127,6 @@ ASKS_FOR_SERIES = _any_of(
     r"(?:what|which|the|in) order, summar\w+, overview, timeline, list, all (?:the|my), total, so far"
 )
 FOLLOW_UP = re.compile(
-    r"\A\W*(?:and|but|or|what about|how about|same|why\W*\Z)\b|\b(?:he|she|him|her|his|they|them|it|that|there|those|one)\b"
+    r"\A\W*(?:and|but|or|what about|how about|same|why\W*\Z)\b"
+    r"|\b(?:he|she|him|her|his|they|them|it|that|there|those|one)\b"
 )

@@ -34,11 +34,13 @@ class Cause:
 
 @dataclass(slots=True)
 class Unit:
-    """Sentences, and perhaps a line of the profile with its `later` statements among them."""
+    """Sentences, and perhaps a line of the profile with its `later` statements among them. `restated` are messages that
+    match, and that a line of the profile says already: this gets their numbers."""
 
     sentences: dict[Sentence, Cause] = field(default_factory=dict)
     statement: ProfileStatement | None = None
     later: list[Message] = field(default_factory=list)
+    restated: dict[Message, ProfileStatement] = field(default_factory=dict)
 
 
 class Draft:
@@ -54,13 +56,15 @@ class Draft:
         """The lines of the profile in their order, each with its later statements."""
         self.entries: dict[Message, Entry] = {}
         """In the order in which things happened."""
+        self.restated: dict[Message, ProfileStatement] = {}
+        """They have the first numbers."""
         self.profile_text = self.text = ""
         self.size = 0
 
     def add(self, unit: Unit, max_bytes: int) -> bool:
         """Add a unit unless the text would be longer than `max_bytes`. Return whether it has the unit now."""
         new = {sentence: cause for sentence, cause in unit.sentences.items() if sentence not in self.sentences}
-        if not new and not unit.statement:
+        if not (new or unit.statement or unit.restated):
             return True
         if self.size + sum(len(sentence.text) for sentence in new) > max_bytes:
             return False
@@ -70,11 +74,14 @@ class Draft:
         entries = {message: entries[message] for message in sorted(entries, key=lambda message: message.order)}
         statements = self.statements | ({unit.statement: unit.later} if unit.statement else {})
         statements = dict(sorted(statements.items(), key=lambda each: _SECTION_ORDER[each[0].line.section]))
-        profile_text = self._format_profile(statements, list(entries))
-        text = "\n\n".join(filter(None, (profile_text, format_entries(list(entries.values())))))
+        restated = {
+            message: line for message, line in (self.restated | unit.restated).items() if message not in entries
+        }
+        profile_text = self._format_profile(statements, restated, [*restated, *entries])
+        text = "\n\n".join(filter(None, (profile_text, format_entries(list(entries.values()), len(restated) + 1))))
         if (size := len(text.encode())) > max_bytes:
             return False
-        self.sentences, self.entries, self.statements = sentences, entries, statements
+        self.sentences, self.entries, self.statements, self.restated = sentences, entries, statements, restated
         self.profile_text, self.text, self.size = profile_text, text, size
         return True
 
@@ -101,9 +108,15 @@ class Draft:
         notes = [note.text for note in self.find_notes(sentences)]
         return create_entry(sentences, self._stream_names[item.stream], notes, is_shared=self._view.is_granted(item))
 
-    def _format_profile(self, statements: Mapping[ProfileStatement, Sequence[Message]], messages: list[Message]) -> str:
+    def _format_profile(
+        self,
+        statements: Mapping[ProfileStatement, Sequence[Message]],
+        restated: Mapping[Message, ProfileStatement],
+        messages: list[Message],
+    ) -> str:
         rows = [self._title] if statements else []
         for number, (statement, later) in enumerate(statements.items(), 1):
             labels = "".join(f"[{index + 1}]" for index in sorted(map(messages.index, later)))
-            rows.append(f"[P{number}] {statement.text}{labels and f'; said later: {labels}'}")
+            sources = "".join(f" [{index}]" for index, line in enumerate(restated.values(), 1) if line is statement)
+            rows.append(f"[P{number}] {statement.text}{sources}{labels and f'; said later: {labels}'}")
         return "\n".join(rows)

@@ -5,23 +5,28 @@ entailment models can tell.
 """
 
 import math
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
+from functools import reduce
 from typing import Any, NamedTuple
 
 import numpy as np
+from numpy.typing import NDArray
 
 from engine.context import cues
 from engine.context.corpus import Corpus
-from engine.context.messages import Sentence
+from engine.context.messages import Sentence, find_terms
 from engine.context.request import Request
 from engine.context.sentence_table import read_table
 from engine.context.topics import to_bits, topic_terms
 from engine.projections.columns.visibility import Numbers
+from engine.projections.texts.terms import tokenize
 from engine.search.weights import LATER_WEIGHTS, MIN_LATER_SCORE
 
 _NEWEST_MEMORIES, _TOPIC_MEMORIES = 2_000, 300
-"""Compared are the newest memories of an owner, the newest of each topic of the request, and the search's candidates."""
-_MAX_STATEMENTS = 4
+"""Compared are the newest memories of an owner, those of each topic of the request, and the search's candidates."""
+_MAX_STATEMENTS = 3
+_RIVAL, _USUAL_RIVAL_SCORE = 6, -3.0
+"""The place of the later sentence that shows how much the subject is talked about anyway."""
 _USUAL_TERMS = 5
 """Words with a meaning in a plain statement."""
 _RARE_WORD_SENTENCES = 3
@@ -76,18 +81,25 @@ class _History:
             column(name)[rows["dense"]] for name in ("valid_from", "root", "author")
         )
         self._vectors, query = corpus.read_vectors_at(rows["dense"], rows["start"]), corpus.query.vector
+        speakers = (corpus.view.scope.columns.names[code] for code in np.unique(self._authors).tolist() if code)
+        self._speaker_terms = find_terms(" ".join(speakers))  # People address each other by name, whatever about.
+        self._topic_matches: dict[str, NDArray[np.float64]] = {}
         self._has_vector = self._vectors.any(axis=1)
         self._own_signals = {
             "bias": 1,
+            "no cue": ~(rows["change"] | rows["news"] | rows["number"]),
             "request": 0 if query is None else corpus.calibration.convert_matches(self._vectors @ query),
             "length": np.log(np.maximum(rows["term_count"], _USUAL_TERMS) / _USUAL_TERMS),
-            **{name: rows[name] for name in ("change", "news", "question")},
+            **{name: rows[name] for name in ("change", "news", "question", "remark")},
         }
         self._own_scores = _weigh(self._own_signals)
 
     def find_later(self, earlier: Sentence) -> Iterator[LaterStatement]:
         scores, (time, root) = self._own_scores + _weigh(self._compare(earlier)), earlier.message.order
         is_later = (self._times > time) | ((self._times == time) & (self._roots > root))
+        if is_later.sum() > _RIVAL:
+            rival = np.partition(scores[is_later], -_RIVAL)[-_RIVAL]
+            scores += LATER_WEIGHTS["crowd"] * max(0, rival - _USUAL_RIVAL_SCORE)
         rows = np.flatnonzero(is_later & (scores >= MIN_LATER_SCORE))
         newest_first = rows[np.lexsort((self._roots[rows], self._times[rows]))[::-1]]
         best = newest_first[np.argsort(-scores[newest_first].round(3), kind="stable")][:_MAX_STATEMENTS]
@@ -103,17 +115,13 @@ class _History:
         """Return the signals of each sentence that depend on the earlier one."""
         corpus, rows = self._corpus, self._rows
         common, rarities, names = np.zeros((3, len(rows)), np.float32)
-        terms = list(earlier.terms)
-        hashes = np.array([hash(term) for term in terms], np.int64)
-        for term, first, end in zip(
-            terms, self._hashes.searchsorted(hashes), self._hashes.searchsorted(hashes, "right"), strict=True
-        ):
-            matches = self._term_rows[first:end]
+        terms = list(earlier.terms - self._speaker_terms)
+        for term, found in self._look_up(terms):
+            matches = self._term_rows[found]
             common[matches] += 1
-            rarities[matches] = np.maximum(
-                rarities[matches], _RARE_WORD_SENTENCES / max(_RARE_WORD_SENTENCES, end - first)
-            )
-            names[matches if term in earlier.names else matches[self._is_name[first:end]]] = 1
+            rarities[matches] = np.maximum(rarities[matches], min(1, _RARE_WORD_SENTENCES / len(matches)))
+            names[matches if term in earlier.names else matches[self._is_name[found]]] = 1
+        pronouns = [pronoun for pronoun, people in cues.PEOPLE.items() if earlier.has(people)]
         vector = corpus.read_vector(earlier)
         overlaps = common / np.sqrt(np.maximum(len(terms) * rows["term_count"], 1))
         similarities = corpus.convert_similarities(self._vectors @ vector)
@@ -122,12 +130,33 @@ class _History:
             "similarity": np.where(self._has_vector & vector.any(), similarities, overlaps),
             "rare word": rarities,
             "name": names,
-            "topic": (rows["topics"] & to_bits(earlier.topics)) > 0,
+            "denial": self._has_any([f"not {term}" for term in tokenize(earlier.text)]),
+            "pronoun": self._has_any(pronouns) if pronouns else 0,
+            "topic": reduce(np.maximum, map(self._match_topic, earlier.topics), np.zeros(len(rows))),
             "numbers": rows["number"] & earlier.has(cues.NUMBER),
             "other speaker": authors & (self._authors > 0) & bool(earlier.message.author),
             "earlier length": math.log(max(len(terms), _USUAL_TERMS) / _USUAL_TERMS),
-            "no state": not earlier.has(cues.STATE),
+            "earlier remark": earlier.has(cues.REMARK),
         }
+
+    def _look_up(self, terms: Sequence[str]) -> Iterator[tuple[str, slice]]:
+        """Yield those of the terms that some sentence has, each with its entries in the table."""
+        hashes = np.array([hash(term) for term in terms], np.int64)
+        firsts, ends = self._hashes.searchsorted(hashes).tolist(), self._hashes.searchsorted(hashes, "right").tolist()
+        return ((term, slice(first, end)) for term, first, end in zip(terms, firsts, ends, strict=True) if first < end)
+
+    def _has_any(self, terms: Sequence[str]) -> NDArray[np.bool_]:
+        has_term = np.zeros(len(self._rows), np.bool_)
+        for _, found in self._look_up(terms):
+            has_term[self._term_rows[found]] = True
+        return has_term
+
+    def _match_topic(self, topic: str) -> NDArray[np.float64]:
+        """Return 0 for the sentences without a topic, and for the others about 1: the fewer they are, the more."""
+        if topic not in self._topic_matches:
+            has_topic = (self._rows["topics"] & to_bits([topic])) > 0
+            self._topic_matches[topic] = has_topic * float(np.clip(1.5 - 0.2 * math.log1p(has_topic.sum()), 0.5, 1.2))
+        return self._topic_matches[topic]
 
 
 def _weigh(signals: Mapping[str, Any]) -> Any:

@@ -26,8 +26,12 @@ class Note(NamedTuple):
 def read_notes(view: ReadView, messages: Sequence[Message]) -> Mapping[Message, Sequence[Note]]:
     """Return the notes of each message."""
     columns, now = view.scope.columns, view.scope.valid_at
-    sources = unwrap(view.sources(message.item.root for message in messages))
-    events = sorted({event.root for each in sources.values() for event in each})
+    roots = [message.item.root for message in messages]
+    links = unwrap(view.expand(roots, "out", ["DERIVED_FROM"]))
+    sources = {root: [root] for root in roots}  # An event is its own.
+    for root, source in zip(links.origins.tolist(), links.ends.tolist(), strict=True):
+        sources[root].append(source)
+    events = np.union1d(np.array(roots, np.int64), links.ends)
     steps = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True))
     versions = view.scope.last_known_versions(steps.ends)
     has_changed = (versions != steps.ends) | (columns.column("valid_to")[versions] != FOREVER)
@@ -38,7 +42,7 @@ def read_notes(view: ReadView, messages: Sequence[Message]) -> Mapping[Message, 
         facts[event_root].append(fact)
     notes: dict[Message, list[Note]] = {message: [] for message in messages}
     for message in messages if facts else ():
-        told = {fact.root: fact for event in sources[message.item.root] for fact in facts[event.root]}
+        told = {fact.root: fact for event in sources[message.item.root] for fact in facts[event]}
         for fact in (told[root] for root in sorted(told) if root != message.item.root):
             (first,) = view.items([fact.root])
             text, terms = str(fact.properties.get("text")), find_terms(str(first.properties.get("object") or ""))

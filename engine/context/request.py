@@ -24,6 +24,8 @@ class Request:
     max_tokens: int
     min_relevance: float | None = None
     remarks: Sequence[str] = ()
+    is_overview: bool = False
+    """Whether nothing is asked, as at the start of a session. The context then has the latest decisions."""
 
     @cached_property
     def terms(self) -> frozenset[str]:

@@ -5,6 +5,9 @@ from collections.abc import Sequence
 from enum import Enum
 from itertools import count
 
+import numpy as np
+
+from engine.context import cues
 from engine.context.candidates import Candidate
 from engine.context.corpus import Corpus
 from engine.context.draft import Cause, Draft, Reason, Unit
@@ -18,10 +21,13 @@ from engine.text.machine_text import find_log_words
 from engine.text.time_expressions import mentions_time
 
 _MAX_LATER_STATEMENTS = 4
+_LEADING_MATCHES = 3
+"""The best matches, on which the answer will rest. Each gets its likeliest change, however uncertain that is."""
 _MAX_FAILURES = 8
 """Units that didn't fit, after which the text counts as full."""
 _MIN_LINE_BYTES = 12
 _MAX_LOG_LINES = 3
+_RELATED = 0.6
 _CONTINUATION_SHARE, _SHARED_SHARE = 0.5, 0.5
 """Shares of the budget that the rest of one list may take, and that shared items may take before the user's own."""
 
@@ -50,10 +56,14 @@ class Selection:
 
     def add_sentence(self, sentence: Sentence, cause: Cause, share: float = 1) -> bool:
         """Add a sentence like a line of the profile, unless the text says the same already."""
+        max_bytes = int(share * self._max_bytes)
+        if statement := self._find_restating(sentence):
+            self.omissions.setdefault(sentence.message, Omission.REPEATED)
+            has_source = statement in self._draft.restated.values()
+            return has_source or self._draft.add(Unit(restated={sentence.message: statement}), max_bytes)
         if self._is_repeat(sentence):
             self.omissions.setdefault(sentence.message, Omission.REPEATED)
             return True
-        max_bytes = int(share * self._max_bytes)
         if sentence not in self._draft.sentences and self._draft.size + len(sentence.text) > max_bytes:
             return False
         return self._draft.add(self._create_unit(find_needed(self._corpus, sentence), cause), max_bytes)
@@ -78,7 +88,7 @@ class Selection:
         return relevant
 
     def _add_best(self, candidates: Sequence[Candidate], share: float) -> None:
-        draft, ties, failures = self._draft, count(), 0
+        draft, ties, failures, match_count = self._draft, count(), 0, 0
         queue = [(-each.score, next(ties), each.score, each.sentence, Cause(Reason.MATCH)) for each in candidates]
         heapq.heapify(queue)
         while queue and failures < _MAX_FAILURES and draft.size + _MIN_LINE_BYTES < share * self._max_bytes:
@@ -91,11 +101,18 @@ class Selection:
             elif cause.reason is Reason.MATCH:
                 root = sentence.message.item.root
                 self._add_continuation(sentence, share)
-                for later in self._later.find(sentence) if _is_statement(sentence) else ():
-                    later_score = score + SELECTION_WEIGHTS["doubt"] * min(0, later.score)
+                if (match_count := match_count + 1) <= _LEADING_MATCHES:
+                    self._add_likeliest_change(sentence, share)
+                for later in self._later.find(sentence)[:2] if _is_statement(sentence) else ():
+                    later_score = score + SELECTION_WEIGHTS["doubt"] * min(0, later.score) - SELECTION_WEIGHTS["later"]
                     heapq.heappush(
                         queue, (-later_score, next(ties), later_score, later.sentence, Cause(Reason.LATER, root))
                     )
+
+    def _add_likeliest_change(self, sentence: Sentence, share: float) -> None:
+        later = (each.sentence for each in self._later.find(sentence)) if _is_statement(sentence) else iter(())
+        if change := next((each for each in later if each.message.is_short or each.has(cues.CHANGE)), None):
+            self.add_sentence(change, Cause(Reason.LATER, sentence.message.item.root), share)
 
     def _add_continuation(self, sentence: Sentence, share: float) -> None:
         if sentence in self._draft.sentences and find_log_words(sentence.text) is None:
@@ -108,11 +125,13 @@ class Selection:
         """Return what a sentence loses because the text has others of its message or conversation."""
         message, weights = sentence.message, SELECTION_WEIGHTS
         penalty = weights["same message"] * sum(each.message is message for each in self._draft.sentences) ** 0.5
-        if self._request.asks_for_several and message.item.stream:
-            penalty += (
-                weights["same conversation"]
-                * sum(each.item.stream == message.item.stream for each in self._draft.entries) ** 0.5
-            )
+        if self._request.asks_for_several and message.item.stream and self._draft.sentences:
+            neighbours = sum(each.item.stream == message.item.stream for each in self._draft.entries)
+            penalty += weights["same conversation"] * neighbours**0.5
+            if message.is_by_person and not sentence.has(cues.NUMBER):  # Another number is another instance.
+                vectors = np.array([self._corpus.read_vector(each) for each in (sentence, *self._draft.sentences)])
+                similarity = self._corpus.convert_similarities(vectors[1:] @ vectors[0]).max()
+                penalty += weights["near copy"] * max(0, similarity - _RELATED)
         return float(penalty)
 
     def _create_unit(self, sentences: Sequence[Sentence], cause: Cause) -> Unit:
@@ -130,11 +149,17 @@ class Selection:
             if not (others := [each for each in certain if not _says_the_same(each, earlier)]):
                 return
             # The newest may repeat the first: "I live in Porto", after Braga.
-            earlier = max(certain, key=lambda each: each.message.order)
+            changes = [each for each in certain if each not in others or each.has(cues.CHANGE) or each.has(cues.NUMBER)]
+            earlier = max([others[0], *changes], key=lambda each: each.message.order)
             for later in (others[0], earlier):
                 for sentence in find_needed(self._corpus, later):
                     unit.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
                 unit.later += [] if later.message in unit.later else [later.message]
+
+    def _find_restating(self, sentence: Sentence) -> ProfileStatement | None:
+        """Return a line of the profile if those from this sentence say all that it does."""
+        lines = [each for each in self._draft.statements if _says_the_same(each.sentence, sentence)]
+        return lines[0] if lines and sentence.terms <= {term for each in lines for term in each.terms} else None
 
     def _is_repeat(self, sentence: Sentence) -> bool:
         shown = self._draft.sentences
@@ -143,13 +168,6 @@ class Selection:
         if not sentence.is_prose and (words := find_log_words(sentence.text)) is not None:
             log_lines = [each for other in shown if not other.is_prose and (each := find_log_words(other.text))]
             return words in log_lines or len(log_lines) >= _MAX_LOG_LINES
-        facts = [
-            each.terms
-            for each in self._draft.statements
-            if each.sentence is sentence or _says_the_same(each.sentence, sentence)
-        ]
-        if facts and sentence.terms <= frozenset().union(*facts):
-            return True
         # "I ran today" on two days tells of two runs, and "Yes" answers another question each time.
         return any(_says_the_same(each, sentence) for each in shown) and not (
             sentence.is_small_talk or mentions_time(sentence.text)

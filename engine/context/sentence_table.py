@@ -14,13 +14,15 @@ from engine.context.corpus import Corpus
 from engine.context.messages import Sentence
 from engine.context.topics import to_bits
 from engine.projections.columns.visibility import Numbers
+from engine.projections.texts.terms import tokenize
+from engine.text.analyzer import STOP_WORDS
 from engine.text.speakers import is_from_person
 
 _ROW = np.dtype(
     [
         *((name, np.int64) for name in ("dense", "topics")),
         *((name, np.int32) for name in ("start", "term_count")),
-        *((name, np.bool_) for name in ("change", "news", "number", "question")),
+        *((name, np.bool_) for name in ("change", "news", "number", "question", "remark")),
     ],
     align=True,
 )
@@ -54,7 +56,7 @@ def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
     new_terms = [
         (hash(term), row, term in each.names)
         for row, each in enumerate(sentences, len(table.rows))
-        for term in each.terms
+        for term in (*each.terms, *_find_marks(each))
     ]
     terms = np.concatenate([table.terms, np.array(new_terms, _TERM)])
     table = SentenceTable(
@@ -75,6 +77,15 @@ def _read_sentences(corpus: Corpus, dense_ids: Sequence[int]) -> Iterator[Senten
         yield from (sentence for sentence in edges if not sentence.is_small_talk)
 
 
+def _find_marks(sentence: Sentence) -> set[str]:
+    """Return further terms by which a sentence refers to an earlier one: a word that it denies, and "she" or "he" at
+    the start of a message."""
+    denied_words = " ".join(word for word in cues.DENIED_WORD.findall(sentence.lower) if word not in STOP_WORDS)
+    marks = {f"not {term}" for term in tokenize(denied_words)} if denied_words else set()
+    is_opening = sentence.number == 0 or sentence.message.is_short
+    return marks | {pronoun[1]} if is_opening and (pronoun := cues.PERSON_PRONOUN.match(sentence.lower)) else marks
+
+
 def _create_row(sentence: Sentence) -> tuple[object, ...]:
     thought = sentence.message.sentences if sentence.message.is_short else [sentence]
     return (
@@ -86,4 +97,5 @@ def _create_row(sentence: Sentence) -> tuple[object, ...]:
         any(each.has(cues.NEWS) for each in thought),
         sentence.has(cues.NUMBER),
         sentence.is_question,
+        sentence.has(cues.REMARK),
     )

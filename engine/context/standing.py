@@ -2,9 +2,9 @@
 of a profile have to be relevant."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import takewhile
+from itertools import islice, takewhile
 
 import numpy as np
 
@@ -17,7 +17,7 @@ from engine.context.topics import find_topics
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import utc_offset
 from engine.profiles.profile import Profile, ProfileLine
-from engine.profiles.sections import Section
+from engine.profiles.sections import CONSTRAINT_WORDS, Section
 from engine.projections.texts.terms import tokenize
 from engine.refusals import unwrap
 from engine.text.gazetteer import ORGANIZATION
@@ -27,10 +27,12 @@ from engine.text.speakers import is_from_person
 _MAX_READ_MESSAGES = 200
 """The newest messages with the words of a lasting statement that are read."""
 _MAX_QUOTED_CHARACTERS = 240
-_HEALTH_TERMS = frozenset(tokenize(f"{cues.HEALTH_WORDS} eat drink"))
+_HEALTH_TERMS = frozenset(tokenize(f"{cues.HEALTH_WORDS} eat drink mg"))
 _INSTRUCTION_TERMS = frozenset(tokenize(cues.INSTRUCTION_WORDS))
 _DECISION_TERMS = frozenset(tokenize(cues.DECISION_WORDS))
-_HEALTH_TOPICS = frozenset({"food", "drink", "health", "medication"})
+_STANDING_PREDICATES = ("allergic_to", "diagnosed_with", "is", "eats", "drinks")
+_CONDITIONS = frozenset("disease sensitivity meat pork alcohol nuts peanuts shellfish caffeine sugar".split())
+"""Further last words of a constraint that is about health or diet."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -51,7 +53,7 @@ def find_profile_statements(
     statements, name_terms = [], find_terms(str(profile.entity.properties.get("name")))
     for line in profile.lines:
         terms = find_terms(line.text)
-        is_always = _holds_always(line, terms)
+        is_always = _holds_always(line)
         is_relevant = bool((terms - name_terms) & request.terms or find_topics(terms) & request.topics)
         has_own_words = line.source is None or line.fact.version > 1
         is_basic = line.is_essential and line.section is Section.ABOUT
@@ -62,11 +64,16 @@ def find_profile_statements(
     return statements
 
 
-def _holds_always(line: ProfileLine, terms: frozenset[str]) -> bool:
-    predicate = str(line.fact.properties.get("predicate"))
-    if line.section is Section.CONSTRAINTS:  # Who avoids crowds has a preference.
-        return "avoid" not in terms or not _HEALTH_TOPICS.isdisjoint(find_topics(terms))
-    return line.is_essential and predicate in ("rule", "named")
+def _holds_always(line: ProfileLine) -> bool:
+    """Return whether any request needs a line. Who avoids crowds, or buys vegan soap, has only a preference."""
+    predicate, object_ = (str(line.fact.properties.get(name) or "") for name in ("predicate", "object"))
+    if line.section is not Section.CONSTRAINTS:
+        return line.is_essential and predicate in ("named", "rule")
+    head = re.split(r" (?:in|for|to|with|due|because|that|and|of|since|from) ", object_)[0]
+    return predicate in _STANDING_PREDICATES or any(
+        CONSTRAINT_WORDS.match(word) or word in _CONDITIONS
+        for word in re.findall(r"\w+", head.lower().removesuffix("-free"))[-1:]
+    )
 
 
 def _find_sentence(corpus: Corpus, line: ProfileLine, terms: frozenset[str]) -> Sentence:
@@ -80,12 +87,19 @@ def _find_sentence(corpus: Corpus, line: ProfileLine, terms: frozenset[str]) -> 
     return Sentence(Message(line.fact, "", line.text), 0, 0, len(line.text), line.text)
 
 
-def find_lasting_sentences(corpus: Corpus, profile: Profile | None) -> list[Sentence]:
-    """Return the user's statements of health and diet, and instructions, that gave no fact: the newest first."""
+def find_lasting_sentences(
+    corpus: Corpus, profile: Profile | None, lines: Sequence[ProfileStatement]
+) -> list[Sentence]:
+    """Return the user's statements of health and diet, and instructions, that none of these lines has: the parser can't
+    read every sentence, and doesn't read what `remember` stores."""
     health = _find_own_sentences(corpus, profile, _HEALTH_TERMS, cues.HEALTH)
     instructions = _find_own_sentences(corpus, profile, _INSTRUCTION_TERMS, cues.INSTRUCTION)
     sentences = [*health, *(each for each in instructions if can_instruct(each.message.text, each.start))]
-    return [sentence for sentence in sentences if not _gave_fact(corpus, sentence)]
+    return [
+        sentence
+        for sentence in sentences
+        if not any(_restates(line.terms, sentence) for line in lines) and not _is_withdrawn(corpus, sentence)
+    ]
 
 
 def find_decisions(corpus: Corpus, profile: Profile | None) -> list[Sentence]:
@@ -124,11 +138,19 @@ def _is_stated(sentence: Sentence, cue: re.Pattern[str]) -> bool:
     return not (is_quoted or is_asked or re.search(r"\b(?:if|whether)\b", words[: match.start()]))
 
 
-def _gave_fact(corpus: Corpus, sentence: Sentence) -> bool:
-    """Return whether a fact says the same. The profile has it then, unless it has ended or was forgotten."""
+def _is_withdrawn(corpus: Corpus, sentence: Sentence) -> bool:
+    """Return whether a sentence gave a fact that has ended, or was corrected or forgotten."""
     view, columns = corpus.view, corpus.view.scope.columns
     events = unwrap(view.expand([sentence.message.item.root], "out", ["DERIVED_FROM"])).ends
     roots = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True)).ends
-    facts = view.items(roots[columns.column("kind")[roots] == columns.codes.get("Fact", -1)].tolist())
-    key_terms = sentence.terms & _HEALTH_TERMS or sentence.terms
-    return any(2 * len(key_terms & find_terms(str(fact.properties.get("text")))) > len(key_terms) for fact in facts)
+    roots = roots[columns.column("kind")[roots] == columns.codes.get("Fact", -1)]
+    facts = view.items(roots[view.scope.visible_versions(roots) != roots].tolist())
+    return any(_restates(find_terms(str(fact.properties.get("text"))), sentence) for fact in facts)
+
+
+def _restates(fact_terms: frozenset[str], sentence: Sentence) -> bool:
+    """Return whether a fact has the last word of a sentence's cue, and the next with a meaning: "allergic", "nuts"."""
+    cue = cues.HEALTH.search(sentence.lower) or cues.INSTRUCTION.search(sentence.lower)
+    assert cue, "the sentence was found by it"
+    words = re.split(r"[,;]| (?:and|but|so|because) ", sentence.lower[sentence.lower.rfind(" ", 0, cue.end()) + 1 :])[0]
+    return all(terms <= fact_terms for terms in islice(filter(None, map(find_terms, words.split())), 2))

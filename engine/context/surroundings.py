@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Iterator
-from itertools import takewhile
+from itertools import islice, takewhile
 
 from engine.context import cues
 from engine.context.corpus import Corpus
@@ -23,6 +23,8 @@ def find_needed(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
     if message.is_short:
         needed += (each for each in message.sentences if not each.is_small_talk or is_yes_or_no(each.text))
     needed += [*_find_frames(sentence), *_find_corrections(corpus, sentence)]
+    if (reply := _find_reply(corpus, sentence)) and is_yes_or_no(reply.text):
+        needed.append(reply.sentences[0])
     first = (
         min((each for each in needed if each.message is message), key=lambda each: each.number)
         if message.is_short
@@ -41,10 +43,15 @@ def find_continuation(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
     if sentence.text.rstrip("*").endswith(":") or _is_in_block(sentence):
         before = takewhile(_is_in_block, reversed(sentences[: sentence.number + 1]))
         return [*before, *takewhile(_is_in_block, sentences[sentence.number + 1 :])]
-    reply = corpus.find_neighbour(sentence.message, is_next=True) if sentence.is_question else None
-    if reply is None or not reply.is_by_person or _has_same_speaker(reply, sentence.message):
+    if (reply := _find_reply(corpus, sentence)) is None:
         return []
     return find_needed(corpus, next((each for each in reply.sentences if not each.is_small_talk), reply.sentences[0]))
+
+
+def _find_reply(corpus: Corpus, sentence: Sentence) -> Message | None:
+    """Return what a person replied, if the sentence is a question."""
+    reply = corpus.find_neighbour(sentence.message, is_next=True) if sentence.is_question else None
+    return reply if reply and reply.is_by_person and not _has_same_speaker(reply, sentence.message) else None
 
 
 def _find_antecedent(corpus: Corpus, sentence: Sentence) -> Sentence | None:
@@ -89,6 +96,14 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
         yield after[0]
     if not message.is_by_person:
         return
+    yield from islice(
+        (
+            each
+            for each in after
+            if each.has(cues.CHANGE) and (each.topics & sentence.topics or each.terms & sentence.terms)
+        ),
+        1,
+    )
     following = corpus.find_neighbour(message, is_next=True)
     if following and not _has_same_speaker(following, message):
         is_asked = following.sentences[-1].is_question  # Then "No, …" answers that.
@@ -102,7 +117,9 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
 
 def _restricts(sentence: Sentence) -> bool:
     is_dependent = sentence.has(cues.REFERENCE) or len(sentence.terms) <= _MAX_ANSWER_TERMS
-    return sentence.has(cues.RESTRICTION) or sentence.has(cues.CHANGE) or (is_dependent and sentence.has(cues.NEGATION))
+    return sentence.has(cues.RESTRICTION) or (
+        is_dependent and (sentence.has(cues.NEGATION) or sentence.has(cues.CHANGE))
+    )
 
 
 def _is_in_block(sentence: Sentence) -> bool:

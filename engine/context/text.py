@@ -30,6 +30,7 @@ BYTES_PER_TOKEN = 3
 NO_LONGER_TRUE, CORRECTED = "no longer true", "corrected"
 """The words with which notes begin."""
 _GAP, _INDENT = "…", "    "
+_SHORTEST_SECRET = 16
 _NOTE_START = re.compile(rf"[(（]\s*({NO_LONGER_TRUE.replace(' ', '.')}|{CORRECTED})\s*[:：]", re.IGNORECASE)
 _GENERATED_NAME = re.compile(
     r"(?:default|chat|session|conversation|conv|thread|[a-z]?)[\W\d_]*|\S*[0-9a-f]{8}\S*", re.IGNORECASE
@@ -81,9 +82,9 @@ def _join_sentences(message: Message, sentences: Sequence[Sentence]) -> str:
     return text
 
 
-def format_entries(entries: Sequence[Entry]) -> str:
-    """Return the text of these entries, numbered from 1. Adjacent ones of the same day and stream have one heading."""
-    rows, numbers = [], count(1)
+def format_entries(entries: Sequence[Entry], first_number: int) -> str:
+    """Return the text of these entries. Adjacent ones of the same day and stream have one heading."""
+    rows, numbers = [], count(first_number)
     for heading, group in groupby(entries, key=lambda entry: entry.heading):
         members = list(group)
         rows.append(heading + max(entry.weekday for entry in members))
@@ -116,4 +117,6 @@ def _quote(text: str) -> str:
 
 
 def _join_lines(text: str) -> str:
+    if text.isascii() and text.isalpha() and len(text) < _SHORTEST_SECRET:  # Most speakers, which every line has.
+        return text
     return " ".join(_quote(clean_text(text).text).split())

@@ -7,17 +7,18 @@ from functools import cache
 from engine.projections.texts.terms import tokenize
 
 _WORDS = {
-    "home": "live home house flat apartment condo rent landlord lease mortgage move relocate unpack neighbour neighbor "
-    "neighbourhood neighborhood address roommate flatmate housemate household bedroom village suburb hometown settle",
+    "home": "live home house flat apartment condo rent landlord lease mortgage move relocate unpack neighbour "
+    "neighbor neighbourhood neighborhood address roommate flatmate housemate household bedroom village suburb "
+    "hometown settle",
     "work": "job career employer employed unemployed boss manager colleague coworker office company firm hired fired "
     "resign quit redundant redundancy layoff laid retire retirement promotion promoted salary shift freelance startup "
     "teach nurse engineer profession reorg remote wfh work onboarding contractor cv resume payroll role",
-    "food": "eat ate food diet meal dinner lunch breakfast brunch snack cook recipe restaurant dining cuisine dish menu "
-    "bake dessert cake vegan vegetarian veggie pescatarian keto paleo carb meat steak burger bacon chicken beef pork "
-    "fish salmon seafood shellfish dairy cheese milk egg gluten bread pasta pizza nut peanut spicy sugar halal kosher "
-    "lactose grocery vegetable fruit",
-    "drink": "drink coffee espresso latte caffeine decaf tea alcohol wine beer pint cocktail whisky booze sober teetotal "
-    "pub hangover soda beverage",
+    "food": "eat ate food diet meal dinner lunch breakfast brunch snack cook recipe restaurant dining cuisine dish "
+    "menu bake dessert cake vegan vegetarian veggie pescatarian keto paleo carb meat steak burger bacon chicken beef "
+    "pork fish salmon seafood shellfish dairy cheese milk egg gluten bread pasta pizza nut peanut spicy sugar halal "
+    "kosher lactose grocery vegetable fruit",
+    "drink": "drink coffee espresso latte caffeine decaf tea alcohol wine beer pint cocktail whisky booze sober "
+    "teetotal pub hangover soda beverage",
     "smoking": "smoke smoker cigarette cig vape nicotine tobacco",
     "health": "health doctor doc gp hospital clinic diagnosed diagnosis symptom allergy allergic intolerant asthma "
     "diabetes diabetic blood surgery injury injured pain physio heal recover sprain fracture crutch knee ankle wrist "
@@ -27,18 +28,18 @@ _WORDS = {
     "therapy": "therapy therapist counselling counseling counsellor counselor psychiatrist anxiety depression",
     "eyesight": "glasses lenses eyesight sight optician lasik eye",
     "sleep": "sleep asleep wake alarm bedtime bed insomnia nap morning",
-    "partner": "partner wife husband spouse girlfriend boyfriend gf bf fiance fiancee married marriage wedding divorce "
-    "separated breakup split dumped single ex relationship anniversary honeymoon valentine widowed",
+    "partner": "partner wife husband spouse girlfriend boyfriend gf bf fiance fiancee married marriage wedding "
+    "divorce separated breakup split dumped single ex relationship anniversary honeymoon valentine widowed",
     "children": "kid child children son daughter baby toddler newborn pregnant pregnancy trimester birth born twin "
     "nursery daycare kindergarten nanny childcare teenager nappy diaper",
-    "relatives": "mother mum mom father dad parent sister brother sibling aunt uncle cousin grandma grandpa grandmother "
-    "grandfather gran niece nephew family funeral",
+    "relatives": "mother mum mom father dad parent sister brother sibling aunt uncle cousin grandma grandpa "
+    "grandmother grandfather gran niece nephew family funeral",
     "pets": "pet dog puppy pup cat kitten vet leash kennel litter breed rabbit hamster parrot bird aquarium reptile "
     "terrier labrador retriever spaniel beagle rehome animal",
-    "transport": "car drive drove vehicle suv sedan hatchback truck van motorbike motorcycle scooter bike bicycle cycle "
-    "commute bus tram subway metro petrol diesel fuel ev parking licence dealership transport transportation",
-    "travel": "travel trip vacation holiday flight fly airline airport hotel hostel airbnb resort accommodation cruise "
-    "itinerary destination tour tourist visa passport abroad sightseeing getaway",
+    "transport": "car drive drove vehicle suv sedan hatchback truck van motorbike motorcycle scooter bike bicycle "
+    "cycle commute bus tram subway metro petrol diesel fuel ev parking licence dealership transport transportation",
+    "travel": "travel trip vacation holiday flight fly airline airport hotel hostel airbnb resort accommodation "
+    "cruise itinerary destination tour tourist visa passport abroad sightseeing getaway",
     "money": "money bank debt owe loan credit savings budget invest investment fund stock pension income bonus afford "
     "paid tax insurance finance financial crypto account",
     "exercise": "gym workout exercise fitness running runner marathon jog swim yoga pilates lifting cardio hike climb "
@@ -61,12 +62,12 @@ _WORDS = {
     "sqs cache orm",
     "deployment": "deploy deployment hosting server aws azure gcp heroku vercel netlify kubernetes k8s docker cloud "
     "prod staging ci pipeline jenkins github gitlab branch release",
-    "code": "code codebase repo backend frontend framework python javascript typescript java rust golang ruby react vue "
-    "svelte angular django flask api graphql npm pnpm yarn rewrite rewrote linter indent tabs",
+    "code": "code codebase repo backend frontend framework python javascript typescript java rust golang ruby react "
+    "vue svelte angular django flask api graphql npm pnpm yarn rewrite rewrote linter indent tabs",
     "tests": "test jest vitest pytest mocha cypress playwright mock coverage",
 }
 _REQUEST_WORDS = {
-    "home": "nearby near local weather weekend restaurant commute outing",
+    "home": "nearby near local weather weekend saturday sunday restaurant commute outing",
     "work": "occupation meeting bio linkedin",
     "food": "hungry picnic takeaway",
     "partner": "romantic gift",

@@ -59,7 +59,7 @@ _BACKGROUND_PREDICATES = ("born_in", "grows_up_in", "used_to_")
 _WORK_PREDICATES = ("works_", "teaches", "studies")
 """Beginnings of further predicates for what somebody does for a living."""
 _DIET_PREDICATES = ("eats", "drinks")
-_CONSTRAINT_WORDS = re.compile(
+CONSTRAINT_WORDS = re.compile(
     r"\b(?:allerg|intoleran|anaphyla|vegan|vegetarian|pesc[ae]tarian|kosher|halal|gluten|lactose|dairy|co?eliac"
     r"|diets?\b|dietary|keto\b|teetotal|sober\b|diabet|asthma|epilep|wheelchair|pregnan|deaf\b|(?:colou?r)?blind\b"
     r"|dyslex|medication|insulin|avoids?\b)"
@@ -137,7 +137,7 @@ def _is_constraint(candidate: Candidate) -> bool:
     if predicate in _DIET_PREDICATES and candidate.fact.properties.get("negated"):
         return True
     words = f"{predicate.replace('_', ' ')} {candidate.text_of('qualifier')} {candidate.text_of('object')}"
-    return _CONSTRAINT_WORDS.search(words.casefold()) is not None
+    return CONSTRAINT_WORDS.search(words.casefold()) is not None
 
 
 def _rank(candidate: Candidate, section: Section, priority: _Priority) -> tuple[int, ...]:

@@ -28,16 +28,17 @@ SEARCH_WEIGHTS = {
 
 SENTENCE_WEIGHTS = {
     "meaning": 7.0,  # Its cosine with the request.
-    "words": 1.0,  # Its share of the request's words. Small, since its message has them too.
+    "words": 2.0,  # Its share of the request's words. Small, since its message has them too.
     "message": 0.6,  # The z-score of its message in the search.
     "message between people": 1.6,  # There the speaker and the neighbours say more than the sentence does.
-    "time": 0.5,  # What the search adds for a time in the request, once more: it should select.
+    "time": 1.0,  # What the search adds for a time in the request, once more: it should select.
     "caller's weights": 1.0,  # Likewise for `near`, importance, recency and use.
     "topic": 0.8,
     "reply": -1.7,  # An assistant repeats the request's words, and knows nothing of the user.
-    "wanted reply": 0.3,  # "What did you recommend?"
+    "wanted reply": 1.0,  # "What did you recommend?"
     "about the speaker": 1.5,  # Also what was stored with `remember`.
     "question": -0.8,
+    "remark": -0.7,  # "That sounds like a good place to start."
     "preference": 2.6,  # For advice. It seldom resembles the request.
     "account": 0.3,  # Of something that happened, for a request that is not for advice.
     "number": 1.1,  # For "how many".
@@ -47,30 +48,36 @@ SENTENCE_WEIGHTS = {
 """The score of a sentence for a context: one more makes it about e times as likely to be needed."""
 
 LATER_WEIGHTS = {
-    "bias": -7.8,  # From a sum of 0 on, about every fourth pair is about the same thing.
+    "bias": -7.3,  # A needless line costs less than a missed change.
     "similarity": 10.0,  # The cosine of the two sentences.
     "request": 3.0,  # The cosine of the later one with the request.
     "rare word": 1.2,
     "name": 2.0,
-    "topic": 3.0,  # A change often shares no word with what it ends.
+    "denial": 2.5,  # It negates a word of the earlier one.
+    "pronoun": 2.5,  # It begins with "she", and the earlier one tells of a sister.
+    "topic": 3.8,  # A change often shares no word with what it ends.
     "change": 2.7,  # "quit", "no longer"
     "news": 1.5,  # "now", "new"
+    "no cue": -1.2,  # It has neither, and no number.
     "numbers": 1.5,  # Both have one, which may be a new amount or date.
     "question": -3.0,
     "other speaker": -3.0,  # Their "I" is somebody else, but they may overturn a common decision.
     "length": -3.4,  # Of the logarithm of its words: long sentences share words and topics by chance.
-    "earlier length": -3.0,
-    "no state": -4.0,  # The earlier one is a remark or a request.
+    "earlier length": -4.5,
+    "remark": -1.5,
+    "earlier remark": -4.0,
+    "crowd": -1.0,  # Where many later sentences qualify, the subject is just a frequent one, and one has to stand out.
 }
 """The score of a later sentence for an earlier one. From 0 on, the earlier one is never shown without it."""
 MIN_LATER_SCORE = -3.0
 """From here up to 0, a later sentence competes for the budget."""
 
 SELECTION_WEIGHTS = {
-    "range": 8.0,  # What scores so much less than the best sentence is left out, even if there is room.
-    "doubt": 1.0,  # A later sentence that competes has the score of the earlier one, and this times its own.
+    "range": 7.5,  # What scores so much less than the best sentence is left out, even if there is room.
+    "later": 0.8,  # A later sentence that competes has the score of the earlier one less this,
+    "doubt": 1.0,  # and this times its own, which is negative.
     "same message": 0.3,  # Times the root of the sentences that the text has of the same message.
-    "same conversation": 0.3,  # Likewise, for a request about several things: other instances were told on other days.
-    "profile": 0.5,
+    "near copy": 6.0,  # For a request about several things: times its cosine with a line, beyond that of related ones.
+    "same conversation": 0.3,  # Also for those: other instances were told on other days.
 }
 """How a context spends its budget, on the scale of `SENTENCE_WEIGHTS`."""

@@ -89,7 +89,9 @@ def _fetch(directory: Path, on_step: Callable[[str], None], download: Download) 
     package, work, problems = _find_package(), directory / _WORK, []
     if package and identify_version(package) == TESTED_VERSION:
         return package
-    for name, fetch in (("GitHub", partial(_download_release, download)), ("conda-forge", _download_from_conda)):
+    sources = ("GitHub", partial(_download_release, download)), ("conda-forge", _download_from_conda)
+    # Both have the same files. conda uses the mirror of a network that may not allow GitHub.
+    for name, fetch in sources[::-1] if any(map(shutil.which, CONDA_PROGRAMS)) else sources:
         result = fetch(work / name, on_step)
         if isinstance(result, Path) and identify_version(result) == TESTED_VERSION:
             return result

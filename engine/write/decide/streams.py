@@ -216,9 +216,8 @@ def _has_other_content(event: ItemRecorded | ItemState, properties: dict[str, Va
     it may have been recorded before its sender masked secrets."""
     old = event.properties
     changed = {name for name in ("content", "payload", "role", "author") if old.get(name) != properties.get(name)}
-    if "content" in changed and properties["content"] in (
-        clean(str(old.get("content"))).text for clean in (clean_text, clean_message)
-    ):
+    content = str(old.get("content"))
+    if "content" in changed and properties["content"] in (clean_text(content).text, clean_message(content).text):
         changed.remove("content")
     if "payload" in changed and properties.get("payload") == clean_json(str(old.get("payload"))):
         changed.remove("payload")

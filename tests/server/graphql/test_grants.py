@@ -186,8 +186,9 @@ async def test_hit_and_prompt_say_whose_it_is(ann: Caller, bob: Caller) -> None:
     document = '{ promptContext(input: {text: "boiler"}) { text hits { node { owner sharedBy } } } }'
     context = (await bob.ask(document))["promptContext"]
     assert sorted(str(hit["node"]["sharedBy"]) for hit in context["hits"]) == ["None", "ann"]
-    (shared,) = [part for part in context["text"].split("\n\n") if part.startswith("Shared by ann")]
-    assert shared.endswith("Ann: My boiler is loud.")
+    heading, shared, *_ = context["text"].splitlines()
+    assert heading.startswith("Shared by ann")
+    assert shared == "[1] Ann (shared by ann): My boiler is loud."
 
 
 async def find_hits(caller: Caller, text: str, first: int = 10, **fields: Any) -> list[tuple[str, str | None]]:

@@ -3,6 +3,7 @@
 The tests share one server. Each acts as users of its own.
 """
 
+import re
 from collections.abc import AsyncIterator
 from typing import Any
 
@@ -69,9 +70,9 @@ async def test_profile_is_in_the_prompt_whatever_the_question(server: Caller) ->
     """Its line leads to the fact and to the sentence that told it."""
     user = server.acting_as(Principal("u1"))
     await say(user, ("Ada", "user", "The train was late. I am vegetarian."), ("Pip", "ai", "Noted, thank you."))
-    assert (await read_context(user, "Recommend a restaurant", profile=False))["text"] == ""
-    context = await read_context(user, "Recommend a restaurant")
-    assert context["text"] == "Profile of Ada\nConstraints:\n[P1] Ada is vegetarian"
+    assert (await read_context(user, "Recommend a film", profile=False))["text"] == ""
+    context = await read_context(user, "Recommend a film")
+    assert re.fullmatch(r"Profile of Ada\n\[P1] Ada is vegetarian \(since [\d-]{10}\)", context["text"])
     (line,) = context["profile"]["sections"][0]["lines"]
     assert (line["fact"]["text"], line["passage"]["text"].rstrip(".")) == ("Ada is vegetarian", "I am vegetarian")
     assert (await read_context(user, "the train"))["text"].startswith(f"{context['text']}\n\n20")
@@ -133,17 +134,19 @@ async def test_other_facts_count_by_sources_predicate_and_time(talkative: Caller
 
 
 async def test_profile_and_hits_share_the_tokens(talkative: Caller) -> None:
-    """Essential lines come before any hit, and hits before the lines beyond half of the tokens."""
+    """What holds for any request comes before any hit. Other lines have to be relevant."""
     for number in range(20):
         await talkative.do("remember", text=f"The lighthouse has {number} steps that need paint.")
     contexts = {
-        tokens: await read_context(talkative, "lighthouse", maxTokens=tokens) for tokens in (5, 22, 120, 400, 2000)
+        tokens: await read_context(talkative, "lighthouse", maxTokens=tokens) for tokens in (5, 23, 120, 400, 2000)
     }
     assert all(context["tokens"] <= tokens for tokens, context in contexts.items())
-    assert contexts[22]["text"] == "Profile of Bea\nConstraints:\n[P1] Bea is allergic to peanuts"
-    assert all(word in contexts[120]["text"] for word in ("peanuts", "kosher", "British", "Ghent", "nurse", "Mina"))
+    assert contexts[23]["text"].startswith("Profile of Bea\n[P1] Bea is allergic to peanuts")
+    assert all(word in contexts[120]["text"] for word in ("peanuts", "pork", "kosher", "British"))
     assert len(contexts[400]["hits"]) >= 10
-    assert 221 == contexts[2000]["profile"]["omittedCount"] < contexts[400]["profile"]["omittedCount"] < 243
+    assert "Ghent" not in contexts[2000]["text"]
+    assert "Ghent" in (await read_context(talkative, "Will the weather be good?"))["text"]
+    assert (await read_context(talkative, "What do you know about me?"))["profile"]["omittedCount"] == 221
 
 
 async def test_profile_is_current(server: Caller) -> None:
@@ -187,7 +190,7 @@ async def test_one_of_several_authors_has_to_be_named(server: Caller) -> None:
     assert (context["text"], context["profile"]) == ("", None)
     assert any("there is no profile" in notice for notice in context["notices"])
     context = await read_context(user, "zeppelins", profile=False, of={"key": "Tom"})
-    assert context["text"] == "Profile of Tom\nAbout:\n[P1] Tom lives in Graz"
+    assert context["text"].startswith("Profile of Tom\n[P1] Tom lives in Graz (since 20")
     (error,) = await user.errors(CONTEXT, text="zeppelins", of={"key": "Nobody"})
     assert error["extensions"]["problems"][0]["place"] == "profileOf"
 

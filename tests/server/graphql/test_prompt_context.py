@@ -37,15 +37,13 @@ async def talk(open_server: Callable[..., Any]) -> AsyncIterator[Any]:
 async def test_context_has_numbered_hits_and_says_what_ended(talk: Any) -> None:
     context = (await talk.ask(CONTEXT, None, text="the roof of the shed"))["promptContext"]
     assert context["text"].splitlines() == [
-        "2026-05-04 Monday, roof",
+        "2026-05-04, roof",
         "[1] Ben: Slate or tin for the roof of the shed?",
         "[2] Ada: Tin. The beams of the shed would not carry slate.",
-        "",
-        "2026-05-05 Tuesday, roof",
+        "2026-05-05, roof",
         "[3] Ada: I live in Oslo, and the shed has no roof.",
         "    (no longer true: Ada lives in Oslo, until 2026-06-01)",
-        "",
-        "2026-06-01 Monday, roof",
+        "2026-06-01, roof",
         "[4] Ada: I live in Lisbon now.",
     ]
     assert [hit["sources"][0]["externalKey"] for hit in context["hits"]] == [key for key, *_ in TALK]

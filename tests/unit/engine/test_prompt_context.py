@@ -1,62 +1,53 @@
-"""The text of a prompt context: what is included, its order, and that no entry can pass for another one."""
+"""The text of a context: its sentences, and that no entry can pass for another one."""
 
+import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from engine.search.prompt_context import PromptEntry, estimate_prompt_tokens, format_entries, select_entries
-from memql.types.values import parse_instant
+from engine.context.messages import Message
+from engine.context.text import create_entry, format_entries
+from engine.text.fact_conversion import create_event
+from engine.text.sentences import find_sentences
 
 
-def time(text: str) -> int:
-    parsed = parse_instant(text)
-    assert isinstance(parsed, int)
-    return parsed
+def read_sentences(text, author="Ada"):
+    return Message(create_event(text, author, 0), "user", text).sentences
 
 
-QUESTION = PromptEntry(time("2026-05-04T09:00Z"), "Slate or tin for the shed?", "roof", "Ben")
-ANSWER = PromptEntry(time("2026-05-04T09:05Z"), "Tin. The beams would not carry slate.", "roof", "Ada")
-MOVE = PromptEntry(time("2025-01-02T09:00Z"), "I moved to Oslo.", "", "Ada", ("corrected: Ada lives in Bergen",))
+@pytest.mark.parametrize(
+    "sentences",
+    [
+        ["Dr. Vik met J. Haas at 9 a.m. on Friday. ", "it cost 3.50! ", "Why?"],
+        ["Steps:\n", "1. Sand it.\n", "2. Oil it"],
+        ["This line of a mail was wrapped by the program before\nits sentence had ended."],
+        ["我住在北京。", "你呢？"],
+    ],
+)
+def test_sentences(sentences):
+    text = "".join(sentences)
+    assert [text[start:end] for start, end in find_sentences(text)] == [each.strip() for each in sentences]
 
 
-def test_entries_are_in_order_under_headings() -> None:
-    entries = [ANSWER, MOVE, QUESTION]
-    indexes = select_entries(entries, 1_000)
-    assert format_entries([entries[index] for index in indexes]).splitlines() == [
-        "2025-01-02 Thursday",
-        "[1] Ada: I moved to Oslo.",
-        "    (corrected: Ada lives in Bergen)",
-        "",
-        "2026-05-04 Monday, roof",
-        "[2] Ben: Slate or tin for the shed?",
-        "[3] Ada: Tin. The beams would not carry slate.",
+def test_gaps_are_marked_unless_they_are_small_talk():
+    _, tin, _, slate, _ = read_sentences("Thanks! Take tin. It rained. Slate cracked on Monday. Ben agrees.")
+    entry = create_entry([tin, slate], "roof", ["corrected: zinc"], is_shared=False)
+    assert format_entries([entry], 1).splitlines() == [
+        "1970-01-01, roof (Thursday)",
+        "[1] Ada: Take tin. … Slate cracked on Monday.…",
+        "    (corrected: zinc)",
     ]
 
 
-def test_relevant_entries_come_first_and_short_ones_fill_the_space() -> None:
-    long_entry = PromptEntry(0, "word " * 200, "roof", "Ben")
-    assert select_entries([ANSWER, long_entry, QUESTION], 50) == [2, 0]
-    assert select_entries([long_entry, ANSWER], 1) == []
-    assert format_entries([]) == ""
+TEXTS = st.text(st.sampled_from("[1] a:.\n\r\x85\u2028é日"), max_size=30)
 
 
-entries_strategy = st.lists(
-    st.builds(
-        PromptEntry,
-        st.integers(0, 10**15),
-        st.text(st.sampled_from("[1] a:\n\r\x85é日"), max_size=30),
-        st.sampled_from(["", "roof", "a\nb"]),
-        st.sampled_from(["", "Ada", "[2]\nBen"]),
-        st.lists(st.text(max_size=9), max_size=2).map(tuple),
-    ),
-    max_size=12,
-)
-
-
-@given(entries_strategy, st.integers(1, 200))
-def test_text_fits_and_no_line_is_forged(entries: list[PromptEntry], max_tokens: int) -> None:
-    """Each entry starts one unindented line with its number, whatever its text contains."""
-    indexes = select_entries(entries, max_tokens)
-    text = format_entries([entries[index] for index in indexes])
-    assert estimate_prompt_tokens(text) <= max_tokens
-    numbered = [line for line in text.splitlines() if line.startswith("[")]
-    assert [line.split("]")[0] for line in numbered] == [f"[{number}" for number in range(1, len(indexes) + 1)]
+@given(st.lists(st.tuples(TEXTS, TEXTS, TEXTS, st.lists(TEXTS, max_size=2), st.booleans()), max_size=6))
+def test_no_line_is_forged(fields):
+    """Each entry starts one unindented line with its number, whatever its texts contain."""
+    entries = [
+        create_entry(sentences, stream, notes, is_shared=is_shared)
+        for text, author, stream, notes, is_shared in fields
+        if (sentences := read_sentences(text, author))
+    ]
+    numbered = [line for line in format_entries(entries, 1).splitlines() if line.startswith("[")]
+    assert [line.split("]")[0] for line in numbered] == [f"[{number}" for number in range(1, len(entries) + 1)]

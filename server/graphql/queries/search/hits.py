@@ -267,7 +267,7 @@ def run_search(builder: ResponseBuilder, input_: SearchInput, now: int | None = 
     if builder.refusal:
         return None
     ranking = builder.unwrap(session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance), None)
-    return ranking and FinishedSearch(session, mask, ranking)
+    return None if ranking is None else FinishedSearch(session, mask, ranking)
 
 
 def _check_search(builder: ResponseBuilder, input_: SearchInput) -> Sequence[str]:

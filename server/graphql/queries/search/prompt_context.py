@@ -70,7 +70,8 @@ ProfileOf = Annotated[
 Now = Annotated[
     Timestamp | None,
     strawberry.argument(
-        description="The present time, from which `last week` in the request is counted. The text then names its day in UTC."
+        description="The present time, from which `last week` in the request is counted. "
+        "The text then names its day in UTC."
     ),
 ]
 RecentTurns = Annotated[
@@ -128,7 +129,8 @@ async def create_prompt_context(
         remarks = [] if options.now is None else [f"Today is {to_local(options.now, 0):%A, %Y-%m-%d}."]
         remarks += [_PENDING_REMARK] if context.lacks_recent_memories else []
         question = search.session.parse_question(completed.text)
-        request = Request(completed.text, question, options.max_tokens, input_.min_relevance, remarks)
+        is_overview = not (completed.text.strip() or input_.embedding or input_.near)
+        request = Request(completed.text, question, options.max_tokens, input_.min_relevance, remarks, is_overview)
         profile = _find_profile(view, options.profile_of) if options.profile or options.profile_of else None
         is_own_profile = options.profile and not options.profile_of
         written = write_context(view, request, search.mask, search.ranking, profile, is_own_profile=is_own_profile)
@@ -176,7 +178,9 @@ def _build_context(
         )
         for name, dense_ids in (("hits", quoted), ("omitted", unquoted[:MAX_OMITTED]))
     )
-    if profile := written.profile and build_profile(builder, written.profile, nested_fields(fields, "profile")):
+    profile = None
+    if written.profile:
+        profile = build_profile(builder, written.profile, nested_fields(fields, "profile"))
         profile.text = written.profile_text
     is_irrelevant = not quoted and set(written.omissions.values()) == {Omission.IRRELEVANT}
     notices = (
