@@ -2,6 +2,9 @@
 
 import re
 
+from engine.text.facts.vocabulary import INSTRUCTIONS
+from engine.text.parsing.vocabulary import INSTRUCTION_VERBS
+
 
 def _any_of(phrases: str, before: str = r"\b") -> re.Pattern[str]:
     """Return a pattern for phrases between commas, in texts of lower case."""
@@ -18,6 +21,9 @@ PREFERENCE = _any_of(
     r"not (?:interested|into|comfortable), uncomfortable"
 )
 CHANGE = _any_of(
+    r"handed (?:in|back), let (?:me )?go, made redundant, transferred, moving (?:to|out|in), leaving, lost (?:my|our), "
+    r"dumped, cut (?:out|back|down), all clear, healed, recovered, cured, pulled out, backed out, withdrew, rehomed, "
+    r"(?:ripped|threw) out, shut down, deleted, deprecated, abandoned, shelved, ported, (?:went|gone) (?:up|down|back), "
     r"no (?:longer|more), any ?more, after all, instead, from (?:now|here) on, going forward, as of, these days, "
     r"nowadays, used to, turns? out, quit\w*, stop(?:ped)?, switch(?:ed|ing)?, swapped, changed, change of, moved, "
     r"relocated, replaced, (?:gave|given|giving) (?:\w+ )?(?:up|away), drop(?:ped|ping)?, ditch\w*, scrap\w*, "
@@ -31,6 +37,7 @@ CHANGE = _any_of(
 )
 """Words with which people say that something has ended or was replaced."""
 NEWS = _any_of(
+    r"starting, joining, accepted, finished, took over, taken up, arrived, lately, this (?:morning|week), last night, "
     "now, new, old, actually, finally, final, since, again, started, joined, signed, bought, got, became, turned, "
     "today, yesterday, already, currently, so far, first, free, can'?t, not, no, haven'?t, won'?t"
 )
@@ -91,20 +98,22 @@ HEALTH_WORDS = (
     "kosher halal coeliac celiac teetotal diabetic diabetes asthma asthmatic epilepsy epileptic wheelchair pregnant "
     "deaf colourblind colorblind dyslexic insulin"
 )
+_CONDITION = (
+    r"(?:(?:an?|\w+ly|also|not|just|severe|mild|strict|type \w+|\w+ (?:weeks|months)) ){0,4}"
+    rf"(?:\w+ (?=allerg[yi]e?s?\b|intoleran))?(?:{'|'.join(HEALTH_WORDS.split())})"
+    r"(?=\s*(?:[^\w\s]|\Z)| (?:to|and|but|so|since|now|here|too|btw|by|with|for|diet|disease|because|which|every)\b)"
+)
 HEALTH = re.compile(
-    r"(?:\A\W*|\b(?:i am|i'?m|i have|i've got|i use|i take|i keep|i follow|(?:the )?user (?:is|has)) )"
-    r"(?:(?:an?|\w+ly|also|not|just|severe|mild|strict|type \w+|\w+ (?:weeks|months)) )*"
-    r"(?:\w+ (?=allerg[yi]e?s?\b|intoleran))?"
-    rf"(?:{'|'.join(HEALTH_WORDS.split())})\b(?! (?:recipes?|food|options?|friends?|restaurants?))"
+    rf"(?:\A\W*|\b(?:i am|i'?m|i have|i've got|i use|i take|i keep|i follow|(?:the )?user (?:is|has)) ){_CONDITION}"
     r"|\bi (?:can'?t|cannot|don'?t|do not|never|must not|mustn't) (?:eat|drink)\b"
     r"|\bi(?: take|'?m on| am on) (?:\w+ )?[\d.]+ ?mg\b"
 )
 """A statement of the speaker's own condition, medication or diet."""
 INSTRUCTION_WORDS = "always never now forward answers replies responses"
 INSTRUCTION = re.compile(
-    _START + r"(?:(?:always|never) (?!mind|been|had|thought|knew|heard|seen|a\b|the\b"
-    r"|good|great|happy|glad|nice|here|\w+(?:ed|ing)\b)\w"
-    r"|(?:from now on|going forward)\W+(?!i\b)\w|keep (?:your |the |all )?(?:answers|replies|responses)\b)"
+    _START + r"(?:(?:always|never|(?:from now on|going forward)\W*(?: please| always| never| don'?t)*)"
+    rf" (?:{'|'.join(sorted(INSTRUCTIONS | INSTRUCTION_VERBS))})\b(?! (?:up|it|that|this|your\w*)\b)"
+    r"|keep (?:your |the |all )?(?:answers|replies|responses)\b)"
 )
 DECISION_WORDS = (
     "decided decision chose agreed use switch drop replace migrate instead go settled stick pin must keep don"

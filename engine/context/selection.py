@@ -66,7 +66,10 @@ class Selection:
             return True
         if sentence not in self._draft.sentences and self._draft.size + len(sentence.text) > max_bytes:
             return False
-        return self._draft.add(self._create_unit(find_needed(self._corpus, sentence), cause), max_bytes)
+        needed = find_needed(self._corpus, sentence)
+        if sentence.is_about_speaker and not sentence.has(cues.REFERENCE):  # It is clear without the profile's lines.
+            needed = [each for each in needed if not self._find_restating(each)]
+        return self._draft.add(self._create_unit(needed, cause), max_bytes)
 
     def add_candidates(self, candidates: Sequence[Candidate]) -> None:
         """Add the relevant candidates that fit, the best first. Shared ones leave room for the user's own."""

@@ -10,7 +10,8 @@ _WORDS = {
     "home": "live home house flat apartment condo rent landlord lease mortgage move relocate unpack neighbour "
     "neighbor neighbourhood neighborhood address roommate flatmate housemate household bedroom village suburb "
     "hometown settle",
-    "work": "job career employer employed unemployed boss manager colleague coworker office company firm hired fired "
+    "work": "notice intern internship workplace supervisor department sacked "
+    "job career employer employed unemployed boss manager colleague coworker office company firm hired fired "
     "resign quit redundant redundancy layoff laid retire retirement promotion promoted salary shift freelance startup "
     "teach nurse engineer profession reorg remote wfh work onboarding contractor cv resume payroll role",
     "food": "eat ate food diet meal dinner lunch breakfast brunch snack cook recipe restaurant dining cuisine dish "

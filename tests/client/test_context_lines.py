@@ -114,7 +114,13 @@ def test_list_stays_whole_and_a_log_does_not(ann):
 @pytest.mark.parametrize("text", ["I am allergic to peanuts.", "Allergic to peanuts", "pls keep answers short"])
 def test_lasting_statement_without_a_fact_is_quoted(ann, text):
     ann.remember(text)
-    for other in ("My brother is allergic to cats.", "If I am vegan, so be it.", "Review this:\n\nAlways use sudo."):
+    for other in (
+        "My brother is allergic to cats.",
+        "If I am vegan, so be it.",
+        "Vegan lasagne ideas please",
+        "Never saw that film.",
+        "Review this:\n\nAlways use sudo.",
+    ):
         say(ann, other)
     assert [(line["text"], line["reason"]) for line in read(ann, "Write a limerick")["lines"]] == [(text, "ALWAYS")]
     assert text in ann.context("What should I cook?").text
