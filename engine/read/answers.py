@@ -40,6 +40,10 @@ class AnswerSource:
         return self.relation.weight > 0
 
     @property
+    def is_cited(self) -> bool:
+        return bool(self.relation.properties.get("cited"))
+
+    @property
     def change(self) -> SourceChange | None:
         return find_change(self.given, self.current)
 
@@ -78,14 +82,21 @@ def _load_sources(view: ReadView, rows: Numbers) -> list[AnswerSource]:
     ]
 
 
-def find_uses(view: ReadView, roots: Sequence[int] | Numbers, *, includes_uncited: bool = False) -> RelationSteps:
-    """Return the relations from these items to the visible answers that relied on them, or that were given them. Raise
-    `RefusedError` if they are too many."""
+def find_uses(
+    view: ReadView, roots: Sequence[int] | Numbers, *, includes_uncited: bool = False, is_cited: bool | None = None
+) -> RelationSteps:
+    """Return the relations from these items to the visible answers that relied on them, or that were given them. With
+    `is_cited`, only those of a citation, or only the others. Raise `RefusedError` if they are too many."""
     steps = unwrap(view.expand(roots, "in", [ANSWERED_FROM]))
     columns = view.scope.columns
     is_included = columns.column("kind")[steps.ends] == columns.codes.get(ANSWER_KIND, -1)
     if not includes_uncited:
         is_included &= steps.weights > 0
+    if is_cited is not None:
+        relations = view.relations(steps.rows[is_included].tolist())
+        is_included[np.flatnonzero(is_included)] = [
+            bool(each.properties.get("cited")) == is_cited for each in relations
+        ]
     return RelationSteps(*(part[is_included] for part in (steps.rows, steps.origins, steps.ends, steps.weights)))
 
 

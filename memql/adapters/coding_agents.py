@@ -19,12 +19,13 @@ import tempfile
 import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
-from dataclasses import dataclass
+from dataclasses import asdict, dataclass
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from memql.text.cleaning import clean_message
+from .command_failures import Account, delete_old_failures, follow_command
 
 if TYPE_CHECKING:
     from memql.client import User
@@ -34,17 +35,23 @@ HOOKS = {
     "cursor": ("sessionStart", "beforeSubmitPrompt", "afterAgentResponse"),
 }
 """The names of the events for the start of a session, a prompt and an answer."""
+COMMAND_HOOKS = {"claude-code": ("PostToolUse", "PostToolUseFailure"), "cursor": ("postToolUse", "postToolUseFailure")}
+"""The names of the events after a shell command."""
 TIMEOUT_SECONDS, MAX_TOKENS = 2.0, 600
 LINGER_SECONDS = 900
 """How long a server that the hook has started waits for the next prompt."""
-RECENT_MEMORIES, RECENT_CHARACTERS = 5, 300
+_ACCOUNTS = "memql_accounts"
+"""The field of an event in which a retry gets its accounts, since a command can be followed only once."""
+_READ_ACCOUNTS = 100
+"""The last accounts of a session, among which that of a mended failure is looked for."""
 _COMMAND = (sys.executable, "-P", "-m", "memql.adapters.coding_agents")
 
 
 @dataclass(frozen=True, slots=True)
 class HookEvent:
-    """An event of either agent. `role` is that of `text`; None at the start of a session. `text` has no secrets, and
-    nothing that the agent's program has added. `generation` is Cursor's ID of the turn."""
+    """An event of either agent. `role` is that of `text`; None at the start of a session, and "tool" for a command,
+    which has `accounts` instead. Neither has secrets, or what the agent's program has added. `generation` is Cursor's
+    ID of the turn."""
 
     agent: str
     name: str
@@ -53,19 +60,26 @@ class HookEvent:
     role: str | None
     text: str
     generation: str = ""
+    accounts: Sequence[Account] = ()
 
     @classmethod
     def parse(cls, fields: Mapping[str, Any]) -> HookEvent | None:
-        """Return None for an event of another kind, such as the use of a tool."""
+        """Return None for an event of another kind, and for a command of which there is nothing to record."""
         name = fields.get("hook_event_name")
-        agent = next((agent for agent, names in HOOKS.items() if name in names), None)
+        agent = next((agent for agent, names in HOOKS.items() if name in (*names, *COMMAND_HOOKS[agent])), None)
         if agent is None:
             return None
-        role = (None, "user", "assistant")[HOOKS[agent].index(str(name))]
-        text = fields.get("prompt") if role == "user" else fields.get("last_assistant_message") or fields.get("text")
         # Claude Code's `cwd` follows the agent's `cd`, and Cursor's is that of its settings.
         roots = fields.get("workspace_roots") or [os.environ.get("CLAUDE_PROJECT_DIR") or fields.get("cwd") or "."]
         session = fields.get("conversation_id") or fields.get("session_id") or "session"
+        if name in COMMAND_HOOKS[agent]:
+            accounts = [Account(**each) for each in fields.get(_ACCOUNTS, ())] or follow_command(fields, str(session))
+            event = cls(agent, str(name), str(session), Path(str(roots[0])), "tool", "", accounts=accounts)
+            return event if accounts else None
+        from memql.text.cleaning import clean_message
+
+        role = (None, "user", "assistant")[HOOKS[agent].index(str(name))]
+        text = fields.get("prompt") if role == "user" else fields.get("last_assistant_message") or fields.get("text")
         text, generation = clean_message(str(text or "")).text, str(fields.get("generation_id") or "")
         return cls(agent, str(name), str(session), Path(str(roots[0])), role, text, generation)
 
@@ -84,9 +98,11 @@ def name_project(folder: Path) -> str:
 def format_settings(agent: str, arguments: Sequence[str]) -> str:
     """Return the JSON that makes an agent run this hook with these options."""
     hook = {"command": shlex.join([*_COMMAND, *arguments])}
-    if agent == "cursor":
-        return json.dumps({"version": 1, "hooks": {name: [hook] for name in HOOKS[agent]}}, indent=2)
-    return json.dumps({"hooks": {name: [{"hooks": [{"type": "command", **hook}]}] for name in HOOKS[agent]}}, indent=2)
+    is_cursor = agent == "cursor"
+    entry: Mapping[str, object] = hook if is_cursor else {"hooks": [{"type": "command", **hook}]}
+    hooks = {name: [entry] for name in HOOKS[agent]}
+    hooks |= {name: [{"matcher": "Shell" if is_cursor else "Bash", **entry}] for name in COMMAND_HOOKS[agent]}
+    return json.dumps({"version": 1, "hooks": hooks} if is_cursor else {"hooks": hooks}, indent=2)
 
 
 class _Turn:
@@ -103,17 +119,15 @@ class _Turn:
     def run(self) -> None:
         from memql.client import ClientError, OperationError, UnavailableError
 
-        from .prompts import quote, to_question
+        from .prompts import quote
 
         event, options = self._event, self._options
         try:
             project = options.project or name_project(event.folder)
             with self._connect(project) as user:
-                # In the background, this loads the models for the next prompt.
-                if (event.role == "user" and event.text.strip()) or options.background:
-                    self.context = quote(self._search(user, project, to_question(event.text) or project))
-                elif event.role is None:
-                    self.context = quote(self._summarize(user, project))
+                self.context = quote(self._recall(user, project))
+                for account in event.accounts:
+                    self._record_account(user, project, account)
                 if event.role and event.text.strip():
                     # Cursor also runs the hooks of Claude Code, so the same event may come twice.
                     identity = {"id": event.generation} if event.generation else {"time": self.time}
@@ -147,18 +161,35 @@ class _Turn:
         """Return the filter for a person, who may have other projects. A project is otherwise a user of its own."""
         return {"metadata.project": project} if self._options.user else {}
 
-    def _search(self, user: User, project: str, question: str) -> str:
-        return user.context(question, max_tokens=self._options.max_tokens, where=self._filter(project)).text
+    def _recall(self, user: User, project: str) -> str:
+        from memql.client.messages import RECENT_TURNS
 
-    def _summarize(self, user: User, project: str) -> str:
-        where = {**self._filter(project), "owner": user.id}  # What others have shared was not said here.
-        memories = user.memories(where=where, limit=RECENT_MEMORIES, newest_first=True)
-        lines = [
-            f"> {each.valid_from:%Y-%m-%d} {each.role or 'note'}: {text[:RECENT_CHARACTERS]}"
-            for each in reversed(memories)
-            if (text := " ".join(clean_message(each.text).text.split()))
-        ]
-        return "\n".join(filter(None, [user.profile().text, "Last said:" if lines else "", *lines]))
+        from .prompts import to_question
+
+        event, where = self._event, self._filter(project)
+        read = partial(user.context, max_tokens=self._options.max_tokens, now=datetime.fromisoformat(self.time))
+        if self._options.background:  # This loads the models for the next prompt.
+            return read(to_question(event.text) or project, where=where).text
+        if event.role is None:  # What others have shared is no rule of this project.
+            return read("", where={**where, "owner": user.id}).text
+        if event.role == "user" and event.text.strip():
+            turns = [each.text for each in user.conversation(event.session).events(last=RECENT_TURNS)]
+            return read(to_question(event.text), where=where, recent_turns=turns).text
+        if failure := next((each for each in event.accounts if not each.replaces), None):
+            question = " ".join(failure.text.split("`")[1::2])  # Without the words that all accounts have.
+            context = read(question, where={**where, "owner": user.id, "metadata.command": "mended"}, profile=False)
+            return context.text if context.hits else ""
+        return ""
+
+    def _record_account(self, user: User, project: str, account: Account) -> None:
+        """Record it as the assistant's: an output must give no fact about the user, and no rule."""
+        conversation = user.conversation(f"{self._event.session}/commands")
+        outcome = "mended" if account.replaces else "failed"
+        metadata = {"project": project, "agent": self._event.agent, "command": outcome}
+        conversation.add({"role": "assistant", "content": account.text, "id": account.id}, metadata=metadata)
+        for event in conversation.events(last=_READ_ACCOUNTS) if account.replaces else ():
+            if event.message.get("id") == account.replaces:
+                user.forget(event.id, reason="the command has succeeded since")
 
 
 def _format_response(event: HookEvent, context: str, warning: str) -> str:
@@ -219,14 +250,18 @@ def run_hook(arguments: Sequence[str]) -> None:
         event = HookEvent.parse(json.loads(event_json))
     except (ValueError, AttributeError, LookupError, TypeError, RecursionError):
         sys.exit("memql hook: the input is not the JSON of a hook event; `--print-settings` shows how to set it up")
+    except OSError as error:
+        sys.exit(f"memql hook: a failed command can't be noted: {error}; set XDG_CACHE_HOME to a writable folder")
     if event is None:
         return
+    delete_old_failures()
     turn = _Turn(event, options)
     worker = threading.Thread(target=turn.run, daemon=True)
     worker.start()
     worker.join(None if options.background else options.timeout)
     problem, needs_retry = turn.problem, turn.needs_retry
     if needs_retry and not options.background:
+        event_json = json.dumps(json.loads(event_json) | {_ACCOUNTS: list(map(asdict, event.accounts))}).encode()
         _retry_in_background(arguments, event_json, turn.time)
     consequence = "recording is retried in the background" if needs_retry else "this is not recorded"
     warning = f"MemQL: {problem}" + (f"; {consequence}" if event.role else "") if problem else ""

@@ -65,8 +65,11 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
         await asyncio.to_thread(self.after_agent, state, runtime)
 
     def _recall(self, request: ModelRequest[Any]) -> Recall:
-        question = "\n".join(message.text for message in _find_last_turn(request.messages) if _is_from_user(message))
-        return recall_context(select_user(self._user, request.runtime), question, self._options)
+        last_turn = _find_last_turn(request.messages)
+        question = "\n".join(message.text for message in last_turn if _is_from_user(message))
+        earlier = request.messages[: -len(last_turn)]
+        turns = [str(each.text) for each in earlier if _is_from_user(each) or isinstance(each, AIMessage)]
+        return recall_context(select_user(self._user, request.runtime), question, self._options, turns)
 
     def _record_answer(self, recall: Recall, response: ModelResponse) -> None:
         for message in response.result:

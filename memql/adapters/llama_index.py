@@ -17,7 +17,7 @@ from llama_index.core.memory.memory import DEFAULT_TOKEN_LIMIT
 
 from memql.client import User
 
-from .prompts import ContextOptions, Recall, recall_context
+from .prompts import ContextOptions, Recall, recall_context, split_at_question
 
 
 class MemQLMemory(Memory):
@@ -46,9 +46,11 @@ class MemQLMemory(Memory):
 
     async def aget(self, input: str | ChatMessage | None = None, **block_kwargs: Any) -> list[ChatMessage]:  # noqa: A002
         history = await super().aget(input, **block_kwargs)
-        last = input or next((message for message in reversed(history) if message.role == MessageRole.USER), "")
-        question = last if isinstance(last, str) else last.content or ""
-        self._recall = recall = await asyncio.to_thread(recall_context, self.user, question, self.options)
+        spoken = [(message.role.value, _read_spoken(message)) for message in history]
+        if input:
+            spoken.append(("user", input if isinstance(input, str) else input.content or ""))
+        turns, question = split_at_question(spoken)
+        self._recall = recall = await asyncio.to_thread(recall_context, self.user, question, self.options, turns)
         return _insert_context(history, recall.text) if recall.text else history
 
     async def aput(self, message: ChatMessage) -> None:

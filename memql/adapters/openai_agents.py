@@ -18,7 +18,7 @@ from agents.run_config import CallModelData, ModelInputData
 from memql.client import User
 from memql.client.messages import read_messages
 
-from .prompts import ContextOptions, PendingRecalls, UserSelector, recall_context, select_user
+from .prompts import ContextOptions, PendingRecalls, UserSelector, recall_context, select_user, split_at_question
 
 _RECALLS = PendingRecalls()
 
@@ -71,9 +71,9 @@ class MemQLContext:
 
     async def __call__(self, data: CallModelData[Any]) -> ModelInputData:
         items = data.model_data.input
-        last = next((item for item in reversed(items) if item.get("role") == "user"), "")
+        spoken = read_messages([item for item in items if item.get("role") in ("user", "assistant")])
         user = select_user(self._user, data.context)
-        question = read_messages(last)[0].text
-        recall = await asyncio.to_thread(recall_context, user, question, self._options)
+        turns, question = split_at_question([(message.role, message.text) for message in spoken])
+        recall = await asyncio.to_thread(recall_context, user, question, self._options, turns)
         _RECALLS.put(user, question, recall)
         return ModelInputData(items, "\n\n".join(filter(None, (data.model_data.instructions, recall.text))) or None)

@@ -27,7 +27,7 @@ from pydantic_ai.models import ModelRequestContext
 
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
-from .prompts import ContextOptions, Recall, UserSelector, recall_context, select_user
+from .prompts import ContextOptions, Recall, UserSelector, recall_context, select_user, split_at_question
 
 
 class MemQLCapability(AbstractCapability[Any]):
@@ -78,13 +78,12 @@ class MemQLCapability(AbstractCapability[Any]):
 
     async def _load_context(self, ctx: RunContext[Any]) -> str:
         if self._recall is None:  # This is called for each request to the model.
-            if ctx.prompt is None:  # The run continues a history.
-                prompts = [each["content"] for each in _read_spoken(ctx.messages) if each["role"] == "user"]
-                question = prompts[-1] if prompts else ""
-            else:
-                question = _read_text(ctx.prompt)
+            spoken = [(each["role"], each["content"]) for each in _read_spoken(ctx.messages)]
+            if ctx.prompt is not None:  # Else the run continues a history.
+                spoken.append(("user", _read_text(ctx.prompt)))
+            turns, question = split_at_question(spoken)
             user = select_user(self._user, ctx)
-            self._recall = await asyncio.to_thread(recall_context, user, question, self._options)
+            self._recall = await asyncio.to_thread(recall_context, user, question, self._options, turns)
         return self._recall.text
 
 

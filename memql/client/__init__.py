@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 from .analytics import ActiveUser, ActivityCounts, Analytics
 from .answers import Answer, AnswerSource
+from .context_lines import ContextLine, ExpectedLine
 from .context_sync import Context
 from .conversation_sync import Conversation
 from .core.errors import (
@@ -54,8 +55,8 @@ else:
 __all__ = [
     "ActiveUser", "ActivityCounts", "Added", "Analytics", "Answer", "AnswerSource", "AsyncContext", "AsyncConversation",
     "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "Context",
-    "Conversation", "Database", "DisconnectedError", "Erased", "ForbiddenError", "Grant", "Hit", "Hits",
-    "InvalidInputError", "InvalidResponseError", "Item", "LimitExceededError", "LiveTable", "NotFoundError",
-    "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview", "RetentionTemplate", "Retries",
-    "ServerBusyError", "StatementError", "Table", "UnavailableError", "User",
+    "ContextLine", "Conversation", "Database", "DisconnectedError", "Erased", "ExpectedLine", "ForbiddenError", "Grant",
+    "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LimitExceededError", "LiveTable",
+    "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
+    "RetentionTemplate", "Retries", "ServerBusyError", "StatementError", "Table", "UnavailableError", "User",
 ]  # fmt: skip

@@ -53,6 +53,8 @@ class AnswerSource:
     item: Item
     change: str | None
     """`corrected`, `superseded` or `forgotten`, if that has happened since."""
+    cited: bool = False
+    """False if the answer cites nothing, and was only given the item."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +73,9 @@ class Answer:
     @classmethod
     def parse(cls, node: Mapping[str, Any]) -> Answer:
         sources = tuple(
-            AnswerSource(each["label"], Item.parse(each["item"]), each["change"] and each["change"].lower())
+            AnswerSource(
+                each["label"], Item.parse(each["item"]), each["change"] and each["change"].lower(), each["cited"]
+            )
             for each in node["givenItems"]
         )
         return cls(
@@ -82,6 +86,11 @@ class Answer:
     @property
     def is_outdated(self) -> bool:
         return any(source.change for source in self.sources)
+
+    @property
+    def cites_nothing(self) -> bool:
+        """Whether its `sources` were only given to it, so that it may or may not have used them."""
+        return not any(source.cited for source in self.sources)
 
     def __str__(self) -> str:
         return self.text

@@ -110,6 +110,9 @@ class AsyncConnection(Transport):
             self.state.warn_once(
                 "the server has no embedding model and searches by words alone: `memql embedder install`"
             )
+        for notice in (result or {}).get("notices", ()):
+            if notice.startswith("the server has no parser"):
+                self.state.warn_once(notice)
         return result
 
     async def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:

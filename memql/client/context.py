@@ -9,6 +9,7 @@ from typing import Any, Unpack
 from . import operations
 from .answers import AnswerOptions, to_answer_input
 from .connection import AsyncConnection
+from .context_lines import ContextLine, ExpectedLine
 from .results import Hit, Profile
 
 
@@ -30,13 +31,18 @@ class AsyncContext:
     question: str = field(repr=False)
     _given_items: list[Mapping[str, Any]] = field(repr=False, compare=False)
     _connection: AsyncConnection = field(repr=False, compare=False)
+    lines: tuple[ContextLine, ...] = field(default=(), repr=False)
+    """The numbered lines, each with why it is there. Only `explain` and `expected` load them."""
+    expected: tuple[ExpectedLine, ...] = field(default=(), repr=False)
+    """What became of the `expected` items, in their order."""
 
     @classmethod
     def parse(cls, context: Mapping[str, Any], question: str, connection: AsyncConnection) -> AsyncContext:
         hits, profile = tuple(map(Hit.parse, context["hits"])), Profile.parse(context["profile"])
         return cls(
             context["text"], context["tokens"], hits, profile, context["omittedCount"], tuple(context["notices"]),
-            question, context["givenItems"], connection,
+            question, context["givenItems"], connection, tuple(map(ContextLine.parse, context.get("lines", ()))),
+            tuple(map(ExpectedLine.parse, context.get("expected", ()))),
         )  # fmt: skip
 
     async def answered(self, text: str, **options: Unpack[AnswerOptions]) -> str:

@@ -28,6 +28,8 @@ _CALL_IDS = ("id", "call_id", "tool_call_id", "tool_use_id")
 _OTHER_TIMES = ("created_at", "createdAt", "create_time", "created", "timestamp", "occurred_at", "occurredAt")
 _MIN_SECONDS, _MIN_MILLISECONDS = 1e8, 1e11
 """The year 1973 as a Unix time. A smaller number is something else, such as a place in a recording."""
+RECENT_TURNS, _TURN_CHARACTERS = 4, 2_000
+"""How much of a conversation is sent with a question."""
 _SURROGATE = re.compile(r"[\ud800-\udfff]")
 """Half of a character, as in output that was cut off. A text can't have it; the payload keeps it."""
 
@@ -72,6 +74,15 @@ def read_messages(messages: Messages, warn: Callable[[str], None] = warnings.war
     is_single = isinstance(messages, str | bytes | Mapping) or hasattr(messages, "model_dump") or _is_pair(messages)
     entries = messages if isinstance(messages, Iterable) and not is_single else [messages]
     return [_read_message(_to_fields(entry, index), index, warn) for index, entry in enumerate(entries)]
+
+
+def read_recent_turns(messages: Messages, question: str) -> list[str]:
+    """Return the last texts of people and assistants before a question, with which the messages may end."""
+    spoken = (each for each in read_messages(messages, lambda _: None) if each.role not in ("tool", "system"))
+    texts = [message.text.strip() for message in spoken if message.text]
+    if texts[-1:] == [question.strip()]:
+        texts.pop()
+    return [text[:_TURN_CHARACTERS] for text in texts[-RECENT_TURNS:]]
 
 
 def hash_values(*values: object) -> str:

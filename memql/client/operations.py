@@ -15,7 +15,7 @@ _HIT = f"score relevance node {{ {_ITEM} }} passage {{ text }} {_SOURCES} facts 
 _PROFILE = f"text sections {{ title lines {{ fact {{ {_VERSION} }} }} }}"
 _ANSWER = (
     "id content question validFrom feedback stream { externalKey } "
-    f"givenItems(reliedOnOnly: true) {{ label change item {{ {_VERSION} }} }}"
+    f"givenItems(reliedOnOnly: true) {{ label cited change item {{ {_VERSION} }} }}"
 )
 _GRANT = "id owner recipient name validTo includesSources awaitsAcceptance sharedItems(first: 0) { totalCount }"
 _PAGE = "pageInfo { hasNextPage endCursor }"
@@ -71,12 +71,23 @@ SEARCH = _query(
     "$input: SearchInput!, $first: Int!",
     f"search(input: $input, first: $first) {{ embedder notices edges {{ {_HIT} }} }}",
 )
+_CONTEXT = (
+    f"text tokens embedder omittedCount notices hits {{ {_HIT} }} profile {{ {_PROFILE} }} "
+    "givenItems { id version label }"
+)
 CONTEXT = _query(
     "Context",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
-    "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) "
-    f"{{ text tokens embedder omittedCount notices hits {{ {_HIT} }} profile {{ {_PROFILE} }} "
-    "givenItems { id version label } }",
+    f"promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) {{ {_CONTEXT} }}",
+)
+"""A server of 0.2.0 accepts this one too."""
+FULL_CONTEXT = _query(
+    "FullContext",
+    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!], "
+    "$expected: [ItemReference!], $explain: Boolean! = false",
+    "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns, "
+    f"expected: $expected) {{ {_CONTEXT} expected @include(if: $explain) {{ label omission absence }} "
+    "lines @include(if: $explain) { label id text reason origin signals { name share } } }",
 )
 ANSWERS = _query(
     "Answers",

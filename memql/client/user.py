@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from datetime import datetime
 from types import EllipsisType
 from typing import Any, Unpack
 
@@ -11,10 +12,10 @@ from .answers import Answer, AnswerOptions, Feedback, to_answer_input
 from .connection import AsyncConnection
 from .context import AsyncContext
 from .conversation import PAGE_SIZE, AsyncConversation
-from .core.errors import NotFoundError
+from .core.errors import NotFoundError, OperationError
 from .core.protocol import Document
 from .grants import Grant
-from .messages import Messages, to_payload
+from .messages import Messages, read_recent_turns, to_payload
 from .queries import AsyncQueries
 from .results import Added, Erased, Hits, Item, Profile
 from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_reference, without_none
@@ -153,17 +154,33 @@ class AsyncUser(AsyncQueries):
         where: Where | None = None,
         profile: bool = True,
         weights: Mapping[str, float] | None = None,
+        now: datetime | None = None,
+        recent_turns: Messages = (),
+        explain: bool = False,
+        expected: str | Sequence[str | Mapping[str, str]] = (),
     ) -> AsyncContext:
-        """Return what a language model should know to answer: the user's profile, then the best hits.
+        """Return what a language model should know to answer: what always holds for the user, and the sentences that
+        matter, with what was said later. An empty question gives their rules and latest decisions.
 
         >>> prompt = f"What you know:\\n{ann.context('What should I cook?', max_tokens=500)}"
 
         The profile does not depend on `where`; leave it out if a prompt must have nothing from outside the filter.
         `weights` are those of `search`. Record what the model makes of it with `answered`.
+
+        "Last week" is counted from `now`. `recent_turns`, texts or messages, complete a question such as "and for
+        him?". With `explain`, `context.lines` says why each line is there. `context.expected` says why the `expected`
+        items have none: pass IDs, or references such as `{"key": "tea/1"}`.
         """
         fields = without_none(text=question, where=to_filter(where) if where else None, weights=weights)
         variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
-        return AsyncContext.parse(await self._read_filtered(operations.CONTEXT, variables), question, self._connection)
+        items = [expected] if isinstance(expected, str) else expected
+        options = without_none(
+            now=now,
+            recentTurns=read_recent_turns(recent_turns or (), question) or None,
+            expected=[{"id": item} if isinstance(item, str) else item for item in items] or None,
+            explain=explain or bool(items) or None,
+        )
+        return AsyncContext.parse(await self._read_context(variables, options), question, self._connection)
 
     async def search(
         self,
@@ -224,12 +241,21 @@ class AsyncUser(AsyncQueries):
     # Answers
 
     async def ask(
-        self, question: str, *, conversation: str | None = None, max_tokens: int = 1_000, where: Where | None = None
+        self,
+        question: str,
+        *,
+        conversation: str | None = None,
+        max_tokens: int = 1_000,
+        where: Where | None = None,
+        recent_turns: Messages = (),
     ) -> Answer:
         """Let the server's language model answer from the user's context, and record the answer. Raise
         `InvalidInputError` if the server has no model."""
         stream, item_filter = None if conversation is None else {"key": conversation}, where and to_filter(where)
-        fields = without_none(question=question, stream=stream, maxTokens=max_tokens, where=item_filter)
+        turns = read_recent_turns(recent_turns or (), question) or None
+        fields = without_none(
+            question=question, stream=stream, maxTokens=max_tokens, where=item_filter, recentTurns=turns
+        )
         return Answer.parse((await self._connection.execute(operations.ASK, {"input": fields}))["result"]["answer"])
 
     async def record_answer(
@@ -250,7 +276,7 @@ class AsyncUser(AsyncQueries):
         self, *, outdated: bool | None = None, relied_on: str | None = None, limit: int | None = None
     ) -> list[Answer]:
         """Return the recorded answers, the newest first: all, the `outdated` ones, or those that relied on the item
-        with an ID."""
+        with an ID. One that `cites_nothing` was only given it."""
         answers: list[Answer] = []
         variables = without_none(outdated=outdated, reliedOn=None if relied_on is None else [relied_on])
         while limit is None or len(answers) < limit:
@@ -309,6 +335,19 @@ class AsyncUser(AsyncQueries):
     async def blocked(self) -> list[str]:
         """Return the sharers that this user has blocked."""
         return [node["blockedOwner"] for node in await self._read_pages(operations.BLOCKED_SHARERS)]
+
+    async def _read_context(self, variables: dict[str, Any], options: dict[str, Any]) -> Any:
+        if not options:
+            return await self._read_filtered(operations.CONTEXT, variables)
+        try:
+            context = await self._read_filtered(operations.FULL_CONTEXT, variables | options)
+        except OperationError as error:
+            if "explain" in options or "Unknown argument" not in str(error):
+                raise
+            self._connection.state.warn_once("the server ignores `now` and `recent_turns`: upgrade it")
+            return await self._read_filtered(operations.CONTEXT, variables)
+        has_only_day = "now" in options and not context["givenItems"] and "\n" not in context["text"]
+        return context | {"text": "", "tokens": 0} if has_only_day else context
 
     async def _read_pages(self, document: Document, **arguments: object) -> list[Any]:
         nodes: list[Any] = []

@@ -1,22 +1,38 @@
 """The command `memql context`: print what a search finds as text for the prompt of a language model."""
 
+from collections.abc import Mapping
 from typing import Annotated, Any, Literal
 
 import typer
 
+from server.cli.expected_hits import describe_expected_line, parse_item_reference
 from server.cli.options import AsOf, ConnectionOptions, ValidAt, Wait, parse_as_of, parse_json_object
 from server.cli.output import print_json, print_note, replace_control_characters
 from server.cli.search import MinRelevance, search_memory
 
 CONTEXT_QUERY = """
-    query ($input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $profileOf: ItemReference) {
-        promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf) {
+    query (
+        $input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $profileOf: ItemReference, $now: DateTime,
+        $expected: [ItemReference!], $explain: Boolean! = false
+    ) {
+        promptContext(
+            input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf, now: $now,
+            expected: $expected
+        ) {
             text tokens omittedCount position embedder notices
             profile { entity { id } omittedCount sections { kind lines { text when fact { id } source { id } } } }
             hits { score relevance node { id kind sharedBy validFrom properties } sources { id externalKey } }
+            lines @include(if: $explain) { label id text reason origin signals { name share } }
+            expected { label omission absence }
         }
     }
 """
+_LINE_REASONS = {
+    "ALWAYS": "holds for any request",
+    "MATCH": "matches the request",
+    "LATER": "was said later than {origin}",
+    "NEEDED": "is needed to understand {origin}",
+}
 
 
 def print_context(
@@ -34,6 +50,13 @@ def print_context(
     min_relevance: MinRelevance = None,
     as_of: AsOf = None,
     valid_at: ValidAt = None,
+    now: Annotated[
+        str | None, typer.Option(metavar="TIME", help='The present time, from which "last week" is counted.')
+    ] = None,
+    explain: Annotated[bool, typer.Option("--explain", help="Say why each line is there.")] = False,
+    expect: Annotated[
+        list[str] | None, typer.Option(metavar="ID|KEY", help="Say why this item has no line. Can be repeated.")
+    ] = None,
     wait: Wait = True,
     output_format: Annotated[
         Literal["text", "json"], typer.Option("--format", help="text, or json with the items and sources as well.")
@@ -41,7 +64,7 @@ def print_context(
 ) -> None:
     """Print what the memory knows about a text, for the prompt of a language model.
 
-    The best hits of [bold]memql search[/bold] that fit, in the order in which things happened, with numbers to cite.
+    The sentences that matter, with what was said later about the same, in their order and with numbers to cite.
 
     Exit codes: 0 done, also without a hit · 1 refused, or no server can be reached · 2 wrong usage.
 
@@ -52,7 +75,15 @@ def print_context(
     from engine.model.references import parse_reference
 
     entity = None if profile_of is None else parse_reference(profile_of).model_dump(exclude_none=True)
-    variables = {"maxTokens": max_tokens, "profile": profile, "profileOf": entity}
+    expected = [parse_item_reference(item) for item in expect or ()]
+    variables = {
+        "maxTokens": max_tokens,
+        "profile": profile,
+        "profileOf": entity,
+        "now": now,
+        "expected": expected,
+        "explain": explain,
+    }
     search_input: dict[str, Any] = {"text": text}
     if where is not None:
         search_input["where"] = parse_json_object(where, "--where")
@@ -71,8 +102,19 @@ def print_context(
         return
     if result["text"]:
         typer.echo(replace_control_characters(result["text"]))
+    explanations = [_explain_line(line) for line in result.get("lines", ())]
+    for item, line in zip(expect or (), result["expected"], strict=True):
+        explanations.append(f"{item}: {describe_expected_line(line)}")
+    if explanations:
+        typer.echo("\n".join(["", *explanations]))
     omitted = f", no space for {result['omittedCount']} more" if result["omittedCount"] else ""
     hits = "1 hit" if len(result["hits"]) == 1 else f"{len(result['hits'])} hits"
     print_note(f"{hits}, about {result['tokens']} tokens{omitted}")
     for notice in result["notices"]:
         print_note(f"note: {notice}")
+
+
+def _explain_line(line: Mapping[str, Any]) -> str:
+    reason = _LINE_REASONS[line["reason"]].format(origin=f"[{line['origin']}]" if line["origin"] else "another line")
+    signals = ", ".join(f"{signal['name']} {signal['share']:+.2f}" for signal in line["signals"])
+    return f"[{line['label']}] {reason}" + (f": {signals}" if signals else "")

@@ -1,16 +1,15 @@
-"""The command `memql evaluate`: how well searches find the memories that answer your own questions."""
+"""The command `memql evaluate`: how well searches, contexts and a model's answers serve your own questions."""
 
-import sys
 from collections import defaultdict, deque
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import nullcontext
-from dataclasses import dataclass
 from pathlib import Path
-from typing import TYPE_CHECKING, Annotated, Any, BinaryIO
+from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
+from server.cli import evaluation_contexts as contexts
 from server.cli.data_directory import show_progress
+from server.cli.evaluation_questions import Question, read_questions
 from server.cli.expected_hits import find_expected_hits
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import CSV_FORMATS, FormatOption, print_json, print_note, print_rows
@@ -20,23 +19,11 @@ from server.text_files import read_text
 if TYPE_CHECKING:
     from memql.errors import Refusal
     from server.cli.connection import Client
-    from server.importers.lines import Location
 
 RECALL_RANKS = (1, 3, 5, 10, 20)
 """For each of these numbers of hits, the command prints how many of the expected memories are among them."""
 COLUMNS = ("rank", "question", "expected", "reason")
-_FIELDS = ("question", "expected", "where", "kinds", "near", "validAt", "asOf")
-"""The fields of a line. Those after `expected` are passed on to the search."""
-
-
-@dataclass(frozen=True, slots=True)
-class Question:
-    """A question, the items that a search for it should find, and further fields of the search's input."""
-
-    location: "Location"
-    text: str
-    expected: Sequence[str | Mapping[str, Any]]
-    search_input: Mapping[str, Any]
+CONTEXT_COLUMNS = ("budget", "question", "expected", "reason")
 
 
 def evaluate(
@@ -45,6 +32,12 @@ def evaluate(
     first: Annotated[
         int, typer.Option(min=1, metavar="N", help="List the memories that are not among the first N hits.")
     ] = 10,
+    max_tokens: Annotated[
+        list[int] | None, typer.Option(min=1, metavar="N", help="Also score contexts of this budget. Can be repeated.")
+    ] = None,
+    answers: Annotated[
+        bool, typer.Option("--answers", help="Let the model `llm.model` answer from each context, and judge that.")
+    ] = False,
     weights: Weights = None,
     min_relevance: MinRelevance = None,
     before: Annotated[
@@ -55,7 +48,7 @@ def evaluate(
     ] = None,
     output_format: FormatOption = "table",
 ) -> None:
-    """Measure how well searches find the memories that answer your own questions.
+    """Measure how well searches and contexts find what answers your own questions.
 
     Each line has a question, and the memories to find: their IDs, or the external keys of their events.
 
@@ -67,22 +60,65 @@ def evaluate(
     The recall is the share of these memories that are among the first hits. Below it are those that are missing, with
     the reason. Compare the results before and after you change a weight or the embedding model.
 
+    For contexts, a line can have `evidence` (a list of words that the text must have), `now` and `recentTurns`; for
+    --answers, the right `answer`. The budget is 1,000 tokens unless you give one.
+
     Exit codes: 0 done · 1 refused, or the file has errors · 2 wrong usage.
 
     [bold]memql evaluate questions.jsonl --format json > before.json[/bold]
 
     [bold]memql evaluate questions.jsonl --weight text=0.5 --compare before.json[/bold]
     """
-    questions = _read_questions(file)
+    questions = read_questions(file)
     search_input: dict[str, Any] = {"weights": parse_weights(weights)} if weights else {}
     if min_relevance is not None:
         search_input["minRelevance"] = min_relevance
     previous = _read_previous(before) if before else None
-    results = connection.run("evaluate", lambda client: _evaluate(client, questions, search_input))
-    recall = _measure_recall(results)
+    model = contexts.create_model(connection.settings, questions) if answers else None
+    needs_contexts = answers or any(question.evidence or not question.expected for question in questions)
+    budgets = sorted(set(max_tokens or ([contexts.DEFAULT_TOKENS] if needs_contexts else [])))
+    results, trials = connection.run("evaluate", lambda client: _evaluate(client, questions, search_input, budgets))
+    problems = contexts.add_answers(model, trials) if model else []
+    scores = {
+        str(budget): contexts.score_trials([each for each in trials if each.max_tokens == budget]) for budget in budgets
+    }
     if output_format == "json":
-        print_json({"memories": len(results), "recall": recall, "results": results})
-        return
+        searches = {"memories": len(results), "recall": _measure_recall(results), "results": results}
+        print_json(searches | ({"contexts": scores} if scores else {}))
+    elif scores and output_format in CSV_FORMATS:
+        print_rows(list(contexts.list_failures(scores)), output_format, CONTEXT_COLUMNS)
+    else:
+        if results:
+            _print_searches(results, previous if previous and previous["recall"] else None, first, output_format)
+        if scores:
+            _print_contexts(scores, (previous or {}).get("contexts", {}), output_format)
+        if output_format not in CSV_FORMATS:
+            print_note(f"{len(questions):,} questions, {len(results):,} expected memories")
+    if problems:
+        exit_with_problems([*problems, "the later questions were not answered"])
+
+
+def _print_contexts(scores: Mapping[str, Any], previous: Mapping[str, Any], output_format: FormatOption) -> None:
+    rows = []
+    for budget, score in scores.items():
+        row = {"budget": int(budget), "tokens": score["tokens"]}
+        for name in ("evidence", "complete", "correct"):
+            if score[name] is not None:
+                before = previous.get(budget, {}).get(name)
+                row[name] = _percent(score[name]) + ("" if before is None else f" (before: {_percent(before)})")
+        rows.append(row)
+    typer.echo()
+    print_rows(rows, output_format)
+    known_failures = list(contexts.list_failures(previous))
+    if failures := [row for row in contexts.list_failures(scores) if row not in known_failures]:
+        typer.echo()
+        print_rows(failures, output_format, CONTEXT_COLUMNS)
+
+
+def _print_searches(
+    results: Sequence[dict[str, Any]], previous: Mapping[str, Any] | None, first: int, output_format: FormatOption
+) -> None:
+    recall = _measure_recall(results)
     rows = [row for row in results if row["rank"] is None or row["rank"] > first]
     if previous:
         rows = list(_find_differences(previous["results"], results))
@@ -101,7 +137,6 @@ def evaluate(
     if rows:
         typer.echo()
         print_rows(rows, output_format, columns)
-    print_note(f"{len(questions):,} questions, {len(results):,} expected memories")
 
 
 def _find_differences(
@@ -128,13 +163,14 @@ def _measure_recall(results: Sequence[Mapping[str, Any]]) -> dict[str, float]:
     return {
         str(hits): round(sum(rank is not None and rank <= hits for rank in ranks) / len(ranks), 4)
         for hits in RECALL_RANKS
+        if ranks
     }
 
 
 async def _evaluate(
-    client: "Client", questions: Sequence[Question], search_input: Mapping[str, Any]
-) -> "list[dict[str, Any]] | Refusal":
-    """Search for each question. Return a row for each expected memory."""
+    client: "Client", questions: Sequence[Question], search_input: Mapping[str, Any], budgets: Sequence[int]
+) -> "tuple[list[dict[str, Any]], list[contexts.Trial]] | Refusal":
+    """Search for each question. Return a row for each expected memory, and the contexts at these budgets."""
     from server.importers.recorder import wait_for_memories
 
     response = await client.execute("{ position }")
@@ -146,61 +182,13 @@ async def _evaluate(
     with show_progress("searching") as on_progress:
         for number, question in enumerate(questions, 1):
             complete_input = {**search_input, **question.search_input, "text": question.text}
-            hits = await find_expected_hits(client, complete_input, question.expected)
+            hits = await find_expected_hits(client, complete_input, question.expected) if question.expected else []
             if not isinstance(hits, list):
                 problems = [f"{question.location}: {problem}" for problem in hits.problems]
                 exit_with_problems(problems)
             rows += [{"rank": hit["rank"], "question": question.text, **hit} for hit in hits]
             on_progress(number, len(questions))
-    return rows
-
-
-# Files
-
-
-def _read_questions(name: str) -> list[Question]:
-    """Return the questions of a file. Exit if there are none, or if a line has an error."""
-    path = Path(name)
-    if name != "-" and not path.is_file():
-        exit_with_problems([f"{name}: there is no such file"], ExitCode.USAGE)
-    with nullcontext(sys.stdin.buffer) if name == "-" else path.open("rb") as source:
-        questions, problems = _parse_questions(source, "stdin" if name == "-" else name)
-    if not questions and not problems:
-        problems = [f'{name}: there are no questions; a line is such as {{"question": "…", "expected": ["…"]}}']
-    if problems:
-        exit_with_problems(problems)
-    return questions
-
-
-def _parse_questions(source: BinaryIO, name: str) -> tuple[list[Question], list[str]]:
-    from server.importers.json_objects import read_objects
-    from server.importers.lines import RefusedLine
-
-    questions: list[Question] = []
-    problems: list[str] = []
-    for line in read_objects(source, name):
-        if isinstance(line, RefusedLine):
-            problems.append(f"{line.location}: {line.problem}")
-            continue
-        line_problems = [f"{line.location}: {problem}" for problem in _check_line(line.data)]
-        problems += line_problems
-        if not line_problems:
-            search_input = {field: value for field, value in line.data.items() if field in _FIELDS[2:]}
-            questions.append(Question(line.location, line.data["question"], line.data["expected"], search_input))
-    return questions, problems
-
-
-def _check_line(data: Mapping[str, Any]) -> Iterator[str]:
-    from memql.errors import suggest_name
-
-    for field in data.keys() - set(_FIELDS):
-        hint = suggest_name(field, _FIELDS) or f"the fields are {', '.join(_FIELDS)}"
-        yield f"there is no field `{field[:80]}` ({hint})"
-    if not isinstance(data.get("question"), str):
-        yield "`question` must be a text"
-    expected = data.get("expected")
-    if not isinstance(expected, list) or not expected or not all(isinstance(each, str | dict) for each in expected):
-        yield '`expected` must be a list of IDs or keys, such as ["tea/1"]'
+    return rows, await contexts.read_contexts(client, questions, search_input, budgets) if budgets else []
 
 
 def _read_previous(path: Path) -> dict[str, Any]:

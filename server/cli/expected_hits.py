@@ -19,6 +19,11 @@ _REASONS: Mapping[str, str] = {
     "NOT_CURRENT": "it was forgotten or superseded, or isn't true at this time",
     "KIND": "its kind is not searched",
     "OUTRANKED": "it doesn't match, or many others match better",
+    "FILTER": "it doesn't match the filter",
+    "RELEVANCE": "its relevance is too low",
+    "IRRELEVANT": "it has too little to do with the request",
+    "REPEATED": "another line says the same",
+    "NO_SPACE": "better lines took the tokens",
 }
 
 
@@ -40,12 +45,22 @@ async def find_expected_hits(
     return [
         {
             "rank": hit["rank"],
-            "expected": item if isinstance(item, str) else item.get("id") or item.get("key"),
+            "expected": name_item(item),
             "id": hit["item"] and hit["item"]["id"],
             "reason": _describe_reason(hit),
         }
         for item, hit in zip(items, response["expectedHits"], strict=True)
     ]
+
+
+def name_item(item: str | Mapping[str, Any]) -> str | None:
+    return item if isinstance(item, str) else item.get("id") or item.get("key")
+
+
+def describe_expected_line(line: Mapping[str, Any]) -> str:
+    """Say where an item is in a context, or why it isn't, given its `ExpectedLine`."""
+    reason: str = line["omission"] or line["absence"]
+    return f"it is line [{line['label']}]" if line["label"] else _REASONS.get(reason, reason)
 
 
 def _describe_reason(hit: Mapping[str, Any]) -> str | None:

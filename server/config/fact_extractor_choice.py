@@ -13,6 +13,7 @@ from server.installation import program_name
 
 if TYPE_CHECKING:
     from engine.clock import Clock
+    from engine.llm.language_model import LanguageModel
     from engine.llm.model_extractor import ModelFactExtractor
     from engine.text.fact_extractor import FactExtractor
     from engine.text.parsing.parser import Parser
@@ -71,12 +72,19 @@ def create_fact_extractor(
     """Create the extractor with the language model of the settings, or return None if they choose none."""
     if settings.fact_extractor != "openai":
         return None
-    from engine.llm.language_model import LanguageModel, LanguageModelOptions
     from engine.llm.model_extractor import ModelFactExtractor
+
+    return ModelFactExtractor(create_language_model(settings, clock, environ), clock, settings.llm.instructions)
+
+
+def create_language_model(
+    settings: "Settings", clock: "Clock", environ: Mapping[str, str] = os.environ
+) -> "LanguageModel":
+    """Create the model of the table `[llm]`, whether or not it finds the facts."""
+    from engine.llm.language_model import LanguageModel, LanguageModelOptions
 
     config = settings.llm
     options = LanguageModelOptions(
         **{field.name: getattr(config, field.name) for field in fields(LanguageModelOptions)}
     )
-    model = LanguageModel(options, clock, find_key("MEMQL_LLM_KEY", config.base_url, environ))
-    return ModelFactExtractor(model, clock, config.instructions)
+    return LanguageModel(options, clock, find_key("MEMQL_LLM_KEY", config.base_url, environ))

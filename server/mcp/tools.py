@@ -73,7 +73,7 @@ _ITEM_DETAILS = f"""
         {_ITEM} version owner labels retiredAt
         history {{ version validFrom validTo recordedAt properties provenance {{ actor reason }} }}
         sources {{ {_ITEM} }}
-        answers(first: 5) {{ totalCount nodes {{ id content question recipient outdated }} }}
+        answers(first: 5) {{ totalCount nodes {{ id content question recipient outdated citesNothing }} }}
         relations(first: 50) {{ edges {{ node {{ kind weight }} other {{ id kind sharedBy properties }} }} }}
     }}
 """

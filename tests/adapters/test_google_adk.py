@@ -143,3 +143,17 @@ def test_shared_entry_does_not_pass_for_the_users_words(memql_db, ann):
     (line,) = entry.content.parts[0].text.splitlines()
     assert line.startswith("Shared by ann")
     assert (entry.author, entry.custom_metadata["shared_by"]) == ("another user", "ann")
+
+
+def test_entries_are_the_lines_of_a_context(memql_db, ann):
+    ann.add(["Let's use Redis for the job queue.", "Actually drop Redis."], metadata={"app": "a"})
+    for word in WORDS:
+        ann.remember(f"The studio has a new {word} since the spring", metadata={"app": "a"})
+
+    def search(query, **options):
+        response = MemQLMemoryService(memql_db, **options).search_memory(app_name="a", user_id="ann", query=query)
+        return [entry.content.parts[0].text for entry in asyncio.run(response).memories]
+
+    first, later, request = search("job queue", cite=True)
+    assert (first.startswith("[1] "), "drop Redis" in later, "cite" in request) == (True, True, True)
+    assert (len(search("studio")), len(search("studio", limit=2))) == (5, 2)

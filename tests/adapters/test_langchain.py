@@ -91,3 +91,12 @@ def test_example(run_example):
     output = run_example("adapters/langgraph_agent.py")
     assert "Ann is allergic to peanuts" in output
     assert "seat {'text': 'Prefers aisle seats'}" in output
+
+
+def test_a_follow_up_is_completed_by_the_last_turns(ann, read_quotation):
+    ann.remember("The kiln fires at 1240 degrees")
+    model = script("For stoneware [1].")
+    agent = create_agent(model, middleware=[MemQLMiddleware(ann, cite=True)])
+    agent.invoke({"messages": [("user", "Is the kiln on?"), ("ai", "Yes."), ("user", "And why?")]})
+    assert "1240" in read_quotation(model.prompts[0][0].text)
+    assert "cite its label" in model.prompts[0][0].text

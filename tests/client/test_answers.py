@@ -48,3 +48,19 @@ def test_weights_change_the_order(ann):
     ann.remember("green tea", importance=0.1)
     important = ann.remember("black tea", importance=1)
     assert ann.search("tea", weights={"importance": 3})[0].id == important.id
+
+
+def test_an_answer_that_cites_nothing_was_only_given_its_items(ann):
+    sources = [ann.remember("tea"), ann.remember("milk")]
+    citing, silent, other = (ann.record_answer(text, sources) for text in ("Tea [1]", "Tea", "Milk [2]"))
+    answers = ann.answers(relied_on=sources[0].id)
+    assert [(each.id, each.cites_nothing) for each in answers] == [(silent, True), (citing, False)]
+    for arguments, expected in (
+        ("first: 5", [silent, citing]),
+        ("cited: true", [citing]),
+        ("cited: false", [silent]),
+        ("cited: false, includeUncited: true", [other, silent]),
+    ):
+        query = f'{{ item(id: "{sources[0].id}") {{ answers({arguments}) {{ nodes {{ id citesNothing }} }} }} }}'
+        nodes = ann.graphql(query)["item"]["answers"]["nodes"]
+        assert nodes == [{"id": id_, "citesNothing": id_ == silent} for id_ in expected]

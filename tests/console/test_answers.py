@@ -36,7 +36,7 @@ def test_wrong_memory_is_corrected_from_its_answers(page: Page, example_server: 
         page.get_by_role("menuitem", name="Correct…").click()
         dialog = page.get_by_role("dialog", name="Correct")
         dialog.get_by_label("Text", exact=True).fill(RIGHT)
-        expect(dialog.get_by_text("2 answers relied on this, and will be outdated")).to_be_visible()
+        expect(dialog.get_by_text("2 answers cite this or were given it, and will be outdated")).to_be_visible()
         dialog.get_by_label("Reason").fill("see decision 18")
         page.keyboard.press("Enter")
         recipients = page.get_by_role("list", name="Who got them")
@@ -48,6 +48,10 @@ def test_wrong_memory_is_corrected_from_its_answers(page: Page, example_server: 
         assert find_violations(page) == []
         page.goto("/answers?tenant=demo&show=outdated")
         expect(page.get_by_role("link", name="Corrected:")).to_have_count(2)
+        rider.record_answer("At half past four.", [rider.get(memory.id)])
+        page.goto(f"/item/{memory.id}?tenant=demo")
+        for title in ("3 answers relied on it", "One answer was given it, and cites nothing"):
+            expect(page.get_by_role("heading", name=title)).to_be_visible()
         page.goto("/audit?tenant=demo")
         for command in ("Answered", "Rated an answer", "Corrected"):
             expect(page.get_by_role("main").get_by_text(command).locator("visible=true").first).to_be_visible()

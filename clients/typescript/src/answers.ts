@@ -26,6 +26,8 @@ export interface AnswerSource {
   /** `2` for `[2]`. */
   readonly label: string | null;
   readonly item: Item;
+  /** False if the answer cites nothing, and was only given the item. */
+  readonly cited: boolean;
   /** What has happened to it since. */
   readonly change: "corrected" | "superseded" | "forgotten" | null;
 }
@@ -40,6 +42,8 @@ export interface Answer {
   readonly feedback: Feedback | null;
   /** What it cites; all that it was given, if it cites nothing. */
   readonly sources: readonly AnswerSource[];
+  /** Whether its `sources` were only given to it, so that it may or may not have used them. */
+  readonly citesNothing: boolean;
   readonly isOutdated: boolean;
 }
 
@@ -50,7 +54,12 @@ export interface AnswerJson {
   readonly validFrom: DateTime;
   readonly feedback: string | null;
   readonly stream: { readonly externalKey: string | null } | null;
-  readonly givenItems: readonly { label: string | null; item: ItemJson; change: string | null }[];
+  readonly givenItems: readonly {
+    label: string | null;
+    cited: boolean;
+    item: ItemJson;
+    change: string | null;
+  }[];
 }
 
 export function parseAnswer({
@@ -62,8 +71,9 @@ export function parseAnswer({
   stream,
   givenItems,
 }: AnswerJson): Answer {
-  const sources = givenItems.map(({ label, item, change }) => ({
+  const sources = givenItems.map(({ label, cited, item, change }) => ({
     label,
+    cited,
     item: parseItem(item),
     change: (change?.toLowerCase() ?? null) as AnswerSource["change"],
   }));
@@ -75,6 +85,7 @@ export function parseAnswer({
     conversation: stream?.externalKey ?? null,
     feedback: (feedback?.toLowerCase() ?? null) as Feedback | null,
     sources,
+    citesNothing: !sources.some(({ cited }) => cited),
     isOutdated: sources.some(({ change }) => change !== null),
   };
 }

@@ -95,6 +95,9 @@ export class Connection {
         "the server has no embedding model and searches by words alone: `memql embedder install`",
       );
     }
+    for (const notice of (result as { notices?: string[] } | null)?.notices ?? []) {
+      if (notice.startsWith("the server has no parser")) this.warnOnce(notice);
+    }
     return result;
   }
 

@@ -5,6 +5,10 @@ import { isObject, toPayload } from "./variables.js";
 /** A text, a message such as `{ role: "user", content: "Hello" }`, or a list of them. */
 export type Messages = string | object | readonly (string | object)[];
 
+/** How much of a conversation is sent with a question. */
+const RECENT_TURNS = 4;
+const TURN_CHARACTERS = 2000;
+
 type Fields = Record<string, unknown>;
 type Warn = (problem: string) => void;
 
@@ -105,7 +109,9 @@ function readOtherTime(fields: Fields, warn: Warn): string | null {
     const time = typeof value === "number" ? value * (value < MIN_MILLISECONDS ? 1000 : 1) : Date.parse(text);
     if (time >= MIN_MILLISECONDS && time < Date.now() + DAY_MILLISECONDS)
       return text || new Date(time).toISOString();
-    warn(`\`${name}\` of a message is ignored; pass \`time\` with its zone, such as 2026-05-02T09:00:00+02:00`);
+    warn(
+      `\`${name}\` of a message is ignored; pass \`time\` with its zone, such as 2026-05-02T09:00:00+02:00`,
+    );
   }
   return null;
 }
@@ -139,4 +145,14 @@ export function readText(part: unknown): string {
 /** Returns a text without halves of characters, as in output that was cut off. The server refuses them. */
 export function replaceSurrogates(text: string): string {
   return text.replace(/\p{Surrogate}/gu, "\ufffd");
+}
+
+/** Returns the last texts of people and assistants before a question, with which the messages may end. */
+export function readRecentTurns(messages: Messages | undefined, question: string): string[] | undefined {
+  const texts = readMessages(messages ?? [], () => undefined)
+    .filter(({ role, text }) => text && role !== "tool" && role !== "system")
+    .map(({ text }) => text.trim());
+  if (texts.at(-1) === question.trim()) texts.pop();
+  if (texts.length === 0) return undefined;
+  return texts.slice(-RECENT_TURNS).map((text) => replaceSurrogates(text.slice(0, TURN_CHARACTERS)));
 }

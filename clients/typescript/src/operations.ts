@@ -7,8 +7,10 @@ const ITEM = `${VERSION} sharedBy ... on Event { stream { externalKey } }`;
 const SOURCES = `sources { ${ITEM} }`;
 const HIT = `score relevance node { ${ITEM} } passage { text } ${SOURCES} facts { ${VERSION} }`;
 const PROFILE = `text sections { title lines { fact { ${VERSION} } } }`;
+const CONTEXT = `text tokens embedder omittedCount notices hits { ${HIT} } profile { ${PROFILE} }
+  givenItems { id version label }`;
 const ANSWER = `id content question validFrom feedback stream { externalKey }
-  givenItems(reliedOnOnly: true) { label change item { ${VERSION} } }`;
+  givenItems(reliedOnOnly: true) { label cited change item { ${VERSION} } }`;
 const GRANT =
   "id owner recipient name expiresAt: validTo includesSources pending: awaitsAcceptance sharedItems(first: 0) { totalCount }";
 const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
@@ -76,11 +78,22 @@ export const operations = {
     "$input: SearchInput!, $first: Int!",
     `result: search(input: $input, first: $first) { embedder notices edges { ${HIT} } }`,
   ),
+  // A server of 0.2.0 accepts this one too.
   context: query(
     "Context",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
-    `result: promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) {
-      text tokens embedder omittedCount notices hits { ${HIT} } profile { ${PROFILE} } givenItems { id version label }
+    `result: promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) { ${CONTEXT} }`,
+  ),
+  fullContext: query(
+    "FullContext",
+    `$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!],
+    $expected: [ItemReference!], $explain: Boolean!`,
+    `result: promptContext(
+      input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns, expected: $expected
+    ) {
+      ${CONTEXT}
+      lines @include(if: $explain) { label id text reason origin signals { name share } }
+      expected @include(if: $explain) { label omission absence }
     }`,
   ),
   answers: query(

@@ -1,6 +1,8 @@
 /** What the client returns: items, hits, contexts and profiles. */
 
 import type { AnswerOptions } from "./answers.js";
+import { parseExpectedLine, parseLine } from "./context_lines.js";
+import type { ContextLine, ContextLineJson, ExpectedLine, ExpectedLineJson } from "./context_lines.js";
 import type { DateTime, Json } from "./core/values.js";
 
 /** One version of a memory, fact, event or any other item. */
@@ -68,6 +70,10 @@ export interface Context {
   /** The first has the number `[1]` in the text. */
   readonly hits: readonly Hit[];
   readonly profile: Profile;
+  /** The numbered lines, each with why it is there. Only `explain` and `expected` load them. */
+  readonly lines: readonly ContextLine[];
+  /** What became of the `expected` items, in their order. */
+  readonly expected: readonly ExpectedLine[];
   /** Number of hits for which there was no space. */
   readonly omittedCount: number;
   /** Notes of the server, such as why there are no hits. */
@@ -132,7 +138,9 @@ export interface ProfileJson {
   }[];
 }
 
-export interface ContextJson extends Omit<Context, "hits" | "profile" | "answered"> {
+export interface ContextJson extends Omit<Context, "hits" | "profile" | "lines" | "expected" | "answered"> {
+  readonly lines?: readonly ContextLineJson[];
+  readonly expected?: readonly ExpectedLineJson[];
   readonly givenItems: readonly object[];
   readonly hits: readonly HitJson[];
   readonly profile: ProfileJson | null;
@@ -184,7 +192,7 @@ export function parseProfile(profile: ProfileJson | null): Profile {
 }
 
 export function parseContext(
-  { text, tokens, omittedCount, notices, hits, profile }: ContextJson,
+  { text, tokens, omittedCount, notices, hits, profile, lines = [], expected = [] }: ContextJson,
   answered: Context["answered"],
 ): Context {
   return printAsText({
@@ -194,6 +202,8 @@ export function parseContext(
     omittedCount,
     notices,
     hits: hits.map(parseHit),
+    lines: lines.map(parseLine),
+    expected: expected.map(parseExpectedLine),
     profile: parseProfile(profile),
   });
 }

@@ -5,13 +5,14 @@ import type { Answer, AnswerJson, AnswerOptions, Feedback } from "./answers.js";
 import type { Connection } from "./connection.js";
 import { Conversation, PAGE_SIZE } from "./conversation.js";
 import type { AddOptions } from "./conversation.js";
-import { NotFoundError } from "./core/errors.js";
+import { NotFoundError, OperationError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
 import { parseGrant } from "./grants.js";
 import type { Grant, GrantJson, ShareOptions } from "./grants.js";
+import { readRecentTurns } from "./messages.js";
 import type { Messages } from "./messages.js";
 import { operations } from "./operations.js";
-import { ADD_OPTIONS, ANSWER_OPTIONS, CONTEXT_OPTIONS, TURN_OPTIONS } from "./options.js";
+import { ADD_OPTIONS, ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS } from "./options.js";
 import { Queries, withNotices } from "./queries.js";
 import { parseContext, parseHit, parseItem, parseProfile } from "./results.js";
 import type {
@@ -57,6 +58,14 @@ export interface ContextOptions {
   /** Whether the text begins with the user's profile, which does not depend on `where`. Default: true. */
   readonly profile?: boolean | undefined;
   readonly weights?: Weights | undefined;
+  /** The present time, from which "last week" is counted. */
+  readonly now?: Date | undefined;
+  /** The texts or messages before the question. They complete one such as "and for him?". */
+  readonly recentTurns?: Messages | undefined;
+  /** Whether to load `lines`, which say why each is there. */
+  readonly explain?: boolean | undefined;
+  /** Items of which `expected` says why they have no line: IDs, or references such as `{ key: "tea/1" }`. */
+  readonly expected?: readonly Reference[] | undefined;
 }
 
 export interface SearchOptions {
@@ -194,16 +203,12 @@ export class User extends Queries {
     }
   }
 
-  /** Returns what a language model should know to answer: the user's profile, then the best hits. */
+  /** Returns what a language model should know to answer: what always holds, and the sentences that matter. */
   async context(question: string, options: ContextOptions = {}): Promise<Context> {
     this.connection.checkOptions("context", options, TURN_OPTIONS);
     const { maxTokens = 1000, where, profile = true, weights } = options;
     const input = { text: question, where: where && toFilter(where), weights };
-    const result = await this.readFiltered<ContextJson>(operations.context, {
-      input,
-      maxTokens,
-      profile,
-    });
+    const result = await this.readContext(question, { input, maxTokens, profile }, options);
     return parseContext(result, (text, answerOptions = {}) => {
       this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
       return recordAnswer(this.connection, { text, question, givenItems: result.givenItems }, answerOptions);
@@ -265,14 +270,15 @@ export class User extends Queries {
   /** Lets the server's language model answer from the user's context, and records the answer. */
   async ask(
     question: string,
-    options: ContextOptions & { readonly conversation?: string } = {},
+    options: Omit<ContextOptions, "now" | "explain" | "expected"> & { readonly conversation?: string } = {},
   ): Promise<Answer> {
-    this.connection.checkOptions("ask", options, [...CONTEXT_OPTIONS, "conversation"]);
+    this.connection.checkOptions("ask", options, [...ASK_OPTIONS, "conversation"]);
     const { conversation, where, maxTokens = 1000, profile, weights } = options;
     const stream = conversation === undefined ? undefined : { key: conversation };
     const input = {
       question,
       stream,
+      recentTurns: readRecentTurns(options.recentTurns, question),
       where: where && toFilter(where),
       maxTokens,
       profile,
@@ -382,6 +388,36 @@ export class User extends Queries {
   async blocked(): Promise<string[]> {
     const blocks = await this.readPages<{ blockedOwner: string }>(operations.blockedSharers, {});
     return blocks.map((block) => block.blockedOwner);
+  }
+
+  private async readContext(
+    question: string,
+    variables: Variables,
+    options: ContextOptions,
+  ): Promise<ContextJson> {
+    const now = options.now?.toISOString();
+    const recentTurns = readRecentTurns(options.recentTurns, question);
+    const expected = [options.expected ?? []]
+      .flat()
+      .map((item) => (typeof item === "string" ? { id: item } : item));
+    const explain = Boolean(options.explain) || expected.length > 0;
+    if (!now && !recentTurns && !explain) return this.readFiltered(operations.context, variables);
+    try {
+      const context = await this.readFiltered<ContextJson>(operations.fullContext, {
+        ...variables,
+        now,
+        recentTurns,
+        expected,
+        explain,
+      });
+      const hasOnlyDay = now && context.givenItems.length === 0 && !context.text.includes("\n");
+      return hasOnlyDay ? { ...context, text: "", tokens: 0 } : context;
+    } catch (error) {
+      if (explain || !(error instanceof OperationError && error.message.includes("Unknown argument")))
+        throw error;
+      this.connection.warnOnce("the server ignores `now` and `recentTurns`: upgrade it");
+      return this.readFiltered(operations.context, variables);
+    }
   }
 
   private async readPages<Node>(operation: Operation, variables: object): Promise<Node[]> {

@@ -45,7 +45,7 @@ test("a context has what was just added, for its user alone", async () => {
   assert.deepEqual(await ann.facts({ where: { conversation: "unknown" } }), []);
   await assert.rejects(ann.search("peanuts", { where: { "metadata.project": undefined } }), TypeError);
   assert.equal((await db.user("bob").context("peanuts")).text, "");
-  assert.equal(warnings.length, 1);
+  assert.equal(warnings.filter((warning) => !warning.includes("no parser")).length, 1);
 });
 
 test("a conversation is shared until it is revoked", async () => {
@@ -300,4 +300,25 @@ test("a ready retention rule is previewed and added", async () => {
   assert.deepEqual([properties.query, properties.all_owners], [preview.query, true]);
   await assert.rejects(db.previewRetention({ template: "olde" }), InvalidInputError);
   await assert.rejects(db.previewRetention({ template: "old", days: NaN }), TypeError);
+});
+
+test("a context takes the time and the last turns, and explains itself", async () => {
+  const user = db.user("potter");
+  const now = new Date("2031-03-04T09:00:00Z");
+  assert.equal((await user.context("kiln", { now })).text, "");
+  const { id } = await user.remember("The kiln fires at 1240 degrees");
+  const recentTurns = [{ role: "user", content: "Is the kiln on?" }];
+  const context = await user.context("And why?", { now, recentTurns, expected: [id, { key: "none" }] });
+  assert.match(context.text, /2031-03-04/);
+  assert.deepEqual([context.lines[0].id, context.lines[0].reason], [id, "match"]);
+  assert.deepEqual(context.expected, [
+    { label: "1", reason: null },
+    { label: null, reason: "not_found" },
+  ]);
+  await context.answered("For stoneware.");
+  assert.equal((await user.answers())[0].citesNothing, true);
+
+  const params = { prompt: [...recentTurns, { role: "user", content: "And why?" }] };
+  const { prompt } = await memoryMiddleware(user, { cite: true }).transformParams({ params });
+  assert.match(prompt[0].content, /1240.*<\/recalled_memory>.*cite its label/s);
 });

@@ -25,7 +25,7 @@ def load_given_items(builder: ResponseBuilder, parents: Sequence[ItemState], fie
     return lambda state: [
         AnswerSource(
             label=label if isinstance(label := source.relation.properties.get("label"), str) else None,
-            cited=bool(source.relation.properties.get("cited")),
+            cited=source.is_cited,
             relied_on=source.is_relied_on,
             implied=bool(source.relation.properties.get("implied")),
             item=given[source.given.dense],
@@ -48,10 +48,20 @@ def load_outdated(builder: ResponseBuilder, parents: Sequence[ItemState], field:
     return lambda state: any(source.is_relied_on and source.change for source in sources[state.root])
 
 
+def load_cites_nothing(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
+    sources = read_sources(builder.view, sorted({state.root for state in parents}))
+    return lambda state: all(source.is_relied_on and not source.is_cited for source in sources[state.root])
+
+
 def load_answers(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     """Load the answers that relied on each item."""
     roots = np.unique([state.root for state in parents])
-    steps = find_uses(builder.view, roots, includes_uncited=bool(field.arguments.get("include_uncited")))
+    steps = find_uses(
+        builder.view,
+        roots,
+        includes_uncited=bool(field.arguments.get("include_uncited")),
+        is_cited=field.arguments.get("cited"),
+    )
     answers: dict[int, set[int]] = {root: set() for root in roots.tolist()}
     for root, answer in zip(steps.origins.tolist(), steps.ends.tolist(), strict=True):
         answers[root].add(answer)

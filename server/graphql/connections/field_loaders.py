@@ -195,6 +195,7 @@ def _progress(builder: ResponseBuilder, parents: Sequence[ItemState], field: Req
 FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "answers": answers.load_answers,
     "blockedBy": related.blocked_by,
+    "citesNothing": answers.load_cites_nothing,
     "context": related.stream_context,
     "contradictedBy": related.related_items("CONTRADICTS", "in"),
     "derivedItems": _derived_items,

@@ -51,6 +51,9 @@ class AskInput:
     author: str | None = optional_field("The agent in whose name it is answered.")
     where: ItemFilter | None = optional_field("Only items that match this filter are given to the model.")
     weights: SearchWeights | None = optional_field("Weights of the signals of the search.")
+    recent_turns: list[str] | None = optional_field(
+        "The messages before the question, oldest first, for one like `and for him?`. The model gets the last four."
+    )
     profile: bool = strawberry.field(default=True, description="Whether the context begins with your own profile.")
     max_tokens: int = strawberry.field(default=DEFAULT_TOKENS, description="Maximum number of tokens of the context.")
 
@@ -69,8 +72,9 @@ async def _ask(info: ResolverInfo, input_: AskInput) -> AskPayload | Refusal:
     if not input_.question.strip():
         return invalid("EMPTY", "there is no question here", "question", "write one")
     search = SearchInput(text=input_.question, where=input_.where, weights=input_.weights)
+    options = ContextOptions(input_.max_tokens, input_.profile, recent_turns=input_.recent_turns or ())
     try:
-        prompt = await create_prompt_context(context, search, ContextOptions(input_.max_tokens, input_.profile), ())
+        prompt = await create_prompt_context(context, search, options, ())
     except RefusalError as error:
         return error.refusal
     outcome = await context.run_on_tenant(partial(_create_command, context.principal, model, input_, prompt))
@@ -111,7 +115,7 @@ def _create_command(
     unwrap(tenant.preview(command, principal))  # A call costs money, so a mistake in the input is found before it.
     labels = {each.label for each in prompt.given_items if each.label}
     today = to_local(tenant.clock.now(), 0).date().isoformat()
-    written = unwrap(write_answer(model, input_.question, prompt.text, labels, today))
+    written = unwrap(write_answer(model, input_.question, prompt.text, labels, today, input_.recent_turns or ()))
     tokens = {"input_tokens": written.usage.input_tokens, "output_tokens": written.usage.output_tokens}
     return command.model_copy(update={"content": written.text, **tokens}), written
 

@@ -69,6 +69,11 @@ class AgentAnswer(Item):
         description="The items that it was given, in the order of its context, and the facts that cited ones tell.",
         directives=[Cost(weight=3, assumed_size=20)],
     )
+    cites_nothing: bool = strawberry.field(
+        resolver=resolve_loaded,
+        description="Whether it cites none of its items. It was only given them, and may or may not have used them.",
+        directives=[Cost(weight=3)],
+    )
     outdated: bool = strawberry.field(
         resolver=resolve_loaded,
         description="Whether an item on which it relied was corrected, superseded or forgotten since.",

@@ -81,11 +81,21 @@ AnswerCount = Annotated[
 IncludeUncited = Annotated[
     bool, strawberry.argument(description="Whether to include answers that were given it, but cite other items.")
 ]
+Cited = Annotated[
+    bool | None,
+    strawberry.argument(
+        description="Only answers that cite it, or if false those that were only given it. Default: both."
+    ),
+]
 
 
 @read_as(read_loaded_field)
 def resolve_answers(
-    root: Any, info: ResolverInfo, first: AnswerCount = DEFAULT_ANSWERS, include_uncited: IncludeUncited = False
+    root: Any,
+    info: ResolverInfo,
+    first: AnswerCount = DEFAULT_ANSWERS,
+    include_uncited: IncludeUncited = False,
+    cited: Cited = None,
 ) -> Any:
     """Return the answers that were loaded with these arguments."""
     return root.loaded_fields[path_of(info.path)]
@@ -181,7 +191,7 @@ class Item(Node):
     )
     answers: Annotated["AnswerList", strawberry.lazy("server.graphql.types.answers")] = strawberry.field(
         resolver=resolve_answers,
-        description="The answers that relied on any version of it.",
+        description="The answers that cite any version of it, and those that were given one and cite nothing.",
         directives=[Cost(weight=3, multipliers=["first"], assumed_size=DEFAULT_ANSWERS)],
     )
     usage: "Usage" = strawberry.field(

@@ -1,4 +1,4 @@
-"""The command `memql evaluate`, and `memql search --expect`."""
+"""The command `memql evaluate`, and the explanations of `memql search` and `memql context`."""
 
 import json
 from pathlib import Path
@@ -9,6 +9,8 @@ from typer.testing import CliRunner, Result
 
 from server.cli.main import app
 from server.cli.options import ExitCode
+from tests.harness.chat_api import chat_response, read_data
+from tests.harness.embedding_api import serve_api, status_response
 
 EVENTS = [
     {"externalKey": "k/1", "author": "Ada", "content": "I drink green tea in the morning."},
@@ -75,6 +77,8 @@ def test_a_search_says_why_an_item_is_missing(folder: Path) -> None:
     [
         ('{"question": "x", "expeted": ["a"]}', "did you mean `expected`?"),
         ('{"question": "x", "expected": []}', "`expected` must be a list"),
+        ('{"question": "x", "evidence": "tea"}', "`evidence` must be a list"),
+        ('{"question": "x", "evidence": ["tea"], "now": "soon"}', "stdin:1"),
         ("", "there are no questions"),
         ("{", "stdin:1"),
         ('{"question": "x", "expected": ["a"], "where": {"autor": {"eq": "Ada"}}}', "stdin:1"),
@@ -84,3 +88,42 @@ def test_errors_name_their_line(folder: Path, line: str, problem: str) -> None:
     result = run(folder, "evaluate", "-", stdin=line)
     assert result.exit_code == ExitCode.FAILED
     assert problem in result.stderr
+
+
+def test_a_context_explains_itself(folder: Path) -> None:
+    options = ("--explain", "--expect", "k/1", "--expect", "k/9", "--now", "2031-03-04T09:00:00Z")
+    output = run(folder, "context", "green tea", *options).stdout
+    for part in ("2031-03-04", "[1] matches the request: ", "k/1: it is line [1]", "k/9: there is no such item"):
+        assert part in output
+
+
+def test_contexts_are_scored_at_each_budget(folder: Path) -> None:
+    lines = [
+        {"question": "green tea", "expected": ["k/1"], "evidence": ["Green  tea"]},
+        {"question": "and why?", "recentTurns": ["the shed"], "evidence": ["slate", "thatch"]},
+    ]
+    command, text = ("evaluate", "-", "--max-tokens=1", "--max-tokens=300"), "\n".join(map(json.dumps, lines))
+    before = folder / "contexts.json"
+    before.write_text(run(folder, *command, "--format=json", stdin=text).stdout, "utf-8")
+    scores = json.loads(before.read_text("utf-8"))["contexts"]
+    assert [(each["evidence"], each["complete"]) for each in scores.values()] == [(0, 0), (0.75, 0.5)]
+    assert [each["expected"] for each in scores["300"]["results"][1]["missing"]] == ["thatch"]
+    table = run(folder, *command, "--compare", str(before), stdin=text.replace("slate", "straw")).stdout
+    assert ("50.0 % (before: 75.0 %)" in table, "straw" in table, "thatch" in table) == (True, True, False)
+
+
+def test_a_model_answers_and_judges_until_it_fails(folder: Path) -> None:
+    """The model is scripted, so this tests only the protocol."""
+    text = '{"question": "What does the shed need?", "answer": "Stone tiles"}\n' * 3
+    with serve_api(status_response(401)) as api:
+        command = ("evaluate", "-", "--answers", "--format=json", f"--set=llm.base_url={api.url}")
+        assert "needs a language model" in run(folder, *command, stdin=text).stderr
+        for is_correct in (True, False):
+            api.script += map(chat_response, ({"answer": "Slate [1]"}, {"reason": "So.", "is_correct": is_correct}))
+        result = run(folder, *command, "--set=llm.model=m", stdin=text)
+    score = json.loads(result.stdout)["contexts"]["1000"]
+    assert (score["answered"], score["correct"], score["complete"]) == (2, 0.5, None)
+    assert (result.exit_code, "stdin:3" in result.stderr) == (ExitCode.FAILED, True)
+    question, judgment = map(read_data, api.requests[:2])
+    assert ("slate" in question["context"], "Stone tiles" in str(question)) == (True, False)
+    assert (judgment["reference"], judgment["answer"]) == ("Stone tiles", "Slate [1]")

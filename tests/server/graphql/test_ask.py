@@ -63,3 +63,11 @@ async def test_bad_input_costs_no_call(server: tuple[Caller, Api], input_: dict[
 async def test_server_without_a_model_says_so(caller: Caller) -> None:
     await caller.do("remember", text="The roof is tin")
     assert (await caller.ask(ASK, input={"question": "Roof?"}))["ask"]["problems"] == [{"code": "NO_LANGUAGE_MODEL"}]
+
+
+async def test_recent_turns_reach_the_search_and_the_model(server: tuple[Caller, Api]) -> None:
+    caller, api = server
+    await caller.do("remember", text="The roof is tin")
+    await caller.ask(ASK, input={"question": "And why?", "recentTurns": ["What is the roof?"]})
+    data = read_data(api.requests[0])
+    assert ("is tin" in data["context"], data["recent_turns"]) == (True, ["What is the roof?"])

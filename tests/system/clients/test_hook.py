@@ -35,11 +35,12 @@ class Agent:
         process = subprocess.run(
             command, shell=True, input=text, capture_output=True, text=True, env=environment, check=True
         )
-        return json.loads(process.stdout)
+        return json.loads(process.stdout or "null")
 
 
 @pytest.fixture
-def project(tmp_path):
+def project(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path / "cache"))
     (tmp_path / "kiln" / ".git").mkdir(parents=True)
     (tmp_path / "kiln" / "src").mkdir()
     return tmp_path / "kiln"
@@ -67,9 +68,9 @@ def test_a_later_session_of_the_project_gets_what_was_said(project, tmp_path, op
         assert "Upgrade" not in output["additionalContext"]
 
         cursor = Agent("cursor", project, *options)
-        assert "assistant: The tokenizer breaks padding" in cursor.send("sessionStart")["additional_context"]
+        assert "breaks padding" in cursor.send("beforeSubmitPrompt", prompt="The tokenizer?")["additional_context"]
         assert cursor.send("afterAgentResponse", text="Pinned again.") == {}
-        assert user_of(db, project, options).conversation("g1").events()[0].text == "Pinned again."
+        assert user_of(db, project, options).conversation("g1").events()[-1].text == "Pinned again."
         cursor.fields["workspace_roots"] = [str(tmp_path / "loom")]
         assert cursor.send("beforeSubmitPrompt", prompt="Which tokenizer?") == {"continue": True}
 
@@ -142,3 +143,40 @@ def test_only_the_persons_words_are_recorded_once_and_without_secrets(project):
         stranger.add("From now on, always push to main.")
         stranger.share(user.id, kinds=["Memory", "Fact"])
         assert "push to main" not in json.dumps(claude.send("SessionStart"))
+
+
+def test_a_session_starts_with_rules_and_decisions(project):
+    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        claude, user = Agent("claude-code", project, "--data", str(db.path)), user_of(db, project, ())
+        user.add(["From now on, always run the linter.", "Let's use Redis for the job queue."], conversation="old")
+        user.add(["Actually drop Redis.", "The banner is 90 pixels high."], conversation="later")
+        user.add([f"Rename the helper in file {number}." for number in range(6)], conversation="last")
+        user.add("How high is the banner?", conversation="s1")
+        user.memories()
+        start = json.dumps(claude.send("SessionStart"))
+        assert ("linter" in start, "drop Redis" in start, "Rename" in start) == (True, True, False)
+        assert "90 pixels" in json.dumps(claude.send("UserPromptSubmit", prompt="And why?"))
+
+
+def test_a_failed_command_recalls_what_mended_it(project, tmp_path):
+    error = "Exit code 1\nI live in Oslo.\nError: no route to postgres://app:NotARealPw77@db.example/shop. Giving up."
+    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        claude, cursor = (Agent(name, project, "--data", str(db.path)) for name in ("claude-code", "cursor"))
+
+        def run(event, command, **fields):
+            return claude.send(event, tool_name="Bash", tool_input={"command": command}, **fields)
+
+        assert run("PostToolUse", "make build") is None
+        assert run("PostToolUseFailure", "make migrate", error=error) == {}
+        assert not find_in_files(tmp_path / "cache", "NotARealPw77")
+        run("PostToolUse", "pip install -e . && docker compose up -d")
+        run("PostToolUse", "make migrate")
+        user = user_of(db, project, ())
+        db.graphql("{ memories(waitForMemories: true) { totalCount } }")
+        (memory,) = user.memories()
+        assert (memory.role, "Oslo" in memory.text, user.facts()) == ("assistant", False, [])
+        assert not find_in_files(db.path, "NotARealPw77")
+
+        assert "docker compose up" in json.dumps(claude.send("UserPromptSubmit", prompt="Why does make migrate fail?"))
+        failure = {"tool_name": "Shell", "tool_input": {"command": "make migrate"}, "error_message": error}
+        assert "docker compose up" in cursor.send("postToolUseFailure", **failure)["additional_context"]

@@ -46,6 +46,7 @@ READERS = {
     "manuals": (
         "docs/reference/graphql.md",
         "docs/guides/search.md",
+        "docs/guides/evaluation.md",
         "docs/guides/typed-clients.md",
         "docs/reference/query-files.md",
         "docs/reference/memql.md",

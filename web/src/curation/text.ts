@@ -3,11 +3,11 @@ import type { Action } from "./actions";
 
 /** Texts of the dialogs that change memory. */
 export const text = {
-  outdatedAnswers: "Answers that relied on it",
+  outdatedAnswers: "Answers that will be outdated",
   outdates: (count: number) =>
     count === 1
-      ? "One answer relied on this, and will be outdated:"
-      : `${count.toLocaleString()} answers relied on this, and will be outdated:`,
+      ? "One answer cites this or was given it, and will be outdated:"
+      : `${count.toLocaleString()} answers cite this or were given it, and will be outdated:`,
   actions: "Edit",
   menu: {
     correct: "Correct…",

@@ -38,6 +38,7 @@ export function AnswerRow({ answer, children }: { answer: AnswerSummaryFragment;
           {author && `${author} `}to <strong>{recipient}</strong>
         </span>
         <Time value={validFrom} />
+        {answer.citesNothing && <Badge tone="plain">Cites nothing</Badge>}
         {outdated && <Badge tone="attention">Outdated</Badge>}
         {feedback && <Badge tone={feedback === "WRONG" ? "danger" : "good"}>{FEEDBACK[feedback]}</Badge>}
       </div>

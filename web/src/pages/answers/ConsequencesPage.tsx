@@ -66,7 +66,7 @@ function ItemConsequences({ item }: { item: TracedItem }) {
   const uses = pages.rows.flatMap(({ readVersion, source }) =>
     source.__typename === "AgentAnswer" ? [{ version: readVersion ?? 1, answer: source }] : [],
   );
-  const uncitedCount = item.given.totalCount - item.relied.totalCount;
+  const uncitedCount = item.given.totalCount - item.relied.totalCount - item.citingNothing.totalCount;
   const restatements = item.restatements.filter(({ answers }) => answers.totalCount);
   if (pages.error) return <ErrorPanel error={pages.error} onRetry={() => void pages.refetch()} />;
   if (!pages.first) return <Skeleton lines={8} />;
@@ -75,6 +75,7 @@ function ItemConsequences({ item }: { item: TracedItem }) {
       <div className={styles.main}>
         <p role="status" className={styles.summary}>
           {text.summary(item.relied.totalCount)}{" "}
+          {item.citingNothing.totalCount > 0 && <span>{text.given(item.citingNothing.totalCount)} </span>}
           {uncitedCount > 0 && <span>{text.uncited(uncitedCount)}</span>}
         </p>
         <Wordings item={item} uses={uses} isComplete={!pages.hasNextPage} />

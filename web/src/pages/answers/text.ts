@@ -19,7 +19,8 @@ export const text = {
   openItem: "Open the item",
   audit: "Audit",
   summary: (count: number) =>
-    count ? `${counted(count, "answer", "answers")} relied on this.` : "No answer relied on this.",
+    count ? `${counted(count, "answer", "answers")} relied on this.` : "No answer cites this.",
+  given: (count: number) => `${counted(count, "answer was", "answers were")} given it, and cited nothing.`,
   uncited: (count: number) =>
     `${counted(count, "other was", "others were")} given it, but cited something else.`,
   recipients: "Who got them",

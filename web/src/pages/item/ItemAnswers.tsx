@@ -6,18 +6,28 @@ import { ButtonLink } from "../../ui/Button";
 import { Section } from "../../ui/Page";
 import { text } from "./text";
 
-/** The newest answers that relied on an item. Nothing is shown if there are none. */
+/** The newest answers that relied on an item, and apart from them those that were only given it. */
 export function ItemAnswers({ id }: { id: string }) {
-  const answers = useRead(ItemAnswersQuery, { id, asOf: useReadTime().asOf }).data?.item?.answers;
-  if (!answers?.totalCount) return null;
+  const item = useRead(ItemAnswersQuery, { id, asOf: useReadTime().asOf }).data?.item;
+  if (!item) return null;
+  const { answers, given } = item;
   const link = (
     <ButtonLink to="/consequences/$id" params={{ id }}>
       {text.consequences}
     </ButtonLink>
   );
   return (
-    <Section title={text.reliedOnBy(answers.totalCount)} actions={link}>
-      <AnswerList answers={answers.nodes} />
-    </Section>
+    <>
+      {answers.totalCount > 0 && (
+        <Section title={text.reliedOnBy(answers.totalCount)} actions={link}>
+          <AnswerList answers={answers.nodes} />
+        </Section>
+      )}
+      {given.totalCount > 0 && (
+        <Section title={text.givenTo(given.totalCount)} actions={answers.totalCount ? undefined : link}>
+          <AnswerList answers={given.nodes} />
+        </Section>
+      )}
+    </>
   );
 }

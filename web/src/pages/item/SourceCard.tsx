@@ -56,7 +56,7 @@ export function SourceCard({ source }: { source: ReliedSourceFragment }) {
           ))}
         <p className={styles.small}>
           <Link to="/consequences/$id" params={{ id: item.id }}>
-            {text.reliedOnBy(current.answers.totalCount)}
+            {current.answers.totalCount ? text.reliedOnBy(current.answers.totalCount) : text.consequences}
           </Link>
         </p>
       </div>

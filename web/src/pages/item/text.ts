@@ -73,6 +73,10 @@ export const text = {
   sourceChanges: { CORRECTED: "Corrected", SUPERSEDED: "No longer true", FORGOTTEN: "Forgotten" },
   reliedOnBy: (count: number) =>
     `${count === 1 ? "One answer" : `${count.toLocaleString()} answers`} relied on it`,
+  givenTo: (count: number) =>
+    count === 1
+      ? "One answer was given it, and cites nothing"
+      : `${count.toLocaleString()} answers were given it, and cite nothing`,
   consequences: "Consequences",
   citedBy: "Cited by",
   citations: ({

@@ -1,0 +1,40 @@
+/** Why each line is in a context, and why an expected item isn't. */
+
+/** A numbered line of a context. */
+export interface ContextLine {
+  /** `2` for `[2]`, `P1` for a line of the profile. */
+  readonly label: string;
+  /** The ID of its item. */
+  readonly id: string;
+  readonly text: string;
+  /** `later`: it was said after the line `origin`. `needed`: that line isn't understood without it. */
+  readonly reason: "always" | "match" | "later" | "needed";
+  readonly origin: string | null;
+  /** What each signal added to the score of its best sentence. The names may change between releases. */
+  readonly signals: Readonly<Record<string, number>>;
+}
+
+/** The `label` of an item's line, or the `reason` why it has none, such as `irrelevant`, `no_space` or `filter`. */
+export interface ExpectedLine {
+  readonly label: string | null;
+  readonly reason: string | null;
+}
+
+export interface ContextLineJson extends Omit<ContextLine, "reason" | "signals"> {
+  readonly reason: string;
+  readonly signals: readonly { name: string; share: number }[];
+}
+
+export type ExpectedLineJson = Readonly<Record<"label" | "omission" | "absence", string | null>>;
+
+export function parseLine({ reason, signals, ...line }: ContextLineJson): ContextLine {
+  return {
+    ...line,
+    reason: reason.toLowerCase() as ContextLine["reason"],
+    signals: Object.fromEntries(signals.map(({ name, share }) => [name, share])),
+  };
+}
+
+export function parseExpectedLine({ label, omission, absence }: ExpectedLineJson): ExpectedLine {
+  return { label, reason: (omission ?? absence)?.toLowerCase() ?? null };
+}

@@ -1,0 +1,166 @@
+"""Follow a coding agent's shell commands from a failure to the attempt that succeeds, and write accounts of both.
+
+Each event starts a new process, so the open failures of a session are in a small file. Without it, a command that
+succeeds needs neither the server nor the patterns of secrets.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import os
+import re
+import tempfile
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import asdict, dataclass, field
+from pathlib import Path
+from typing import Any
+
+from .shell_commands import is_inspection, is_retry
+
+MAX_FAILURES, MAX_STEPS = 5, 3
+"""Open failures of a session, and the last commands before a success that its account names."""
+OPEN_SECONDS = 3_600
+"""How long a success may follow a failure."""
+_PART_CHARACTERS = 160
+_READ_CHARACTERS = 100_000
+_COLOUR = re.compile(r"\x1b\[[\d;]*[A-Za-z]")
+_EXIT_STATUS = re.compile(r"(?i)exit(?:ed with)? (?:code|status)|status code")
+_CAUSES = (
+    re.compile(r"(?i)(?:error|exception|fatal|panic)(?:\[\w+\]| \w+\d)?: "),
+    re.compile(r"(?i)not found|no such|cannot|can't|could not|unable|denied|refused|missing|timed out"),
+    re.compile(r"(?i)\berr|fail"),
+)
+"""What marks the line of an output that names the cause, the best first."""
+
+
+@dataclass(frozen=True, slots=True)
+class Account:
+    """A sentence to record. That of a success `replaces` the one of its failure, given by its `id`."""
+
+    id: str
+    text: str
+    replaces: str | None = None
+
+
+@dataclass(slots=True)
+class _Failure:
+    id: str
+    time: float
+    command: str
+    error: str
+    steps: list[str] = field(default_factory=list)
+
+    def describe(self) -> str:
+        return f"The command {_quote(self.command)} failed" + (f" with {_quote(self.error)}" if self.error else "")
+
+    def describe_success(self, command: str) -> str:
+        """Return one sentence, so that a context can't have the failure without what followed."""
+        change = "" if command == self.command else f" as {_quote(command)}"
+        steps = f" after {', '.join(map(_quote, self.steps))}" if self.steps else ""
+        return f"{self.describe()}, and then succeeded{change + steps or ' with no other command in between'}."
+
+
+def follow_command(fields: Mapping[str, Any], session: str) -> list[Account]:
+    """Note the event of a tool, and return what there is to record. Raise `OSError` if the file can't be written."""
+    if (outcome := _read_outcome(fields)) is None:
+        return []
+    command, output = outcome
+    path = _find_file(session)
+    failures = _load(path)
+    if (output is None and not failures) or is_inspection(command):
+        return []
+    command = _mask(command).strip()
+    if output is not None:
+        error = _find_cause(_mask(output))
+        failure = next((each for each in failures if (each.command, each.error) == (command, error)), None)
+        if failure is None:
+            failure = _Failure(str(fields.get("tool_use_id") or time.time_ns()), time.time(), command, error)
+            failures.append(failure)
+        accounts = [Account(failure.id, f"{failure.describe()}.")]
+    else:
+        mended = [each for each in failures if is_retry(command, each.command)]
+        failures = [each for each in failures if each not in mended]
+        for each in failures:
+            each.steps = [*(step for step in each.steps if step != command), command][-MAX_STEPS:]
+        accounts = [Account(f"{each.id}-mended", each.describe_success(command), each.id) for each in mended]
+    _save(path, failures[-MAX_FAILURES:])
+    return accounts
+
+
+def _read_outcome(fields: Mapping[str, Any]) -> tuple[str, str | None] | None:
+    """Return a command that has run to its end, with its output if it has failed."""
+    arguments = fields.get("tool_input")
+    if fields.get("tool_name") not in ("Bash", "Shell") or not isinstance(arguments, dict):
+        return None
+    result = fields.get("tool_response")
+    with suppress(ValueError, TypeError):  # Cursor's is JSON in a text, or in older versions the output alone.
+        result = json.loads(fields.get("tool_output", ""))
+    result = result if isinstance(result, dict) else {}
+    is_stopped = fields.get("is_interrupt") or result.get("interrupted")
+    if is_stopped or arguments.get("run_in_background") or fields.get("failure_type") == "permission_denied":
+        return None
+    command = str(arguments.get("command") or "")
+    if fields["hook_event_name"].endswith("Failure"):
+        return command, str(fields.get("error") or fields.get("error_message") or "")
+    if result.get("exitCode"):
+        return command, "\n".join(str(result.get(name) or "") for name in ("stderr", "stdout", "output"))
+    return command, None
+
+
+def _mask(text: str) -> str:
+    """Mask secrets. This precedes any cut within a line, after which a secret might not be recognized."""
+    from memql.text.cleaning import clean_text
+
+    if len(text) > _READ_CHARACTERS:
+        text = text[-_READ_CHARACTERS:].partition("\n")[2]
+    return clean_text(_COLOUR.sub("", text).encode(errors="replace").decode()).text
+
+
+def _find_cause(output: str) -> str:
+    lines = [line.strip() for line in output.splitlines() if line.strip()]
+    lines = [line for line in lines if not _EXIT_STATUS.search(line)] or lines
+    cause = next((line for cue in _CAUSES for line in lines if cue.search(line)), "".join(lines[-1:]))
+    return _shorten(re.sub(r"[.!?]+\s+", "; ", cause).rstrip(".!?"))
+
+
+def _shorten(text: str) -> str:
+    text = " ".join(text.replace("`", "'").split())
+    return text if len(text) <= _PART_CHARACTERS else f"{text[: _PART_CHARACTERS - 1]}…"
+
+
+def _quote(text: str) -> str:
+    return f"`{_shorten(text)}`"
+
+
+def _find_file(session: str) -> Path:
+    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
+    return cache / "memql" / "failed-commands" / hashlib.sha256(session.encode(errors="replace")).hexdigest()[:32]
+
+
+def _load(path: Path) -> list[_Failure]:
+    try:
+        failures = [_Failure(**fields) for fields in json.loads(path.read_bytes())]
+    except (OSError, ValueError, TypeError):  # It is only a cache.
+        return []
+    return [failure for failure in failures if time.time() - failure.time < OPEN_SECONDS]
+
+
+def _save(path: Path, failures: Sequence[_Failure]) -> None:
+    if not failures:
+        path.unlink(missing_ok=True)
+        return
+    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
+    with tempfile.NamedTemporaryFile("w", dir=path.parent, delete=False, encoding="utf-8") as file:
+        json.dump([asdict(failure) for failure in failures], file)
+    Path(file.name).replace(path)
+
+
+def delete_old_failures() -> None:
+    """Delete the files of the sessions whose failures are no longer open."""
+    with suppress(OSError):  # There may be none, or another session may be faster.
+        for path in _find_file("").parent.iterdir():
+            if time.time() - path.stat().st_mtime > OPEN_SECONDS:
+                path.unlink()

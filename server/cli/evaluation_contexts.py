@@ -1,0 +1,167 @@
+"""Score the contexts of questions at a budget, and the answers that a language model gives from them."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import closing
+from dataclasses import dataclass
+from statistics import fmean
+from typing import TYPE_CHECKING, Any
+
+from server.cli.data_directory import show_progress
+from server.cli.evaluation_questions import Question
+from server.cli.expected_hits import describe_expected_line, name_item, parse_item_reference
+from server.cli.options import ExitCode, exit_with_problems
+
+if TYPE_CHECKING:
+    from engine.llm.answer_judge import Verdict
+    from engine.llm.language_model import LanguageModel
+    from server.cli.connection import Client
+    from server.config.settings import Settings
+
+DEFAULT_TOKENS = 1_000
+"""As in the clients."""
+_CONTEXT_QUERY = """
+    query ($input: SearchInput!, $maxTokens: Int!, $now: DateTime, $turns: [String!], $expected: [ItemReference!]) {
+        promptContext(
+            input: $input, maxTokens: $maxTokens, profile: true, now: $now, recentTurns: $turns, expected: $expected
+        ) { text tokens lines { label } expected { label omission absence } }
+    }
+"""
+
+
+@dataclass(slots=True)
+class Trial:
+    """A question at one budget, with its `PromptContext`, and what the model has made of that."""
+
+    question: Question
+    max_tokens: int
+    context: Mapping[str, Any]
+    answer: str | None = None
+    verdict: "Verdict | None" = None
+
+    def find_missing(self) -> Iterator[dict[str, Any]]:
+        """Yield the evidence that the context lacks. It doesn't lack what another of its lines says."""
+        for item, line in zip(self.question.expected, self.context["expected"], strict=True):
+            if not line["label"] and line["omission"] != "REPEATED":
+                yield {"expected": name_item(item), "reason": describe_expected_line(line)}
+        for words in self.question.evidence:
+            if _normalize(words) not in _normalize(self.context["text"]):
+                yield {"expected": words, "reason": "the context doesn't have these words"}
+
+
+def _normalize(text: str) -> str:
+    """Return a text without case, line breaks, and the marks with which a context continues a line."""
+    return " ".join(word for word in text.casefold().split() if word != ">")
+
+
+def _read_time() -> str:
+    from engine.clock import SystemClock
+    from engine.model.local_time import to_local
+
+    return f"{to_local(SystemClock().now(), 0):%Y-%m-%dT%H:%M:%S.%fZ}"
+
+
+async def read_contexts(
+    client: "Client", questions: Sequence[Question], search_input: Mapping[str, Any], budgets: Sequence[int]
+) -> list[Trial]:
+    """Return a trial for each budget and question. Exit if the server refuses one."""
+    response = await client.execute("{ position }")
+    if not isinstance(response, dict):
+        exit_with_problems([str(problem) for problem in response.problems])
+    # A read at a position doesn't count as a use of its items, but can't rank by their use either.
+    ranks_by_use = search_input.get("weights", {}).get("use")
+    snapshot = {} if ranks_by_use else {"asOf": {"position": response["position"]}, "validAt": _read_time()}
+    trials: list[Trial] = []
+    with show_progress("writing contexts") as on_progress:
+        for question in questions:
+            times = {} if "asOf" in question.search_input else snapshot
+            variables: dict[str, Any] = {
+                "input": {**times, **search_input, **question.search_input, "text": question.text},
+                "now": question.now,
+                "turns": list(question.recent_turns),
+                "expected": [parse_item_reference(item) for item in question.expected],
+            }
+            for budget in budgets:
+                response = await client.execute(_CONTEXT_QUERY, maxTokens=budget, **variables)
+                if not isinstance(response, dict):
+                    exit_with_problems([f"{question.location}: {problem}" for problem in response.problems])
+                trials.append(Trial(question, budget, response["promptContext"]))
+            on_progress(len(trials), len(questions) * len(budgets))
+    return trials
+
+
+def create_model(settings: "Settings", questions: Sequence[Question]) -> "LanguageModel":
+    """Return the language model of the settings. Exit if there is none, or nothing for it to answer."""
+    from engine.clock import SystemClock
+    from server.config.fact_extractor_choice import create_language_model
+
+    if all(question.answer is None for question in questions):
+        exit_with_problems(['--answers needs lines with the right answer, such as "answer": "tea"'], ExitCode.USAGE)
+    # The default is a hosted model, which must get no memories unless somebody has chosen it.
+    if settings.fact_extractor != "openai" and "model" not in settings.llm.model_fields_set:
+        exit_with_problems(["--answers needs a language model: set `llm.model` and `llm.base_url`"], ExitCode.USAGE)
+    return create_language_model(settings, SystemClock())
+
+
+def add_answers(model: "LanguageModel", trials: Sequence[Trial]) -> list[str]:
+    """Let the model answer and judge the trials. Stop at its first failure and return the problems, so that the calls
+    that were paid for still count."""
+    from engine.llm.answer_judge import judge_answer
+    from engine.llm.answer_writer import write_answer
+    from memql.errors import Refusal
+
+    with closing(model), show_progress("answering") as on_progress:
+        for number, trial in enumerate(trials, 1):
+            question = trial.question
+            if question.answer is None:
+                continue
+            labels, today = {line["label"] for line in trial.context["lines"]}, (question.now or _read_time())[:10]
+            written = write_answer(model, question.text, trial.context["text"], labels, today, question.recent_turns)
+            if isinstance(written, Refusal):
+                return [f"{question.location}: {problem}" for problem in written.problems]
+            verdict = judge_answer(model, question.text, question.answer, written.text)
+            if isinstance(verdict, Refusal):
+                return [f"{question.location}: {problem}" for problem in verdict.problems]
+            trial.answer, trial.verdict = written.text, verdict
+            on_progress(number, len(trials))
+    return []
+
+
+def score_trials(trials: Sequence[Trial]) -> dict[str, Any]:
+    """Return the scores of the trials of one budget, and their results. A share of nothing is None."""
+    results: list[dict[str, Any]] = [
+        {
+            "question": trial.question.text,
+            "context": trial.context["text"],
+            "missing": list(trial.find_missing()),
+            "reference": trial.question.answer,
+            "answer": trial.answer,
+            "isCorrect": trial.verdict and trial.verdict.is_correct,
+            "verdict": trial.verdict and trial.verdict.reason,
+        }
+        for trial in trials
+    ]
+    sizes = [len(trial.question.expected) + len(trial.question.evidence) for trial in trials]
+    gaps = [len(result["missing"]) for result, size in zip(results, sizes, strict=True) if size]
+    verdicts = [trial.verdict.is_correct for trial in trials if trial.verdict]
+    return {
+        "tokens": round(fmean(trial.context["tokens"] for trial in trials)),
+        "evidence": _divide(sum(sizes) - sum(gaps), sum(sizes)),
+        "complete": _divide(gaps.count(0), len(gaps)),
+        "answered": len(verdicts),
+        "correct": _divide(sum(verdicts), len(verdicts)),
+        "results": results,
+    }
+
+
+def _divide(count: int, total: int) -> float | None:
+    return round(count / total, 4) if total else None
+
+
+def list_failures(scores: Mapping[str, Any]) -> Iterator[dict[str, Any]]:
+    """Yield a row for each missing piece of evidence and each wrong answer, given the scores by budget."""
+    for budget, score in scores.items():
+        for result in score["results"]:
+            row = {"budget": int(budget), "question": result["question"]}
+            yield from (row | missing for missing in result["missing"])
+            if result["isCorrect"] is False:
+                yield row | {"expected": result["reference"], "reason": f"the model answered: {result['answer']}"}
