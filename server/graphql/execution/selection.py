@@ -36,8 +36,8 @@ Path: TypeAlias = tuple[str, ...]
 """The path of a field in the response: the response keys on the way to it, without list indexes."""
 
 _LOADED_LEAVES = frozenset({
-    "eventCount", "firstEventAt", "lastEventAt", "outdated", "progress", "refusedCount", "relationId", "sharedBy",
-    "totalCount", "x", "y", "awaitsAcceptance",
+    "awaitsAcceptance", "citesNothing", "eventCount", "firstEventAt", "lastEventAt", "outdated", "progress",
+    "refusedCount", "relationId", "sharedBy", "totalCount", "x", "y",
 })  # fmt: skip
 """Fields without nested fields whose values must be loaded in advance."""
 

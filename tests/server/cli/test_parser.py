@@ -177,9 +177,12 @@ def test_the_release_replaces_another_version_if_its_digest_is_right(older_model
 
 
 @pytest.mark.slow
-def test_searches_announce_a_missing_parser(tmp_path):
+def test_searches_announce_a_missing_parser(tmp_path, caplog):
     settings = {"embedder": "none", "fact_extractor": "auto", "parser_directory": str(tmp_path)}
     with memql.open(settings=settings) as db:
         data = db.graphql('{ search(input: {text: "a"}) { notices } promptContext(input: {text: "a"}) { notices } }')
+        db.user("ann").search("a")
+        db.user("bob").context("a")
+    assert caplog.text.count("MemQL: the server has no parser") == 1
     for result in data.values():
         assert any("memql parser install" in each and "memql consolidate" in each for each in result["notices"])
