@@ -53,7 +53,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(
     prompt = say("ann", "c2", "Can I eat peanuts?")
     assert prompt.startswith("Be brief.\n\n")
     assert "Ann is allergic to peanuts" in read_quotation(prompt)
-    assert "Ann: I am allergic to peanuts." in read_quotation(prompt)
+    assert "Ann: I am allergic to peanuts." not in read_quotation(prompt)  # Its fact says the same.
     assert say("bob", "c3", "Can I eat peanuts?") == "Be brief."
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))

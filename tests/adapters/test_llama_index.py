@@ -56,7 +56,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(
     prompt = asyncio.run(say(ann, "c2", "Can I eat peanuts?"))
     assert "Be brief." in prompt
     assert "Ann is allergic to peanuts" in read_quotation(prompt)
-    assert "Ann: I am allergic to peanuts." in read_quotation(prompt)
+    assert "Ann: I am allergic to peanuts." not in read_quotation(prompt)  # Its fact says the same.
     assert prompt.count("Can I eat peanuts?") == 1
     assert "allergic" not in asyncio.run(say(memql_db.user("bob"), "c1", "Can I eat peanuts?"))
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
@@ -82,7 +82,9 @@ def test_context_reaches_the_model_behind_a_system_message_of_the_framework(ann,
     model = script(SCRIPTS[ReActAgent][1:], prompts)
     asyncio.run(ask())
     retriever = SummaryIndex(nodes=[Document(text="A map.")]).as_retriever()
-    ContextChatEngine.from_defaults(retriever, llm=model, memory=MemQLMemory.from_user(ann, "c2")).chat("Where?")
+    ContextChatEngine.from_defaults(retriever, llm=model, memory=MemQLMemory.from_user(ann, "c2")).chat(
+        "Where do I live?"
+    )
     assert ["Ann lives in Porto" in read_quotation(prompt) for prompt in prompts] == [True, True]
 
 

@@ -75,7 +75,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(
     prompt = asyncio.run(say(ann, "c2", "Can I eat peanuts?"))
     assert prompt.startswith("Be brief.\n\n")
     assert "Ann is allergic to peanuts" in read_quotation(prompt)
-    assert "Ann: I am allergic to peanuts." in read_quotation(prompt)
+    assert "Ann: I am allergic to peanuts." not in read_quotation(prompt)  # Its fact says the same.
     assert "Can I eat" not in prompt
     assert asyncio.run(say(memql_db.user("bob"), "c1", "Can I eat peanuts?")) == "Be brief."
     assert len(model.last_call.input) == 1

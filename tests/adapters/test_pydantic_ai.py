@@ -34,7 +34,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(
     second = agent.run_sync(["Can I eat peanuts?", BinaryContent(b"PNG", media_type="image/png")], deps="ann")
     assert prompts[-1].startswith("Be brief.")
     assert "Ann is allergic to peanuts" in read_quotation(prompts[-1])
-    assert "Ann: I am allergic to peanuts." in read_quotation(prompts[-1])
+    assert "Ann: I am allergic to peanuts." not in read_quotation(prompts[-1])  # Its fact says the same.
     agent.run_sync("Can I eat peanuts?", deps="bob")
     assert prompts[-1] == "Be brief."
     agent.run_sync("Thanks.", deps="ann", message_history=second.all_messages())

@@ -72,9 +72,9 @@ test("the response to another request is an error", async () => {
   const cached = connect(db.url, {
     key: readFileSync(`${db.path}/admin.key`, "utf8").trim(),
     fetch: async (...request) => {
-      const response = await fetch(...request);
+      const response = await globalThis.fetch(...request);
       first ??= [await response.text(), { headers: response.headers }];
-      return new Response(...first);
+      return new globalThis.Response(...first);
     },
   });
   await cached.user("ann").memories();
