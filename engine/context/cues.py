@@ -21,9 +21,9 @@ PREFERENCE = _any_of(
     r"not (?:interested|into|comfortable), uncomfortable"
 )
 CHANGE = _any_of(
-    r"handed (?:in|back), let (?:me )?go, made redundant, transferred, moving (?:to|out|in), leaving, lost (?:my|our), "
-    r"dumped, cut (?:out|back|down), all clear, healed, recovered, cured, pulled out, backed out, withdrew, rehomed, "
-    r"(?:ripped|threw) out, shut down, deleted, deprecated, abandoned, shelved, ported, (?:went|gone) (?:up|down|back), "
+    r"handed (?:in|back), let (?:me )?go, redundant, transferred, moving (?:to|out|in), leaving, lost (?:my|our), "
+    r"dumped, cut (?:out|back|down), healed, recovered, cured, pulled out, backed out, withdrew, rehomed, "
+    r"(?:ripped|threw) out, shut down, deleted, deprecated, abandoned, ported, (?:went|gone) (?:up|down|back), "
     r"no (?:longer|more), any ?more, after all, instead, from (?:now|here) on, going forward, as of, these days, "
     r"nowadays, used to, turns? out, quit\w*, stop(?:ped)?, switch(?:ed|ing)?, swapped, changed, change of, moved, "
     r"relocated, replaced, (?:gave|given|giving) (?:\w+ )?(?:up|away), drop(?:ped|ping)?, ditch\w*, scrap\w*, "

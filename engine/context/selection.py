@@ -11,7 +11,7 @@ from engine.context import cues
 from engine.context.candidates import Candidate
 from engine.context.corpus import Corpus
 from engine.context.draft import Cause, Draft, Reason, Unit
-from engine.context.later_statements import LaterStatements
+from engine.context.later_statements import LaterStatement, LaterStatements
 from engine.context.messages import Message, Sentence
 from engine.context.request import Request
 from engine.context.standing import ProfileStatement
@@ -23,6 +23,8 @@ from engine.text.time_expressions import mentions_time
 _MAX_LATER_STATEMENTS = 4
 _LEADING_MATCHES = 3
 """The best matches, on which the answer will rest. Each gets its likeliest change, however uncertain that is."""
+_WHOLE_TURNS, _MAX_TURN_CHARACTERS = 3, 500
+"""Between people, a turn is about one thing, and the sentence that matches often only leads up to the answer."""
 _MAX_FAILURES = 8
 """Units that didn't fit, after which the text counts as full."""
 _MIN_LINE_BYTES = 12
@@ -103,23 +105,41 @@ class Selection:
                 failures += 1
             elif cause.reason is Reason.MATCH:
                 root = sentence.message.item.root
-                self._add_continuation(sentence, share)
+                self._add_rest(sentence, find_continuation(self._corpus, sentence), share)
                 if (match_count := match_count + 1) <= _LEADING_MATCHES:
                     self._add_likeliest_change(sentence, share)
-                for later in self._later.find(sentence)[:2] if _is_statement(sentence) else ():
+                if match_count <= _WHOLE_TURNS and self._is_turn_between_people(sentence.message):
+                    self._add_rest(
+                        sentence,
+                        [each for each in sentence.message.sentences if not (each.is_small_talk or each.is_question)],
+                        share,
+                    )
+                for later in self._find_possible_changes(sentence)[:2]:
                     later_score = score + SELECTION_WEIGHTS["doubt"] * min(0, later.score) - SELECTION_WEIGHTS["later"]
                     heapq.heappush(
                         queue, (-later_score, next(ties), later_score, later.sentence, Cause(Reason.LATER, root))
                     )
 
+    def _find_possible_changes(self, sentence: Sentence) -> list[LaterStatement]:
+        """Return the later statements. Friends keep returning to their subjects, so theirs need a sign of change."""
+        later = self._later.find(sentence) if _is_statement(sentence) else []
+        needs_cue = bool(later) and self._is_turn_between_people(sentence.message)
+        return [each for each in later if not needs_cue or each.sentence.has(cues.CHANGE)]
+
     def _add_likeliest_change(self, sentence: Sentence, share: float) -> None:
-        later = (each.sentence for each in self._later.find(sentence)) if _is_statement(sentence) else iter(())
+        later = [each.sentence for each in self._find_possible_changes(sentence)]
         if change := next((each for each in later if each.message.is_short or each.has(cues.CHANGE)), None):
             self.add_sentence(change, Cause(Reason.LATER, sentence.message.item.root), share)
 
-    def _add_continuation(self, sentence: Sentence, share: float) -> None:
+    def _is_turn_between_people(self, message: Message) -> bool:
+        neighbours = (self._corpus.find_neighbour(message, is_next=is_next) for is_next in (False, True))
+        is_turn = message.is_by_person and len(message.text) <= _MAX_TURN_CHARACTERS
+        return is_turn and any(each and each.is_by_person and each.author != message.author for each in neighbours)
+
+    def _add_rest(self, sentence: Sentence, rest: Sequence[Sentence], share: float) -> None:
+        """Add what goes with a sentence of the text, if there is room for all of it."""
         if sentence in self._draft.sentences and find_log_words(sentence.text) is None:
-            rest = [each for each in find_continuation(self._corpus, sentence) if find_log_words(each.text) is None]
+            rest = [each for each in rest if find_log_words(each.text) is None]
             max_bytes = min(share * self._max_bytes, self._draft.size + _CONTINUATION_SHARE * self._max_bytes)
             if rest and self._draft.size + sum(len(each.text) for each in rest) <= max_bytes:
                 self._draft.add(self._create_unit([sentence, *rest], Cause(Reason.MATCH)), int(max_bytes))

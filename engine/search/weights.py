@@ -61,20 +61,20 @@ LATER_WEIGHTS = {
     "no cue": -1.2,  # It has neither, and no number.
     "numbers": 1.5,  # Both have one, which may be a new amount or date.
     "question": -3.0,
-    "other speaker": -3.0,  # Their "I" is somebody else, but they may overturn a common decision.
+    "other speaker": -3.5,  # Their "I" is somebody else, but they may overturn a common decision.
     "length": -3.4,  # Of the logarithm of its words: long sentences share words and topics by chance.
     "earlier length": -4.5,
-    "remark": -1.5,
+    "remark": -2.5,
     "earlier remark": -4.0,
-    "crowd": -1.0,  # Where many later sentences qualify, the subject is just a frequent one, and one has to stand out.
+    "crowd": -1.4,  # Where many later sentences qualify, the subject is just a frequent one, and one has to stand out.
 }
 """The score of a later sentence for an earlier one. From 0 on, the earlier one is never shown without it."""
 MIN_LATER_SCORE = -3.0
 """From here up to 0, a later sentence competes for the budget."""
 
 SELECTION_WEIGHTS = {
-    "range": 7.5,  # What scores so much less than the best sentence is left out, even if there is room.
-    "later": 0.8,  # A later sentence that competes has the score of the earlier one less this,
+    "range": 9.5,  # What scores so much less than the best sentence is left out, even if there is room.
+    "later": 1.2,  # A later sentence that competes has the score of the earlier one less this,
     "doubt": 1.0,  # and this times its own, which is negative.
     "same message": 0.3,  # Times the root of the sentences that the text has of the same message.
     "near copy": 6.0,  # For a request about several things: times its cosine with a line, beyond that of related ones.
