@@ -33,6 +33,8 @@ def test_sentences_of_people_have_vectors_until_they_are_erased(tmp_path, monkey
         wait_until(lambda: len(read_rows(world)) == 4)
         rows = read_rows(world)
         assert [is_sentence for is_sentence, _ in rows] == [False, True, True, False]
+        # In the text index, they would make a message count as a long one, which ranks lower.
+        assert all("cello" in terms for _, _, terms in world.tenant.stores.texts.dump() if "leak" in terms)
         world.tenant.rebuild()
         assert read_rows(world) == rows
         world.write(EraseItem(owner=ADA.id))

@@ -81,9 +81,10 @@ def searchable_text(catalog: Catalog, item: ItemRecorded) -> str:
 def _passages(item: ItemRecorded, text: str) -> Sequence[Span]:
     """Return the passages of the searchable text of an item: those of its embedding, so that the scores of both can be
     added, or of this module if there are none."""
-    if not (item.vector and item.vector.passages):
+    embedded = item.vector.split_sentences()[0].passages if item.vector else ()
+    if not embedded:
         return split_passages(text, PASSAGE_TOKENS, estimate_tokens)
-    *passages, (last_start, _) = item.vector.passages
+    *passages, (last_start, _) = embedded
     return [*passages, (last_start, len(text))]
 
 
