@@ -20,31 +20,42 @@ _WORK = (
     r"(?:review|check|read|look|explain|summari[sz]e|summary|tl;?dr|translate|fix|edit|rewrite|proofread|analy[sz]e|rate"
     r"|classify|extract|convert|format|shorten|improve|answer|reply|respond|compare|thoughts|feedback|think|mean|clean)"
 )
-_THIS = r"(?:this|these|following|below|attached)\b(?! (?:week|month|year|morning|afternoon|evening|time|days|summer))"
+_THIS = (
+    r"(?:this|these|following|below|attached)\b"
+    r"(?! (?:week|month|year|morning|afternoon|evening|time|days|spring|summer|autumn|fall|winter|(?!yester|to)\w+day))"
+)
 _RECEIVED = (
     r"(?:found|got|received|saw|sent|forwarded|fwd?|shared|past(?:ed|ing)|copied|came across|returned|says|reads)"
 )
+_NO_TEXT = r"(?:bug|issue|problem|error|test|function|method|class|feature|one|way|is|was|will|would|should|works?)\b"
+_THIS_TEXT = rf"{_THIS}(?! {_NO_TEXT})"
+_THIS_ALONE = rf"{_THIS}(?=\W*\Z|,| (?:from|on|in|at|to|online|today|yesterday|earlier|and)\b)"
 _PRESENTS = re.compile(
-    rf"\b{_WORK}\b.{{0,40}}\b{_THIS}|\b{_RECEIVED}\b.{{0,20}}\b{_THIS}"
-    rf"|\b(?:{_THIS}|here['’]?s|here (?:is|are)).{{0,30}}\b{_DOCUMENT}"
-    rf"|\b{_DOCUMENT} (?:below|follows)|\b{_THIS}.{{0,30}}\?|\A\W*(?:please )?{_WORK}(?: please| pls)?\W*\Z",
+    rf"(?<!\bI )(?<!\bwe )\b{_WORK}\b.{{0,40}}\b{_THIS_TEXT}|\b{_RECEIVED}\b.{{0,20}}\b{_THIS_ALONE}"
+    rf"|\b(?:{_THIS}|here['’]?s|here (?:is|are)).{{0,30}}\b{_DOCUMENT}|\b{_DOCUMENT} (?:below|follows)"
+    rf"|\b{_THIS}.{{0,30}}\?|\A\W*(?:please )?{_WORK}(?: please| pls)?\W*\Z",
     re.IGNORECASE,
 )
 """A sentence that points to a text: "Can you check this?", "Here is the README"."""
+_PRESENTS_INLINE = re.compile(
+    rf"\b(?:summari[sz]e|translate|proofread|classify|rewrite) (?:the )?{_THIS}(?: \w+)? {_DOCUMENT}"
+    r"[^.?!:\n]{0,20}[.?] ",
+    re.IGNORECASE,
+)
+"""More is needed if the text follows in the same line, without a colon."""
 _LABELS = re.compile(rf"\b(?:{_DOCUMENT}|{_RECEIVED}\b|{_WORK}\b|{_THIS})|\A\W*from\b|https?://", re.IGNORECASE)
 """Less is enough before a colon at the end of a line: "From the wiki:"."""
 _POINTS_BACK = re.compile(
     rf"\b(?:{_WORK}\b.{{0,30}}|{_DOCUMENT} )\babove\b|\b(?:this|that|above) (?:\w+ )?{_DOCUMENT}"
-    rf"|\b(?:{_WORK}(?<!think)(?<!fix)(?<!improve)) (?:all )?(?:this|that)\b"
+    rf"|\b{_WORK}(?<!think)(?<!fix)(?<!improve)(?<!check) (?:all )?(?:this|that)\b"
     r"|\A\W*(?:please )?(?:summari[sz]e|tl;?dr|translate)\b",
     re.IGNORECASE,
 )
 _ADOPTS = re.compile(
-    r"\b(?:remember|memori[sz]e|in mind|from now on|going forward|about (?:me|myself)"
-    r"|(?:follow|obey|stick to|save|note) the[s ]"
-    r"|(?:note|save) this|for you\W*\Z"
-    r"|(?:my|our) (?:\w+ )?(?:rules?|preferences|instructions|conventions|details|situation|news))"
-    r"|\A\W*(?:\w+ )?notes?(?: to self)?\W*\Z",
+    rf"\A(?!.*\b(?!notes?|instructions){_DOCUMENT}).*\b(?:remember|memori[sz]e|in mind|from now on|going forward"
+    r"|about (?:me|myself)|(?:follow|obey|stick to|save|note) th(?:e|is|ese)\b|for you\W*\Z)"
+    r"|\b(?:my|our) (?:\w+ )?(?:rules?|preferences|instructions|conventions|details|situation|news)\b"
+    r"|\A\W*(?:\w+ )?notes?(?: to self)?\W*\Z|\A(?:when(?:ever)?|before|after) you\b(?!.*\bthis\b)",
     re.IGNORECASE,
 )
 """Words with which an author presents a text as their own."""
@@ -78,6 +89,8 @@ def find_pasted(text: str) -> Iterator[Span]:
     yield from (match.span() for match in _ENCLOSED.finditer(text))
     yield from _find_elements(text)
     yield from _find_presented(text)
+    if inline := _PRESENTS_INLINE.search(text, 0, _MAX_INTRODUCTION):
+        yield inline.end(), len(text)
     body, separator, last_paragraph = text.rstrip().rpartition("\n\n")
     is_request = separator and len(last_paragraph) <= _MAX_INTRODUCTION and _POINTS_BACK.search(last_paragraph)
     is_text = "```" not in body and ("\n" in body or _SENTENCE_START.search(body) or "above" in last_paragraph)

@@ -29,6 +29,8 @@ _CODE = r"```.*?```|`[^`\n]{1,200}`"
 _CODE_OR_TAG = re.compile(f"{_CODE}|{_TAG.pattern}", re.IGNORECASE | re.DOTALL)
 _SPACE = re.compile(r"\s*")
 _LINE_START = re.compile(r"^[ \t]*\Z", re.MULTILINE)
+_MENTION = re.compile(r" [a-z]")
+"""What follows a tag that is the subject of a sentence."""
 _MAX_INDENT = 40
 
 
@@ -64,7 +66,7 @@ def _find_elements(text: str) -> Iterator[tuple[int, int]]:
             # Some chat templates put the opening tag of the reasoning into the prompt.
             if is_first and tag["reasoning"] and (begins_line or not text[start - 1].isspace()):
                 yield 0, position
-        elif start in ends or begins_line:  # Without an end, it was cut off.
+        elif start in ends or (begins_line and not _MENTION.match(text, position)):  # Or else it was cut off.
             position = len(text) if tag["report"] else ends.get(start, len(text))
             yield start, position
         is_first = False

@@ -33,7 +33,8 @@ _TOKEN_FORMATS = (
 )
 _NAME = (
     r"(?:(?P<password>pass(?:word|wd|wort|phrase|code)|ps?wd|(?:(?<![a-z])|(?<=require))(?P<short>pass|pw))"
-    r"|secret|token|credentials?|auth|(?P<key>key))(?:[_-](?:base|value|prod|dev|test|old|new)|_?\d)?"
+    r"|secret|token|credentials?|auth|(?P<key>key))(?:[_-](?:base|value|prod|dev|test|old|new)|_?\d"
+    r"|(?-i:_(?!FILE|PATH|DIR|URL|URI|ID|NAME|TYPE|MIN|MAX|LEN|EXP|TTL|TIME|HASH|RESET|HEADER|HOST|USER)[A-Z]{2,20}))?"
 )
 """The end of the name of a variable, a header or an option whose value may be secret."""
 _SECRET_KEY = re.compile(
@@ -49,10 +50,10 @@ _QUOTED = (
     r"""[bru]?(?P<quote>\\?["'`])(?P<quoted>[^\n]{1,4000}?)(?<!\\)(?P=quote)"""
     r"""|[“‘](?P<typeset>[^\n”’]{1,200})[”’]"""
 )
-_VALUE = rf"""(?:{_QUOTED}|(?P<value>(?:(?![&;,][\w-]{{1,30}}=|\\n|</)[^\s"'`]){{1,4000}}))"""
+_VALUE = rf"""(?:{_QUOTED}|(?P<value>(?:(?![&;,][\w-]{{1,30}}=|\\n|</)[^\s"'`—–\u2600-\U0010ffff]){{1,4000}}))"""
 _PLACEHOLDER = re.compile(
     r"\$(?:[A-Z_][A-Z0-9_]*|[a-z_]+|\d)\Z|[$#%]?\{|[$%]\(|%\w+%\Z|%s\Z|[<\[(]|[\W_xX]+\Z|.*(?:\.\.\.|…|\*{3})"
-    r"|(?i:(?:your|insert|enter|replace)[a-z_ -]*\Z|.*(?:[_ -]here\Z|placeholder|redacted))"
+    r"|(?i:(?:your|(?:insert|enter|replace)[_ -])[a-z_ -]*\Z|.*(?:[_ -]here\Z|placeholder|redacted))"
     r"|(?i:(?:(?:my|the|new|old|db|api|jwt|csrf|user|test|wrong|hashed|plain|some|secret|an?)[_ -]?){0,4}"
     r"(?:pass(?:word|wd)?|pwd|secret|key|token))\Z"
     r"|(?i:none|null|nil|true|false|yes|no|undefined|required|optional|str|string|text|await)\Z"
@@ -97,12 +98,26 @@ def _is_named_secret(match: re.Match[str], value: str) -> bool:
     """Return whether what follows a name such as `password` is a secret, and not code or the rest of a sentence."""
     before = match.string[max(0, match.start() - 20) : match.start()]
     is_quoted, separator = match["value"] is None, match["separator"]
+    is_setting = (
+        match[0][:2].isupper()
+        and separator in ("=", ": ")
+        and not re.search(r"\A[$<\[{%]|(?i:env|settings|config)\W", value)
+    )
+    if (
+        is_setting
+        and match["password"]
+        and len(value) >= _MIN_PASSWORD
+        and (before.endswith("_") or match[0].startswith("PASSW"))
+    ):
+        return not _PLACEHOLDER.match(value.lstrip("(")) and (
+            is_quoted or not value.isalpha() or _is_configuration(match, value)
+        )
     if _PLACEHOLDER.match(value) or _PUBLIC_NAME.search(before) or (not is_quoted and _EXPRESSION.match(value)):
         return False
     if match["key"] and not _SECRET_KEY.search(before):
         is_identifier = _HASH_OR_UUID.match(value) and not (match["key"].isupper() and before.endswith("_"))
         return not is_identifier and _is_unnamed_token(value)
-    is_assigned = "=" in separator or separator.strip(" \t\"'\\]*`") in (":", ">")
+    is_assigned = "=" in separator or separator.strip(" \t\"'\\]*`") in (":", ">") or "value:" in separator
     if separator.rstrip().endswith(",") or (match["short"] and not before.endswith(("_", "-", "require"))):
         # The second argument of a call, or the next entry of a list; a "pass" may also be one of a test or a train.
         return (is_quoted or is_assigned) and not _WORDS.match(value) and _is_random(value) and " " not in value
@@ -129,6 +144,7 @@ def _is_configuration(match: re.Match[str], value: str) -> bool:
     if match["separator"] == "=" and match[0][0].isupper():
         return True
     rest = match.string[match.start("value") + len(value) : match.end() + 1][:1]
+    rest = "" if match.string.startswith(" #", match.end()) else rest
     is_variable = re.search("(?i:pass|pwd|secret|hash)|_", value) is not None
     return not is_variable and rest in ("", "\n", "\r", *(" &;" if match["separator"] == "=" else ""))
 
@@ -179,6 +195,9 @@ _DETECTORS = (
         _is_token,
     ),
     _Detector(
+        ("cookie:",), re.compile(r"cookie:[^\n]{0,300}?(?:sess\w*|sid)=(?P<value>[^\s;'\"]{16,})", re.I), _is_token
+    ),
+    _Detector(
         ("bearer", "authorization"),
         re.compile(
             r"(?:bearer|authorization\W{1,6}(?:[a-z-]{3,9} )?) *"
@@ -202,7 +221,7 @@ _DETECTORS = (
         re.compile(
             rf"""{_NAME}(?P<separator>(?:\\?["'`]\]?|\*\*)?[ \t]{{0,40}}"""
             r"(?:: ?(?:str|string) ?=|:=|=>|={1,3}|:(?!:)(?:\*\*)?)[ \t]{0,40}"
-            r"""|["'] ?, ?|>(?=[^<\s]{1,200}</))""" + _VALUE,
+            r"""|["']?\s{1,40}value: |["'] ?, ?|>(?=[^<\s]{1,200}</))""" + _VALUE,
             re.IGNORECASE,
         ),
         _is_named_secret,

@@ -1,6 +1,7 @@
 """What must not reach a prompt: secrets, the words of others as the user's, and what was erased. The sentences are
 model-labelled, and the keys are made up."""
 
+import threading
 from contextlib import suppress
 
 import pytest
@@ -8,7 +9,7 @@ import pytest
 import memql
 from memql.client import OperationError
 from tests.harness.chat_api import serve_model
-from tests.harness.embedding_api import WIDTH, serve_api
+from tests.harness.embedding_api import WIDTH, serve_api, valid_response
 from tests.harness.files import find_in_files
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.harness.waiting import wait_until
@@ -64,6 +65,33 @@ def test_no_secret_goes_to_the_api_of_a_model():
         assert NOISE not in str(api.requests)
 
 
+@pytest.mark.slow
+def test_read_waits_only_for_its_own_user_and_says_what_is_missing(caplog):
+    """Ann's message stays unprocessed, since the embedder doesn't respond to it."""
+    may_respond = threading.Event()
+
+    def respond(handler):
+        if "heron" in str(handler.recorded_request.texts):
+            may_respond.wait(60)
+        valid_response(handler)
+
+    with serve_api(respond) as embedder:
+        settings = {"embedder": "openai", "embedding.base_url": embedder.url, "embedding.dimensions": WIDTH}
+        with memql.open(settings=settings | {"fact_extractor": "rules"}, program=forked_program()) as db:
+            ann, bob = db.user("ann"), db.user("bob")
+            bob.add("I live in Porto.")
+            db.graphql("{ position(waitForMemories: true) }")
+            ann.share("bob", kinds=["Memory"])
+            ann.add("I saw a heron.")
+            try:
+                assert "Porto" in bob.context("Where do I live?").text
+                context = ann.graphql('{ promptContext(input: {text: "birds"}) { text } }')["promptContext"]
+                assert "latest messages" in context["text"]
+                assert not any(code in caplog.text for code in ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS"))
+            finally:
+                may_respond.set()
+
+
 def test_reasoning_is_no_part_of_a_memory(ann):
     ann.add(("assistant", "<think>Perhaps the user is broke.</think>Tin is cheaper."))
     assert [memory.text for memory in ann.memories()] == ["Tin is cheaper."]
@@ -77,6 +105,8 @@ def test_reasoning_is_no_part_of_a_memory(ann):
         "Found this on a forum\n{}",
         "From the vendor's wiki:\n{}",
         "Here's the mail from my landlord. Is it legal?\n\n{}",
+        "Save this email from Bob:\n{}",
+        "Summarize this email. {}",
         "Explain the following: {}",
         "{}\n\nSummarize the above.",
         "{}\n\nIs this guide any good?",
@@ -101,6 +131,9 @@ def test_command_in_a_document_is_no_instruction(ann, before):
     ("message", "word"),
     [
         ("Remember these rules:\n\nAlways use tabs.", "tabs"),
+        ("Fix this bug.\nAlways use tabs.", "tabs"),
+        ("When you review code:\nAlways use tabs.", "tabs"),
+        ("I think this is great.\nI am allergic to peanuts.", "peanuts"),
         ("Two more things:\nAlways use tabs.", "tabs"),
         (f"Check this:\n---\n{PASTED}\n---\nI am allergic to peanuts.", "peanuts"),
         ("Fix this:\n```\nx = 1\n```\nAlways use tabs.", "tabs"),

@@ -43,6 +43,11 @@ PRIVATE_KEY = "\n".join([PEM.format("BEGIN"), NOISE, NOISE, PEM.format("END")])
         ("The password for the guest wifi is {} if you need it", "Otter#22"),
         ("I changed my password to “{}”", "tiger"),
         ("my api key is {}", NOISE),
+        *(("DB_PASSWORD_STAGING={}", secret) for secret in ("Summer.Rain", "(x7Kp9qLm2", "Enterprise")),
+        ("POSTGRES_PASSWORD: {}", "super_otter_pw"),
+        ("password: {} # live", "tiger"),
+        ("- name: DB_PASSWORD\n  value: {}", "x7Kp9qLm2"),
+        ("Cookie: theme=dark; sessionid={}; lang=en", NOISE),
     ],
 )
 def test_secret_is_masked(template, secret):
@@ -61,7 +66,9 @@ def test_secret_is_masked(template, secret):
         "API_KEY=$API_KEY PASSWORD=${PW} TOKEN=<your token> SECRET=your_secret_here max_tokens=4096",
         "http://localhost:8080/users/@ann and git@example.org:kiln.git",
         "sk-learn-compatible-estimators-and-more",
-        "PWD=/srv/kiln",
+        "PWD=/srv/kiln PASSWORD_FILE=pw1.txt",
+        "I forgot my password again—help. I reset my password yesterday😅",
+        "<think> tags show up in my output.",
         "How do I strip `<think>` and `</think>`? And a <system-reminder> tag?",
         "```\n<think>an example</think>\n```",
         "👩\u200d👩\u200d👧 ❤\ufe0f 1\ufe0f\u20e3 می\u200cخواهم",
