@@ -36,8 +36,12 @@ class PendingPurges:
         registry = self._registry
         if not (registry.directory(name) / PURGE_MARKER).exists() or registry.source.find_owner(name):
             return True
-        with registry.use(name, create=False) as tenant:
-            is_purged = isinstance(tenant, Tenant) and "files" not in tenant.purge_files()
+        try:
+            with registry.use(name, create=False) as tenant:
+                is_purged = isinstance(tenant, Tenant) and "files" not in tenant.purge_files()
+        except OSError as error:  # The other tenants may be fine.
+            log.error("tenant not opened for its purge", tenant=name, problem=str(error))
+            return False
         if not is_purged:
             log.warning("erased content not purged yet", tenant=name, seconds=_RETRY_SECONDS)
         return is_purged
