@@ -70,6 +70,8 @@ REFERENCE = re.compile(
     r"(?:it|its|they|them|he|she|him|her|his|both)|because|which|otherwise)\b"
 )
 """A beginning that refers to the sentence before."""
+LATE_PRONOUN = re.compile(r"\b(?:s?he|him)\b")
+"""Further into a sentence, it may also refer to somebody whom the sentence itself names."""
 DENIED_WORD = re.compile(
     r"(?:\b(?:not|no longer|no more|never|cannot|cant|wont|dont|doesnt|stopped|quit)|n't) (?:be )?(\w{3,})"
 )

@@ -25,12 +25,16 @@ from engine.search.weights import LATER_WEIGHTS, MIN_LATER_SCORE
 _NEWEST_MEMORIES, _TOPIC_MEMORIES = 2_000, 300
 """Compared are the newest memories of an owner, those of each topic of the request, and the search's candidates."""
 _MAX_STATEMENTS = 3
+_MIN_SIMILARITY, _LINKS = 0.22, ("rare word", "name", "topic", "denial", "pronoun")
+"""A sentence needs this cosine or one of these signals: words of change alone tell of some other change."""
 _RIVAL, _USUAL_RIVAL_SCORE = 6, -3.0
 """The place of the later sentence that shows how much the subject is talked about anyway."""
 _USUAL_TERMS = 5
 """Words with a meaning in a plain statement."""
 _RARE_WORD_SENTENCES = 3
 """Sentences with a word up to which it counts in full."""
+_NEGATIONS = find_terms("no not never")
+"""They have a meaning, but are no subject that two sentences could share."""
 
 
 class LaterStatement(NamedTuple):
@@ -95,18 +99,21 @@ class _History:
         self._own_scores = _weigh(self._own_signals)
 
     def find_later(self, earlier: Sentence) -> Iterator[LaterStatement]:
-        scores, (time, root) = self._own_scores + _weigh(self._compare(earlier)), earlier.message.order
+        signals, (time, root) = self._compare(earlier), earlier.message.order
+        scores = self._own_scores + _weigh(signals)
+        is_related = (signals["similarity"] >= _MIN_SIMILARITY) | (sum(signals[name] for name in _LINKS) >= 0.5)
         is_later = (self._times > time) | ((self._times == time) & (self._roots > root))
         if is_later.sum() > _RIVAL:
             rival = np.partition(scores[is_later], -_RIVAL)[-_RIVAL]
             scores += LATER_WEIGHTS["crowd"] * max(0, rival - _USUAL_RIVAL_SCORE)
-        rows = np.flatnonzero(is_later & (scores >= MIN_LATER_SCORE))
+        rows = np.flatnonzero(is_later & is_related & (scores >= MIN_LATER_SCORE))
         newest_first = rows[np.lexsort((self._roots[rows], self._times[rows]))[::-1]]
         best = newest_first[np.argsort(-scores[newest_first].round(3), kind="stable")][:_MAX_STATEMENTS]
         seen: set[int] = set()
         for row in (*best, *newest_first[scores[newest_first] >= 0][:1]):
             dense, start = int(self._rows["dense"][row]), int(self._rows["start"][row])
-            for sentence in self._corpus.messages.read([dense])[0].select((start, start + 1)):
+            (item,) = self._corpus.view.items([dense])
+            for sentence in self._corpus.messages.read_around(item, start).select((start, start + 1)):
                 if dense not in seen and sentence.is_own:
                     seen.add(dense)
                     yield LaterStatement(sentence, float(scores[row]))
@@ -115,7 +122,7 @@ class _History:
         """Return the signals of each sentence that depend on the earlier one."""
         corpus, rows = self._corpus, self._rows
         common, rarities, names = np.zeros((3, len(rows)), np.float32)
-        terms = list(earlier.terms - self._speaker_terms)
+        terms = list(earlier.terms - self._speaker_terms - _NEGATIONS)
         for term, found in self._look_up(terms):
             matches = self._term_rows[found]
             common[matches] += 1

@@ -22,11 +22,13 @@ from memql.text.cleaning import clean_message
 
 SHORT_MESSAGE_CHARACTERS = 120
 """A message up to this length is one thought, and isn't cut."""
-_WINDOW_CHARACTERS = 8_000
-"""Of a longer text, this much is read on each side of the passage that matches: more than a private key has."""
+_WHOLE_CHARACTERS, _WINDOW_CHARACTERS = 32_000, 8_000
+"""Of a text beyond the first, the second is read on each side of the match: more than a private key has."""
+_HEAD_CHARACTERS = 1_000
 _BYTES_PER_CHARACTER = 40
 """Memory of a message with all that is known about its sentences."""
 _FENCED = re.compile(r"```.*?(?:```|\Z)", re.DOTALL)
+_QUOTATION = re.compile(r'(?<!\w)"[^"]*"?|“[^”]*”?')
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
 
 
@@ -37,13 +39,17 @@ def find_terms(text: str) -> frozenset[str]:
 
 
 class Message:
-    """The text of an item from the character `offset` on. `role` is empty if nobody said it in a conversation."""
+    """The text of an item from the character `offset` on. `role` is empty if nobody said it in a conversation. `head`
+    is the start of the text before that, which may say that the rest is pasted."""
 
-    def __init__(self, item: ItemState, role: str, text: str, offset: int = 0, *, is_cut: bool = False) -> None:
+    def __init__(
+        self, item: ItemState, role: str, text: str, offset: int = 0, *, is_cut: bool = False, head: str = ""
+    ) -> None:
         self.item, self.role, self.text, self.offset, self.is_cut = item, role, text, offset, is_cut
         self.author = str(item.properties.get("author") or "")
         self.is_by_person = item.kind in ("Memory", "Event") and read_role(role or self.author) == "user"
         self.is_short = len(text) <= SHORT_MESSAGE_CHARACTERS
+        self._head = head
         self.order = item.valid_from, item.root
         self._clean = clean_message(text)
         parts = [(span, part) for span in find_sentences(text) if (part := self.excerpt(*span))]
@@ -51,6 +57,9 @@ class Message:
 
     def excerpt(self, start: int, end: int) -> str:
         return self._clean.excerpt(start, end).strip()
+
+    def is_in_quotes(self, character: int) -> bool:
+        return any(each.start() < character < each.end() for each in _QUOTATION.finditer(self.text))
 
     def select(self, span: Span) -> "list[Sentence]":
         """Return the sentences that overlap a span of the item's text."""
@@ -60,7 +69,7 @@ class Message:
 
     @cached_property
     def own_words(self) -> str:
-        return keep_own_words(self.text, self.author)
+        return keep_own_words(self._head + self.text, self.author)[len(self._head) :]
 
     @cached_property
     def prose(self) -> str:
@@ -147,9 +156,17 @@ class MessageReader:
         if isinstance(cached := self._view.item_cache.find_analysis(item.dense), Message):
             return cached
         text = self._view.catalog.text_of(item.kind, item.properties)
-        start, end = max(0, character - _WINDOW_CHARACTERS), character + _WINDOW_CHARACTERS
+        reach = _WINDOW_CHARACTERS if len(text) > _WHOLE_CHARACTERS else len(text)
+        start, end = max(0, character - reach), character + reach
         # The memories of the first release have their role only in their event.
         has_speaker = not item.stream or "role" in item.properties or "author" in item.properties
         source = item if has_speaker else read_events(self._view, [item])[0]
         role = str(source.properties.get("role") or "")
-        return Message(item, role, text[start:end], start, is_cut=start > 0 or end < len(text))
+        return Message(
+            item,
+            role,
+            text[start:end],
+            start,
+            is_cut=start > 0 or end < len(text),
+            head=text[:start][:_HEAD_CHARACTERS],
+        )

@@ -1,6 +1,7 @@
 """Step 3: spend the budget. A statement, what it needs to be understood and its later statements are one unit."""
 
 import heapq
+import math
 from collections.abc import Sequence
 from enum import Enum
 from itertools import count
@@ -96,13 +97,18 @@ class Selection:
         draft, ties, failures, match_count = self._draft, count(), 0, 0
         queue = [(-each.score, next(ties), each.score, each.sentence, Cause(Reason.MATCH)) for each in candidates]
         heapq.heapify(queue)
+        min_score = -math.inf
         while queue and failures < _MAX_FAILURES and draft.size + _MIN_LINE_BYTES < share * self._max_bytes:
             self._corpus.check_deadline()
             priority, _, score, sentence, cause = heapq.heappop(queue)
+            if score < min_score:
+                continue
             if (lowered := score - self._find_penalty(sentence)) < -priority:
                 heapq.heappush(queue, (-lowered, next(ties), score, sentence, cause))
             elif not self.add_sentence(sentence, cause, share):
                 failures += 1
+                if match_count and self._request.min_relevance is None:
+                    min_score = max(min_score, score - SELECTION_WEIGHTS["leftover"])
             elif cause.reason is Reason.MATCH:
                 root = sentence.message.item.root
                 self._add_rest(sentence, find_continuation(self._corpus, sentence), share)

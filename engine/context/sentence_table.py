@@ -73,6 +73,8 @@ def _read_sentences(corpus: Corpus, dense_ids: Sequence[int]) -> Iterator[Senten
         corpus.check_deadline()
         message = corpus.messages.analyze(item, 0)
         sentences = message.sentences if message.is_by_person else []
+        if message.is_cut and sentences:
+            sentences = sentences + corpus.messages.analyze(item, len(str(item.properties["text"]))).sentences
         edges = sentences[:_EDGE_SENTENCES] + sentences[_EDGE_SENTENCES:][-_EDGE_SENTENCES:]
         yield from (sentence for sentence in edges if not sentence.is_small_talk)
 
@@ -91,7 +93,7 @@ def _create_row(sentence: Sentence) -> tuple[object, ...]:
     return (
         sentence.message.item.dense,
         to_bits(topic for each in thought for topic in each.topics),
-        sentence.start,
+        sentence.message.offset + sentence.start,
         len(sentence.terms),
         any(each.has(cues.CHANGE) for each in thought),
         any(each.has(cues.NEWS) for each in thought),

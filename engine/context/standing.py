@@ -4,7 +4,7 @@ of a profile have to be relevant."""
 import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import islice, takewhile
+from itertools import takewhile
 
 import numpy as np
 
@@ -31,6 +31,7 @@ _HEALTH_TERMS = frozenset(tokenize(f"{cues.HEALTH_WORDS} eat drink mg"))
 _INSTRUCTION_TERMS = frozenset(tokenize(cues.INSTRUCTION_WORDS))
 _DECISION_TERMS = frozenset(tokenize(cues.DECISION_WORDS))
 _STANDING_PREDICATES = ("allergic_to", "diagnosed_with", "is", "eats", "drinks")
+_CLAUSE_END = re.compile(r"[;:]| (?:i|we|my|but|so|because|which|by|btw|can|could|what|must|need|avoid|cannot|only)\b")
 _CONDITIONS = frozenset("disease sensitivity meat pork alcohol nuts peanuts shellfish caffeine sugar".split())
 """Further last words of a constraint that is about health or diet."""
 
@@ -94,17 +95,19 @@ def find_lasting_sentences(
     read every sentence, and doesn't read what `remember` stores."""
     health = _find_own_sentences(corpus, profile, _HEALTH_TERMS, cues.HEALTH)
     instructions = _find_own_sentences(corpus, profile, _INSTRUCTION_TERMS, cues.INSTRUCTION)
+    known_terms = {term for line in lines for term in line.terms}
     sentences = [*health, *(each for each in instructions if can_instruct(each.message.text, each.start))]
     return [
         sentence
         for sentence in sentences
-        if not any(_restates(line.terms, sentence) for line in lines) and not _is_withdrawn(corpus, sentence)
+        if not _find_key_terms(sentence) <= known_terms and not _is_withdrawn(corpus, sentence)
     ]
 
 
 def find_decisions(corpus: Corpus, profile: Profile | None) -> list[Sentence]:
     """Return the sentences in which the user decides something, the newest first."""
-    return list(_find_own_sentences(corpus, profile, _DECISION_TERMS, cues.DECISION))
+    decisions = _find_own_sentences(corpus, profile, _DECISION_TERMS, cues.DECISION)
+    return [sentence for sentence in decisions if not _is_withdrawn(corpus, sentence)]
 
 
 def _find_own_sentences(
@@ -133,7 +136,9 @@ def _is_stated(sentence: Sentence, cue: re.Pattern[str]) -> bool:
     words = message.own_words[sentence.start : sentence.end].lower().replace("’", "'")
     if not message.is_by_person or not (match := cue.search(words)):
         return False
-    is_quoted = sum(message.text.count(mark, 0, sentence.start + match.end()) for mark in '"“”') % 2
+    is_quoted = message.is_in_quotes(sentence.start + match.end() - 1)
+    if cue is cues.HEALTH and sentence.number and message.item.stream and not sentence.is_about_speaker:
+        return False  # "Vegan" in a list may be anybody.
     is_asked = sentence.is_question and "," not in words[match.end() :]
     return not (is_quoted or is_asked or re.search(r"\b(?:if|whether)\b", words[: match.start()]))
 
@@ -145,12 +150,11 @@ def _is_withdrawn(corpus: Corpus, sentence: Sentence) -> bool:
     roots = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True)).ends
     roots = roots[columns.column("kind")[roots] == columns.codes.get("Fact", -1)]
     facts = view.items(roots[view.scope.visible_versions(roots) != roots].tolist())
-    return any(_restates(find_terms(str(fact.properties.get("text"))), sentence) for fact in facts)
+    key_terms = _find_key_terms(sentence)
+    return any(2 * len(key_terms & find_terms(str(fact.properties.get("text")))) > len(key_terms) for fact in facts)
 
 
-def _restates(fact_terms: frozenset[str], sentence: Sentence) -> bool:
-    """Return whether a fact has the last word of a sentence's cue, and the next with a meaning: "allergic", "nuts"."""
-    cue = cues.HEALTH.search(sentence.lower) or cues.INSTRUCTION.search(sentence.lower)
-    assert cue, "the sentence was found by it"
-    words = re.split(r"[,;]| (?:and|but|so|because) ", sentence.lower[sentence.lower.rfind(" ", 0, cue.end()) + 1 :])[0]
-    return all(terms <= fact_terms for terms in islice(filter(None, map(find_terms, words.split())), 2))
+def _find_key_terms(sentence: Sentence) -> frozenset[str]:
+    """Return the terms from the last word of a sentence's cue to the end of its clause: "allergic to nuts and eggs"."""
+    cue = next(filter(None, (each.search(sentence.lower) for each in (cues.HEALTH, cues.INSTRUCTION, cues.DECISION))))
+    return find_terms(_CLAUSE_END.split(sentence.lower[sentence.lower.rfind(" ", 0, cue.end()) + 1 :])[0])

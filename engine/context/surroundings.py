@@ -7,9 +7,11 @@ from itertools import islice, takewhile
 from engine.context import cues
 from engine.context.corpus import Corpus
 from engine.context.messages import Message, Sentence
+from engine.text.names import count_names
 from engine.text.noise_filter import is_yes_or_no
 
 _LIST_ITEM = re.compile(r"[ \t]*(?:[-*+•]\s|\**\d{1,3}[.)]|\|)|[ \t]{2}")
+_MAX_BARE_TERMS = 5
 _MAX_ANSWER_TERMS = 3
 """Words with a meaning up to which a reply says nothing without its question."""
 _MAX_REFERENCES, _MAX_CORRECTION_DISTANCE = 2, 6
@@ -38,14 +40,24 @@ def find_needed(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
 
 
 def find_continuation(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
-    """Return what follows if there is room: the rest of a list or of a block of code, or the reply to a question."""
+    """Return what is added if there is room: the rest of a list or of code, a reply, who "he" is, more about "it"."""
     sentences = sentence.message.sentences
     if sentence.text.rstrip("*").endswith(":") or _is_in_block(sentence):
         before = takewhile(_is_in_block, reversed(sentences[: sentence.number + 1]))
         return [*before, *takewhile(_is_in_block, sentences[sentence.number + 1 :])]
     if (reply := _find_reply(corpus, sentence)) is None:
-        return []
+        following = sentences[sentence.number + 1 :][:1]
+        previous = sentences[: sentence.number][-1:] if _has_open_pronoun(sentence) else []
+        return [*previous, *(each for each in following if each.has(cues.REFERENCE) and not each.has(cues.REMARK))]
     return find_needed(corpus, next((each for each in reply.sentences if not each.is_small_talk), reply.sentences[0]))
+
+
+def _has_open_pronoun(sentence: Sentence) -> bool:
+    """Return whether a sentence says "he" or "she" before it has a name or a word for a person."""
+    if (pronoun := cues.LATE_PRONOUN.search(sentence.lower)) is None:
+        return False
+    before = sentence.text[: pronoun.start()]
+    return not count_names(before) and not any(each.search(before.lower()) for each in cues.PEOPLE.values())
 
 
 def _find_reply(corpus: Corpus, sentence: Sentence) -> Message | None:
@@ -76,12 +88,15 @@ def _find_frames(sentence: Sentence) -> Iterator[Sentence]:
         frames.append(each for each in before if each.has(cues.FRAME))
         if not sentence.is_own:
             frames.append(each for each in (*before, *reversed(message.sentences)) if each.is_own)
-    if sum(message.text.count(mark, 0, sentence.start) for mark in '"“”') % 2:
+    if message.is_in_quotes(sentence.start):
         frames.append(each for each in before if '"' in each.text or "“" in each.text)
     if _is_in_block(sentence):
         line_start = message.text.rfind("\n", 0, sentence.start)
         frames.append(each for each in reversed(before) if each.start > line_start)
-        frames.append(each for each in before if not _is_in_block(each))
+        run = list(takewhile(_is_in_block, before))
+        frames.append(each for each in run if not _LIST_ITEM.match(each.text) and _LIST_ITEM.match(sentence.text))
+        frames.append(iter(before[len(run) :][:1] or run[-1:]))
+        frames.append(each for each in run[-1:] if not _LIST_ITEM.match(each.text) and each.is_prose)
     else:
         paragraph_start = message.text.rfind("\n\n", 0, before[0].start) if before else 0
         frames.append(each for each in before if each.start > paragraph_start and each.text.rstrip("*").endswith(":"))
@@ -123,8 +138,11 @@ def _restricts(sentence: Sentence) -> bool:
 
 
 def _is_in_block(sentence: Sentence) -> bool:
+    """Return whether a sentence is code or in a list. Short lines without punctuation are a list too."""
     text = sentence.message.text
-    return not sentence.is_prose or _LIST_ITEM.match(text, text.rfind("\n", 0, sentence.start) + 1) is not None
+    line_start = text.rfind("\n", 0, sentence.start) + 1
+    is_bare = line_start == sentence.start and sentence.text[-1].isalnum() and len(sentence.terms) <= _MAX_BARE_TERMS
+    return not sentence.is_prose or (is_bare and "\n" in text) or _LIST_ITEM.match(text, line_start) is not None
 
 
 def _has_same_speaker(one: Message, other: Message) -> bool:

@@ -74,6 +74,7 @@ MIN_LATER_SCORE = -3.0
 
 SELECTION_WEIGHTS = {
     "range": 9.5,  # What scores so much less than the best sentence is left out, even if there is room.
+    "leftover": 2.0,  # Likewise after one that didn't fit: being short is no reason to get the last bytes.
     "later": 1.2,  # A later sentence that competes has the score of the earlier one less this,
     "doubt": 1.0,  # and this times its own, which is negative.
     "same message": 0.3,  # Times the root of the sentences that the text has of the same message.

@@ -16,7 +16,8 @@ _MAX_EMBEDDED_CHARACTERS = 8_000
 _MAX_EMBEDDED_SENTENCES = 32
 _BOUNDARY = re.compile(r"[.!?؟][\"')\]»”’*]{0,3}\s+|[。！？][」』）]?\s*|\n\s*")
 _ABBREVIATION = re.compile(
-    r"(?:\b(?:[A-HJ-Z]|Mrs?|Ms|Dr|Prof|St|Mt|Jr|Sr|vs|approx|(?:[a-zA-Z]\.)+[a-zA-Z])|^\W*\d{1,3}|\.\.)\Z", re.MULTILINE
+    r"(?:\b(?:[A-HJ-Z]|Mrs?|Ms|Dr|Prof|St|Mt|Jr|Sr|vs|etc|approx|(?:[a-zA-Z]\.)+[a-zA-Z])|^\W*\d{1,3}|\.\.)\Z",
+    re.MULTILINE,
 )
 _MIN_WRAPPED_LINE = 50
 

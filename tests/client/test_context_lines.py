@@ -73,6 +73,12 @@ def test_old_statement_never_comes_without_the_later_one(ann, statements, reques
         assert statements[-1] in text or not (statements[0] in text or "is vegetarian" in text)
 
 
+def test_change_after_a_long_log_is_found(ann):
+    say(ann, "Let's use Redis for the job queue.")
+    say(ann, "\n".join([*(f"10:00:00 ERROR upload {n} timed out" for n in range(400)), "Actually drop Redis."]))
+    assert "drop Redis" in read(ann, "job queue")["text"]
+
+
 def test_return_to_the_first_statement_comes_last(ann):
     for day in ("Monday", "Friday now", "Monday"):
         say(ann, f"The choir meets on {day}.")
@@ -88,6 +94,8 @@ def test_return_to_the_first_statement_comes_last(ann):
         ([f"{PADDING} I won the lottery. That was a lie."], "a lie"),
         ([f"{PADDING} Ben came by. He won the lottery."], "Ben came by"),
         (["I won the lottery.", ("assistant", "What luck for you."), "Sorry, I meant the raffle."], "raffle"),
+        ([f"{PADDING}\n\nThings to avoid:\n\nGames\n- the lottery"], "to avoid"),
+        ([f"Never again\nLoans\nThe lottery\n\n{PADDING}"], "Never again"),
         ([("assistant", "Do you play the lottery?"), "No."], "No."),
         ([("assistant", f"{PADDING}\n\nThings to avoid:\n- loans\n- the lottery")], "to avoid"),
     ],

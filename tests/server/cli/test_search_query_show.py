@@ -154,8 +154,9 @@ def test_context_prints_only_the_text_for_a_prompt(workspace: Workspace) -> None
     """Notes are on stderr, so that the output can be a part of a prompt."""
     result = workspace.run("context", "green tea", "--max-tokens", "60")
     _, *lines = result.stdout.splitlines()
-    assert (result.exit_code, lines) == (ExitCode.OK, ["[1] Ada drinks green tea"])
-    assert "1 hit, about" in result.stderr
+    assert result.exit_code == ExitCode.OK
+    assert lines == ["[1] Ada drinks green tea", "[2] Ada: No coffee for me, thanks, I only drink sencha."]
+    assert "2 hits, about" in result.stderr
     assert workspace.run_json("context", "green tea")["hits"][0]["node"]["id"] == workspace.memory_id
 
 

@@ -82,8 +82,8 @@ async def test_text_cannot_pass_for_a_note_of_the_prompt(caller):
     ("said_at", "heading", "yesterday"),
     [
         ("2026-08-10T21:15:00-08:00", "2026-08-10\n", "2026-08-09T08:00:00Z"),
-        ("2026-08-10T06:15:00+12:45", "2026-08-10 Monday", "2026-08-08T11:15:00Z"),
-        ("2026-08-10T21:15:00Z", "2026-08-10 Monday", "2026-08-09T00:00:00Z"),
+        ("2026-08-10T06:15:00+12:45", "2026-08-10\n", "2026-08-08T11:15:00Z"),
+        ("2026-08-10T21:15:00Z", "2026-08-10\n", "2026-08-09T00:00:00Z"),
     ],
 )
 async def test_days_are_those_of_the_speaker(caller, said_at, heading, yesterday):

@@ -5,6 +5,7 @@ from typing import Any
 
 from engine.limits import Limits
 from engine.model.commands import Principal
+from server.auth.identity import LOCAL
 from tests.server.conftest import needs_owner
 
 SEARCH = '{ search(input: {text: "parrot"}) { notices nodes { ... on Memory { text } } } }'
@@ -68,9 +69,9 @@ async def test_searches_during_an_import_do_not_wait(open_server: Callable[..., 
         notices = (await caller.ask(SEARCH))["search"]["notices"]
         assert any("with `waitForMemories: true`, the search waits for the others" in each for each in notices)
         with caller.tenants.use("default", create=False) as tenant:
-            assert tenant.readiness.recent_memory_wait_ms() == 0
+            assert tenant.readiness.recent_memory_wait_ms(LOCAL.principal) == 0
             await caller.ask("{ position(waitForMemories: true) }")
-            assert tenant.readiness.recent_memory_wait_ms() == 1
+            assert tenant.readiness.recent_memory_wait_ms(LOCAL.principal) == 1
 
 
 @needs_owner
