@@ -28,7 +28,7 @@ def install_parser(
     """Install the model of the parser, which finds names and facts in English texts on this machine.
 
     It is spaCy's en_core_web_sm 3.8.0 (13 MB), checked by digests. It is taken from the Python package of that name,
-    from its makers' release on GitHub, or from conda-forge if micromamba, mamba or conda is on PATH, and replaces
+    from conda-forge if micromamba, mamba or conda is on PATH, or from its makers' release on GitHub, and replaces
     another version. If all fail, an older version comes from Hugging Face. Prints the directory of the model. Without a
     network, copy the model's folder to this machine, and pass it to [bold]--from[/bold].
 
