@@ -199,3 +199,9 @@ def test_context_explains_itself(ann):
     assert [(line["reason"], line["origin"]) for line in context["lines"]] == [("MATCH", None), ("LATER", "1")]
     assert {"name": "words"} in context["lines"][0]["signals"]
     assert [next(filter(None, each.values())) for each in context["expected"]] == ["1", "2", "NO_SPACE", "NO_MEMORY"]
+
+
+def test_apostrophe_s_is_no_search_word_even_among_stop_words(ann):
+    say(ann, "Ben's kiln reached cone six.")
+    assert "kiln" in read(ann, "Ben’s")["text"]
+    assert "kiln" not in read(ann, "what's up?")["text"]
