@@ -61,7 +61,7 @@ async def start_application(data: Path, *options: str, name: str = "program") ->
 async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None:
     """The first application starts a server, and a second one uses it. When both have ended, so has the server."""
     async with start_application(tmp_path) as first, start_application(tmp_path) as second:
-        message = {"content": "No coffee for me, I only drink green tea.", "author": "Ada", "role": "user"}
+        message = {"content": "No milk in any drink for me, I am vegan.", "author": "Ada", "role": "user"}
         event_id = (await first.call("record_events", stream="tea", events=[message]))["events"][0]["id"]
         hits = await second.call_for_text("search", text="what does Ada drink?")
         assert f"[1] Ada: {message['content']}" in hits
