@@ -67,9 +67,8 @@ async def read_contexts(
     response = await client.execute("{ position }")
     if not isinstance(response, dict):
         exit_with_problems([str(problem) for problem in response.problems])
-    # A read at a position doesn't count as a use of its items, but can't rank by their use either.
-    ranks_by_use = search_input.get("weights", {}).get("use")
-    snapshot = {} if ranks_by_use else {"asOf": {"position": response["position"]}, "validAt": _read_time()}
+    # A read at a position doesn't count as a use of its items.
+    snapshot = {"asOf": {"position": response["position"]}, "validAt": _read_time()}
     trials: list[Trial] = []
     with show_progress("writing contexts") as on_progress:
         for question in questions:
