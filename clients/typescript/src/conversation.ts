@@ -122,7 +122,10 @@ export class Conversation {
     const isTurn = messages.length > 1 && isOneTurn(messages);
     const count = Math.min(messages.length + (isTurn ? FIRST_TURN_EVENTS : 0), COMPARED_EVENTS);
     const variables = { stream: { key: this.key }, last: count };
-    const data = await unless(["NOT_FOUND"], this.connection.query<KeysJson>(operations.eventKeys, variables));
+    const data = await unless(
+      ["NOT_FOUND"],
+      this.connection.query<KeysJson>(operations.eventKeys, variables),
+    );
     const [firstKey, last] = [data?.first.nodes[0]?.externalKey ?? null, data?.last.nodes ?? []];
     const lastKeys = last.map((node) => node.externalKey);
     const hasLaterTurn = firstKey !== lastKeys[0] || last.filter(({ role }) => role === "user").length > 1;

@@ -72,7 +72,14 @@ export class Queries {
 
   /** Returns figures for a period, by default for everything up to today: items, searches and answers over time. */
   analytics(options: AnalyticsOptions = {}): Promise<Analytics> {
-    this.connection.checkOptions("analytics", options, ["from", "to", "interval", "utcOffset", "by", "limit"]);
+    this.connection.checkOptions("analytics", options, [
+      "from",
+      "to",
+      "interval",
+      "utcOffset",
+      "by",
+      "limit",
+    ]);
     return readAnalytics(this.connection, options);
   }
 
