@@ -40,11 +40,12 @@ another type, as it could then."""
 
 ANSWER_KIND = "AgentAnswer"
 ANSWERED_FROM, CITED_WITH = "ANSWERED_FROM", "CITED_WITH"
+POSSIBLY_OUTDATED_BY = "POSSIBLY_OUTDATED_BY"
 GRANT_KIND, RESPONSE_KIND = "AccessGrant", "GrantResponse"
 SHAREABLE_KINDS = ("Fact", "Memory")
 """The kinds that a grant can select."""
 
-ADDED_KINDS = frozenset({ANSWER_KIND, ANSWERED_FROM, CITED_WITH, GRANT_KIND, RESPONSE_KIND})
+ADDED_KINDS = frozenset({ANSWER_KIND, ANSWERED_FROM, CITED_WITH, POSSIBLY_OUTDATED_BY, GRANT_KIND, RESPONSE_KIND})
 """The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
 it could then, and does without the built-in ones."""
 
@@ -373,6 +374,11 @@ RELATIONS = (
         ),
     ),
     RelationKind(CITED_WITH, "was cited by the same answers as", properties=_create_properties(count="integer")),
+    RelationKind(
+        POSSIBLY_OUTDATED_BY,
+        "may no longer be true because of a sentence of this later event",
+        properties=_create_properties(start="integer", end="integer"),
+    ),
 )
 LASTING = frozenset(relation.name for relation in RELATIONS if relation.lasting)
 """Relation kinds whose other end stays visible after it was retired or became invalid."""
@@ -389,6 +395,7 @@ USUAL_ENDS: Mapping[str, tuple[tuple[Set[str], Set[str]], ...]] = {
     **dict.fromkeys(("SUPPORTS", "CONTRADICTS"), ((_EVIDENCE, _STATEMENTS), ({"Insight"}, {"Insight"}))),
     "PART_OF": (({"Goal", "Task"}, {"Goal"}), ({"Task"}, {"Task"})),
     ANSWERED_FROM: (({ANSWER_KIND}, _STATEMENTS | {"Event", "Entity"}),),
+    POSSIBLY_OUTDATED_BY: (({"Fact"}, {"Event"}),),
 }
 """Between which built-in kinds these relations usually lead: sets of sources, each with its targets. Others can be
 linked too."""

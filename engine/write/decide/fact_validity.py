@@ -11,10 +11,12 @@ from datetime import datetime
 from engine.model.commands import EndedFact
 from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.item_names import fact_endings, fact_topic, normalize_name
+from engine.model.local_time import known_from
 from engine.model.state import ItemState, RelationState
 from engine.write.decide.decision import DecisionView, create_version, neighbours
 from engine.write.decide.fact_rivals import Claim, object_key, read_facts
 from engine.write.decide.staged_view import StagedView
+from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.catalog.predicates import PARTNER_ROLES
 from memql.types.values import FOREVER, Value, micros
 
@@ -68,6 +70,15 @@ def _continue_fact(view: StagedView, fact: ItemState, start: int, *, has_earlier
             view.add_events([RelationRetired(relation.id, relation.root, relation.row)])
         if is_later or has_earlier_sources or relation.kind != "DERIVED_FROM":
             _relate(view, continuation.root, relation.kind, relation.target, relation)
+
+
+def end_doubts(view: StagedView, fact: ItemState, asserted_at: int) -> None:
+    """Retire the links to the events that may have outdated a fact, if it is asserted again after them."""
+    if view.catalog.is_declared(POSSIBLY_OUTDATED_BY) or not neighbours(view, POSSIBLY_OUTDATED_BY, fact.root):
+        return
+    for link in view.relations_at(fact.root):
+        if link.kind == POSSIBLY_OUTDATED_BY and known_from(view.item_by_root(link.target)) < asserted_at:
+            view.add_events([RelationRetired(link.id, link.root, link.row, "the fact was asserted again")])
 
 
 def change_validity(view: StagedView, fact: ItemState, valid_from: int, valid_to: int, successor: int = 0) -> None:

@@ -18,6 +18,7 @@ from engine.write.decide.fact_rivals import Claim, ends, find_exclusive_rivals, 
 from engine.write.decide.fact_text import describe_fact
 from engine.write.decide.fact_validity import (
     change_validity,
+    end_doubts,
     end_fact,
     end_known_fact,
     find_assertions,
@@ -90,6 +91,7 @@ def _record_fact(
         if start < fact.valid_from:
             change_validity(view, fact, start, fact.valid_to)
         view.add_events(_add_sources(view, fact, command, principal))
+        end_doubts(view, fact, asserted_at)
         if fact.properties.get("exclusivity") == "none":
             return fact
     else:
