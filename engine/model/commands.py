@@ -293,6 +293,7 @@ class SupersedeItem(ItemCommand):
     """Retire an item and record that the item `by` replaces it."""
 
     by: Reference = Field(strict=False)
+    is_duplicate: bool = False
     if_version: int | None = None
     reason: str | None = None
 

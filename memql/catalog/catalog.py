@@ -31,7 +31,7 @@ _NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate")
 ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Event", "utc_offset"): "integer", ("Memory", "utc_offset"): "integer", ("Insight", "title"): "string",
     ("Fact", "tense"): "string", ("Fact", "exclusivity"): "string", ("Fact", "ends"): "string[]",
-    ("DERIVED_FROM", "asserted_at"): "datetime",
+    ("DERIVED_FROM", "asserted_at"): "datetime", ("DERIVED_FROM", "essential"): "boolean",
     ("Event", "payload"): "string", ("Event", "consolidate"): "boolean", ("Memory", "payload"): "string",
     ("Memory", "role"): "string", ("ANSWERED_FROM", "left_unused"): "boolean",
 })  # fmt: skip
@@ -344,7 +344,7 @@ RELATIONS = (
         "DERIVED_FROM",
         "was derived from",
         lasting=True,
-        properties=_create_properties(start="integer", end="integer", asserted_at="datetime"),
+        properties=_create_properties(start="integer", end="integer", asserted_at="datetime", essential="boolean"),
     ),
     RelationKind("MENTIONS", "mentions an entity"),
     RelationKind("ABOUT", "is about"),
@@ -414,7 +414,7 @@ REJECTION_REASONS: Mapping[str, str] = {
     "quotation": "its quotation is in none of the events",
     "invalid": "it lacks a subject or an object, or has an impossible predicate or time",
     "unstated": "it quotes a question, a condition, a joke, pasted text or an assistant",
-    "invented": "its subject or object has words that are in none of its owner's events",
+    "invented": "it has names or numbers that are in none of its owner's texts",
     "past": "it was true only at an unknown time in the past",
     "entity": "its subject was forgotten, or has the name of several people",
     "limit": "its event tells more facts than `limits.facts_per_event`",

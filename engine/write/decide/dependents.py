@@ -2,7 +2,8 @@
 
 An item depends on the targets of its DERIVED_FROM relations, and an event or an answer on its stream. It is forgotten
 when none of its sources supports it any more. Facts are derived from events, which can't be corrected; the memory that
-quotes an event stands for it, so they also follow that memory, sentence by sentence.
+quotes an event stands for it, so they also follow that memory, sentence by sentence. An item can't do without a
+source whose relation is `essential`.
 
 Entities stay: the name of a forgotten entity is never recognized again.
 """
@@ -37,6 +38,8 @@ from memql.errors import Problem, Reason, Refusal, conflict
 SUMMARY_METHOD = "model_summary"
 QUOTING_METHODS = ("extractive", SUMMARY_METHOD)
 """The methods of the server's insights, whose texts may repeat any of their sources."""
+VERDICT_CATEGORY = "verdict"
+"""The category of the proposals that record a language model's verdicts."""
 FOLLOWED_SOURCE = "its source was forgotten or corrected"
 """The reason of each such change. It is stored, and tells these changes from those that a person chose."""
 WITHDRAWN_CODE = "SOURCE_WITHDRAWN"
@@ -75,7 +78,8 @@ def check_sources(view: DecisionView, command: NewItem) -> None:
         event = view.item(link.target.id) if link.kind == "DERIVED_FROM" and link.target.id else None
         if event is None or event.kind != "Event" or event.erased or isinstance(command, NameEntity):
             continue
-        if event.retired or (isinstance(command, RememberFact) and not _is_told(view, event, _span(link))):
+        is_restated = isinstance(command, RememberFact) or link.properties.get("essential") is True
+        if event.retired or (is_restated and not _is_told(view, event, _span(link))):
             raise RefusedError(
                 conflict(WITHDRAWN_CODE, f"`{event.id}` was forgotten or corrected", "links", "leave it out")
             )
@@ -102,6 +106,8 @@ class _Cascade:
         self.after.add_events(events)
         self._written = {event.root for event in events if isinstance(event, ItemRecorded)}
         self._forgotten: set[int] = set()
+        self._forgotten_quotations: set[int] = set()
+        """Memories of events. One supersedes a fact that a verdict has ended without a new one."""
         self._checked_facts: set[int] = set()
         """Facts that may have lost a source."""
 
@@ -114,6 +120,8 @@ class _Cascade:
             self._end_facts(source, _text(self.after, successors[0]) if successors else "")
         if successors and source.retired:  # It was replaced, not forgotten.
             return
+        if source.retired and find_quoted_event(self.after, source):
+            self._forgotten_quotations.add(source.root)
         pending = [source] if source.retired or self._is_reworded(source) else []
         while pending:
             for dependent in self._find_dependents(pending.pop()):
@@ -132,14 +140,15 @@ class _Cascade:
 
     def reopen_facts(self) -> None:
         facts = [root for root in self._forgotten if self.after.item_by_root(root).kind == "Fact"]
-        ended = [old for root in facts for old in neighbours(self.after, "SUPERSEDES", root)]
+        removed = {*facts, *self._forgotten_quotations}
+        ended = [old for root in removed for old in neighbours(self.after, "SUPERSEDES", root)]
         ended = [root for root in ended if self._may_follow(self.after.item_by_root(root))]
-        self.after.add_events(
-            list(reopen_facts(self.after, ended, self._forgotten, self.after.next_dense, FOLLOWED_SOURCE))
-        )
+        self.after.add_events(list(reopen_facts(self.after, ended, removed, self.after.next_dense, FOLLOWED_SOURCE)))
 
     def _forget(self, item: ItemState) -> None:
         self._forgotten.add(item.root)
+        if find_quoted_event(self.after, item):
+            self._forgotten_quotations.add(item.root)
         if len(self._forgotten) > (maximum := self.after.limits.dependent_items):
             message = f"more than {maximum:,} items would be forgotten with it (`limits.dependent_items`)"
             hint = "forget fewer items at once, such as some of the events of a stream, or raise the limit"
@@ -190,7 +199,10 @@ class _Cascade:
         if item.kind == "Fact":
             self._checked_facts.add(item.root)
         relations = self._read_source_relations(item)
-        if _is_quotation(item) or item.properties.get("external_key") == changed_source.id:
+        is_essential = any(
+            it.target == changed_source.root and it.properties.get("essential") is True for it in relations
+        )
+        if is_essential or _is_quotation(item) or item.properties.get("external_key") == changed_source.id:
             relations = [relation for relation in relations if relation.target == changed_source.root]
         return any(self._supports(relation, item) for relation in relations)
 
@@ -241,7 +253,8 @@ def _is_quotation(item: ItemState) -> bool:
 def restates_event(item: ItemState) -> bool:
     """Return whether the item restates a sentence of its event, as the event's memory does."""
     is_open_proposal = item.kind == "Proposal" and not item.properties.get("decision")
-    return item.kind == "Fact" or is_open_proposal or _is_quotation(item)
+    is_verdict = item.kind == "Proposal" and item.properties.get("category") == VERDICT_CATEGORY
+    return item.kind == "Fact" or is_open_proposal or is_verdict or _is_quotation(item)
 
 
 def _find_memory(view: DecisionView, event: ItemState) -> ItemState | None:

@@ -13,6 +13,7 @@ from engine.write.decide import facts, items
 from engine.write.decide.cycles import check_cycle
 from engine.write.decide.decision import Decision, DecisionView, neighbours
 from engine.write.decide.staged_view import StagedView
+from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.errors import over_limit
 from memql.types.values import FOREVER, instant
 
@@ -26,6 +27,8 @@ _FACT_PROPERTIES = ("category", "tense", "exclusivity", "ends")
 
 
 def supersede_item(view: DecisionView, command: SupersedeItem, principal: Principal) -> Decision:
+    if command.is_duplicate and items.find_changed_item(view, command, principal).kind != "Entity":
+        return facts.merge_facts(view, command, principal)
     decision = items.supersede_item(view, command, principal)
     supersession = next(
         event for event in decision.events if isinstance(event, RelationRecorded) and event.kind == "SUPERSEDES"
@@ -46,7 +49,7 @@ def supersede_item(view: DecisionView, command: SupersedeItem, principal: Princi
             continue  # Whoever reads that item can't see the new entity.
         if relation.kind == "SUBJECT" and relation.target == old.root:
             if not (other.retired or other.erased):  # A forgotten fact would be recorded anew.
-                _move_fact(staged_view, other, old, new, principal)
+                _move_fact(staged_view, other, None if command.is_duplicate else old, new, principal)
         else:
             _move_relation(staged_view, relation, old.root, new.root)
     return Decision(tuple(staged_view.events), decision.ids)
@@ -81,18 +84,23 @@ def _move_relation(view: StagedView, relation: RelationState, old: int, new: int
     view.add_events([moved_relation])
 
 
-def _move_fact(view: StagedView, fact: ItemState, old: ItemState, subject: ItemState, principal: Principal) -> None:
-    """Record the same fact about another subject, from the same sources. What is known about that may exclude it."""
+def _move_fact(
+    view: StagedView, fact: ItemState, old: ItemState | None, subject: ItemState, principal: Principal
+) -> None:
+    """Record the same fact about another subject, from the same sources. What is known about that may exclude it. Its
+    text gets the name of the subject for that of `old`."""
     view.add_events([ItemRetired(fact.id, fact.root, fact.dense)])
     object_entity = next(iter(neighbours(view, "OBJECT", fact.root)), None)
     sources = [
-        Link(kind="DERIVED_FROM", target=view.item_by_root(relation.target).id, properties=relation.properties)
+        Link(kind=relation.kind, target=view.item_by_root(relation.target).id, properties=relation.properties)
         for relation in view.relations_at(fact.root)
-        if relation.kind == "DERIVED_FROM" and relation.source == fact.root
+        if relation.kind in ("DERIVED_FROM", POSSIBLY_OUTDATED_BY)
+        and relation.source == fact.root
+        and not (relation.kind == POSSIBLY_OUTDATED_BY and view.item_by_root(relation.target).retired)
     ]
     text = str(fact.properties.get("text"))
     # A private fact takes no words from an entity of somebody else.
-    if fact.domain == "organization" or fact.owner == subject.owner:
+    if old and (fact.domain == "organization" or fact.owner == subject.owner):
         old_name = re.compile(rf"(?<!\w){re.escape(str(old.properties.get('name')))}(?!\w)")
         text = old_name.sub(lambda _: str(subject.properties.get("name")), text)
     command = RememberFact.model_validate(

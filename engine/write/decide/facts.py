@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 from datetime import datetime
 
-from engine.model.commands import Link, Principal, RememberFact
-from engine.model.events import ItemRecorded, RelationRecorded
+from engine.model.commands import Link, Principal, RememberFact, SupersedeItem
+from engine.model.events import ItemRecorded, ItemRetired, RelationRecorded
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
@@ -25,6 +25,7 @@ from engine.write.decide.fact_validity import (
     find_ending_events,
     format_ending,
     read_assertion,
+    read_sources,
 )
 from engine.write.decide.staged_view import StagedView
 from engine.write.decide.validation import Validator
@@ -90,7 +91,7 @@ def _record_fact(
     if fact:
         if start < fact.valid_from:
             change_validity(view, fact, start, fact.valid_to)
-        view.add_events(_add_sources(view, fact, command, principal))
+        view.add_events(_add_sources(view, fact, command.links, command.reason, principal))
         end_doubts(view, fact, asserted_at)
         if fact.properties.get("exclusivity") == "none":
             return fact
@@ -191,16 +192,41 @@ def _fact_properties(
     return properties
 
 
+def merge_facts(view: DecisionView, command: SupersedeItem, principal: Principal) -> Decision:
+    """Retire a fact that repeats another one, which gets its sources. Nothing has changed, so none supersedes one."""
+    duplicate = items.find_changed_item(view, command, principal, command.if_version)
+    fact = items.find_editable_item(view, command.by, principal, ReferenceContext("by"))
+    scopes = {(each.kind, each.owner, each.domain) for each in (duplicate, fact)}
+    if duplicate.root == fact.root or scopes != {("Fact", fact.owner, fact.domain)}:
+        message = "only two entities, or two facts of one owner and domain, can be duplicates"
+        raise RefusedError(invalid("INVALID_VALUE", message, "is_duplicate", "leave it out"))
+    items.check_reason(view, command.reason)
+    links = [
+        Link(kind=each.kind, target=source.id, valid_from=instant(each.valid_from), properties=each.properties)
+        for each in read_sources(view, duplicate)
+        for source in [view.item_by_root(each.target)]
+        if not source.erased and source.root != fact.root and principal.can_see(source.owner, source.domain)
+    ]
+    retirement = ItemRetired(duplicate.id, duplicate.root, duplicate.dense, fact.root, command.reason or "")
+    return Decision((retirement, *_add_sources(view, fact, links, command.reason, principal)), (duplicate.id,))
+
+
 def _add_sources(
-    view: DecisionView, fact: ItemState, command: RememberFact, principal: Principal
+    view: DecisionView, fact: ItemState, new_links: Sequence[Link], reason: str | None, principal: Principal
 ) -> list[RelationRecorded]:
-    """Return the relations to the sources of the command that the fact doesn't have yet."""
+    """Return the relations to the sources that the fact doesn't have yet. Its text has no words from them, so none
+    is essential, and those that only explain another one are left out."""
     known_sources = set(neighbours(view, "DERIVED_FROM", fact.root))
     owner = ItemRecorded(
         fact.id, fact.root, fact.dense, fact.version, 0, fact.kind, fact.owner, fact.domain, fact.valid_from,
-        reason=command.reason or "",
+        reason=reason or "",
     )  # fmt: skip
-    own_links = [link for link in command.links if link.kind not in ("SUBJECT", "OBJECT")]
+    own_links = [
+        link.model_copy(update={"properties": {**link.properties, "essential": None}}) if is_essential else link
+        for link in new_links
+        for is_essential in [link.properties.get("essential") is True]
+        if link.kind not in ("SUBJECT", "OBJECT") and (not is_essential or "asserted_at" in link.properties)
+    ]
     links = [
         items.RequestedLink(link, f"links[{index}].target", ())
         for index, link in enumerate(own_links)

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
+    CONSOLIDATION_ID,
     AcceptProposal,
     AddTask,
     Command,
@@ -28,14 +29,16 @@ from engine.model.commands import (
     SupersedeItem,
     Values,
 )
-from engine.model.events import ItemRecorded
+from engine.model.events import ItemRecorded, RelationRetired
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import FrozenModel, ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide import items, relations
-from engine.write.decide.decision import Decision, DecisionView, create_version, find_owner
+from engine.write.decide.decision import Decision, DecisionView, create_version, find_owner, neighbours
+from engine.write.decide.dependents import VERDICT_CATEGORY
 from engine.write.decide.staged_view import StagedView
+from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.errors import Refusal, conflict, invalid, not_found, suggest_name
 from memql.types.values import Value, to_json
 
@@ -146,11 +149,33 @@ def accept_proposal(
             embedding = Embedding(model=vector.model, vector=vector.data, passages=vector.passages)
             proposed_command = proposed_command.model_copy(update={"embedding": embedding})
     staged_view = StagedView(view)
+    if isinstance(proposed_command, SetGoal | AddTask):
+        proposed_command = _accept_goal(staged_view, proposal, proposed_command, principal, decide)
     actor = _act_for(principal, proposal.owner)
     decision = decide(staged_view, _name_stream_owner(proposed_command, actor.id), actor)
     staged_view.add_events(decision.events)
     _record_decision(staged_view, proposal, "accepted", command.reason, decision.ids)
     return Decision(tuple(staged_view.events), (proposal.id, *decision.ids))
+
+
+def _accept_goal(
+    view: StagedView, proposal: ItemState, command: SetGoal | AddTask, principal: Principal, decide: DecideCommand
+) -> Command:
+    """Return a step that consolidation has proposed with its goal in place of the goal's proposal, which is accepted
+    too if it is open. If the goal was rejected or is gone, the step is part of nothing."""
+    goal = view.item(command.part_of.id) if command.part_of and command.part_of.id else None
+    versions = view.recorded_versions(proposal.root) if goal else ()
+    if goal is None or not versions or view.record(versions[0].born).actor != CONSOLIDATION_ID:
+        return command
+    if goal.kind == "Proposal" and principal.can_see(goal.owner, goal.domain):
+        # Goals can't lead to each other in a circle if each is older than its milestone.
+        is_above = isinstance(command, AddTask) or goal.root < proposal.root
+        is_open = not (goal.retired or goal.properties.get("decision"))
+        if is_open and is_above and goal.properties.get("command") == SetGoal.__name__:
+            view.add_events(decide(view, AcceptProposal(id=goal.id), principal).events)
+        results = view.item_by_root(goal.root).properties.get("results")
+        goal = view.item(str(results[0])) if isinstance(results, list) and results else None
+    return command.model_copy(update={"part_of": ItemReference(id=goal.id) if goal and not goal.retired else None})
 
 
 def _act_for(principal: Principal, owner: str) -> Principal:
@@ -174,7 +199,19 @@ def reject_proposal(view: DecisionView, command: RejectProposal, principal: Prin
     proposal = _find_open_proposal(view, command, command.if_version, principal)
     staged_view = StagedView(view)
     _record_decision(staged_view, proposal, "rejected", command.reason, ())
+    staged_view.add_events(list(_dismiss_doubts(view, proposal)))
     return Decision(tuple(staged_view.events), (proposal.id,))
+
+
+def _dismiss_doubts(view: DecisionView, proposal: ItemState) -> Iterator[RelationRetired]:
+    """Yield the events after which a fact is no longer possibly outdated, if the verdict that it ends is rejected."""
+    if (proposal.properties.get("category"), proposal.properties.get("command")) != (VERDICT_CATEGORY, "SupersedeItem"):
+        return
+    sources = map(view.item_by_root, neighbours(view, "DERIVED_FROM", proposal.root))
+    kinds = {each.root: each.kind for each in sources if (each.owner, each.domain) == (proposal.owner, proposal.domain)}
+    for link in (link for root, kind in kinds.items() if kind == "Fact" for link in view.relations_at(root)):
+        if link.kind == POSSIBLY_OUTDATED_BY and kinds.get(link.target) == "Event":
+            yield RelationRetired(link.id, link.root, link.row)
 
 
 def _find_open_proposal(

@@ -1,6 +1,7 @@
 """Plan an erasure: find everything that was derived from the selected items and from nothing else.
 
-An item is derived from the targets of its DERIVED_FROM relations. It is erased once all of them are. Entities follow
+An item is derived from the targets of its DERIVED_FROM relations. It is erased once all of them are, or an
+`essential` one. Entities follow
 the texts that name them (`entity_content`), and what one statement wrote follows the items for which it was written
 (`origins`). An answer may quote any item that it was given, so it is erased with each of them, whoever owns it. All
 items are considered, whoever sees them. Anything else that the principal may not erase stays, and the plan says so.
@@ -121,6 +122,8 @@ class _Planner:
         supported_roots = frozenset(sources[~self._is_erased[targets]].tolist())
         is_unquoted = np.isin(targets, list(find_unquoted_events(self._data, targets, self._is_erased)))
         told_roots = frozenset(sources[~self._is_erased[targets] & ~is_unquoted].tolist())
+        supported_roots -= self._find_incomplete(supported_roots, targets[self._is_erased[targets]])
+        told_roots -= self._find_incomplete(told_roots, targets[self._is_erased[targets] | is_unquoted])
         erased_roots: list[int] = []
         for root, item in self._data.items(dependents).items():
             if root in (told_roots if restates_event(item) else supported_roots) and not self._quotes_erased_item(item):
@@ -131,6 +134,13 @@ class _Planner:
                 self._erase(ErasedItem(item, "derived", origins[root]))
                 erased_roots.append(root)
         return np.array(erased_roots, np.int64)
+
+    def _find_incomplete(self, roots: Set[int], lost_sources: Numbers) -> set[int]:
+        """Return those of the items for which one of these sources is essential."""
+        rows = self._data.current_relation_rows(roots)
+        rows = rows[np.isin(self._data.relation_column("target")[rows], lost_sources)]
+        relations = self._data.index.relations(rows.tolist()).values()
+        return {it.source for it in relations if it.kind == "DERIVED_FROM" and it.properties.get("essential") is True}
 
     def _find_restatements(self, memories: Mapping[int, int]) -> dict[int, int]:
         """Return the items that restate events, each with the memory of its event. `memories` are by event."""

@@ -89,6 +89,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "importance": "Importance, from 0 to 1.",
     "input": "The fields of its input, as a JSON object.",
     "inverse": "Name of the predicate as seen from the object, such as `employs` for `works_at`.",
+    "is_duplicate": "Whether both are the same, and nothing has changed. A fact is then forgotten instead of ended, "
+    "and the other one gets its sources. The facts of an entity keep their wording.",
     "keep_derived": "Whether what was derived from this item alone stays. By default it is forgotten in the same "
     "record, unless a correction leaves its sentence as it was.",
     "kind": "Name of the kind.",
