@@ -15,9 +15,10 @@ from engine.lifecycle.entity_names import find_new_names, parse_events
 from engine.lifecycle.fact_finder import find_facts
 from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.owner_entities import read_own_names
-from engine.lifecycle.pipeline import write_memories
+from engine.lifecycle.reply_verdicts import write_with_verdicts
 from engine.lifecycle.runs import count_results, write_run
 from engine.lifecycle.state import ConsolidationState
+from engine.lifecycle.work_proposals import propose_work
 from engine.model.commands import FoldState, RememberFact
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
@@ -80,7 +81,8 @@ def plan_missing_facts(context: StepContext, batch: Batch) -> None:
 def write_facts(context: StepContext, batch: Batch, *, event_count: int) -> None:
     """Write the planned facts that are missing. `event_count` is added to the events of the run."""
     batch.fact_counts.clear()
-    write_memories(context, batch)
+    write_with_verdicts(context, batch)
+    propose_work(context, batch)
     propose_replacements(context, batch)
     if counts := count_results(context, batch, event_count=event_count, memory_count=0):
         unwrap(context.tenant.write_sync(FoldState(items=counts), WORKER))

@@ -6,11 +6,13 @@ from dataclasses import dataclass, field
 
 from engine.embedding.contract import Embedder
 from engine.lifecycle.state import ConsolidationState
+from engine.llm.findings import Findings
 from engine.model.commands import (
     CONSOLIDATION_ID,
     Command,
     Embedding,
     Principal,
+    Propose,
     Remember,
     RememberFact,
 )
@@ -65,6 +67,8 @@ class EventPlan:
     memory: Remember | None
     names: Mapping[str, EntityRef]
     facts: tuple[RememberFact, ...] = ()
+    proposals: tuple[Propose, ...] = ()
+    """Those of a language model's doubtful facts. They aren't among the `commands`."""
 
     @property
     def commands(self) -> tuple[Command, ...]:
@@ -100,6 +104,8 @@ class Batch:
     mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)
     facts: Mapping[str, Sequence[ExtractedFact]] = field(default_factory=dict)
     recorded_facts: Mapping[str, Sequence[RecordedFact]] = field(default_factory=dict)
+    findings: Findings = field(default_factory=Findings)
+    """What a language model has found beside the facts."""
     own_names: Mapping[str, Sequence[str]] = field(default_factory=dict)
     """The names under which each owner has spoken, the latest first."""
     plans: Sequence[EventPlan] = ()

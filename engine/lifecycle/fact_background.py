@@ -1,26 +1,42 @@
-"""Read what a language model is told beside new events: the tenant's instructions and kinds, and the facts that the
-events may change."""
+"""Read what a language model is told beside new events: the tenant's instructions and kinds, and the facts,
+entities, goals and tasks that the events may be about."""
 
+from collections import Counter
 from collections.abc import Sequence
+from itertools import zip_longest
+from typing import TypeVar
+
+import numpy as np
 
 from engine.lifecycle.insights.groups import GroupKey, group_versions
-from engine.llm.fact_prompt import Background, KnownFact
-from engine.llm.grounding import SourceWords
+from engine.lifecycle.work_proposals import read_open_work
+from engine.llm.background import (
+    MAX_KNOWN_ENTITIES,
+    MAX_KNOWN_FACTS,
+    MAX_KNOWN_WORK,
+    Background,
+    KnownEntity,
+    KnownFact,
+)
+from engine.llm.grounding import find_stems
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
 from engine.read.read_view import ReadView
+from engine.refusals import unwrap
 from engine.text.event_text import read_content
+from memql.errors import Refusal
 
 INSTRUCTIONS = GroupKey(CONSOLIDATION_ID, "agent")
 """The owner and domain of the memories that are a tenant's instructions. Only administrators write for this owner."""
 MAX_INSTRUCTION_CHARACTERS = 4_000
-MAX_KNOWN_FACTS = 20
-_MAX_CANDIDATES = 1_000
-"""The newest facts of an owner and domain, among which they are chosen."""
-_MAX_CHARACTERS = 400
-"""Length of text and object up to which a fact is shown."""
-_STATES = ("attribute", "preference", "relationship", "plan")
-"""Categories of facts that can stop being true."""
+_MAX_CANDIDATES = 2_000
+"""The newest facts or entities of an owner and domain, whose words are compared. Similarity finds older ones too."""
+_MAX_CHARACTERS = 1_000
+"""Length up to which a fact is shown, and to which an event is embedded."""
+_SIMILAR_MEMORIES, _MAX_ALIASES = 8, 5
+"""Memories whose facts are candidates for each event, and other names that are shown for each entity."""
+
+Known = TypeVar("Known")
 
 
 def read_background(view: ReadView, events: Sequence[ItemState]) -> Background:
@@ -28,28 +44,87 @@ def read_background(view: ReadView, events: Sequence[ItemState]) -> Background:
     kinds = {name: kind.description for name, kind in view.catalog.kinds.items() if kind.is_declared}
     memories = view.items(group_versions(view, INSTRUCTIONS, "Memory").tolist())
     text = "\n".join(str(memory.properties["text"]) for memory in memories if memory.valid_to == NEVER)
-    return Background([text[:MAX_INSTRUCTION_CHARACTERS]] if text else (), kinds, _find_known_facts(view, events))
-
-
-def _find_known_facts(view: ReadView, events: Sequence[ItemState]) -> list[KnownFact]:
-    """Return facts that are valid at the first of some events with one owner and domain, and have these too. Those
-    whose object the events name come first, then those that have one object at a time, each with the newest first."""
-    first = events[0]
-    versions = group_versions(view, GroupKey(first.owner, first.domain), "Fact")  # type: ignore[arg-type]
-    facts = [
-        _describe_fact(item)
-        for item in view.items(versions[-_MAX_CANDIDATES:][::-1].tolist())
-        if item.valid_from < first.valid_from < item.valid_to and item.properties.get("category") in _STATES
-    ]
-    words, predicates = SourceWords(map(read_content, events)), view.catalog.predicates
-    functional = {name for name, predicate in predicates.items() if predicate.is_functional}
-    short_facts = (fact for fact in facts if len(fact.text + fact.object) <= _MAX_CHARACTERS)
-    ranked = sorted(short_facts, key=lambda fact: (not words.covers(fact.object), fact.predicate not in functional))
-    return ranked[:MAX_KNOWN_FACTS]
-
-
-def _describe_fact(item: ItemState) -> KnownFact:
-    text, predicate, qualifier, object_ = (
-        str(item.properties.get(name) or "") for name in ("text", "predicate", "qualifier", "object")
+    key = GroupKey(events[0].owner, events[0].domain)  # type: ignore[arg-type]
+    stems = find_stems(" ".join(map(read_content, events)))
+    facts, work = _choose_facts(view, key, events, stems), read_open_work(view, key)
+    return Background(
+        [text[:MAX_INSTRUCTION_CHARACTERS]] if text else (),
+        kinds,
+        [KnownFact(it.id, _read(it, "text"), _read(it, "predicate"), _read(it, "qualifier")) for it in facts],
+        _choose_entities(view, key, facts, stems),
+        _interleave(_rank_by_words({each: each.title for each in work}, stems), work)[:MAX_KNOWN_WORK],
     )
-    return KnownFact(text, predicate, qualifier or None, object_)
+
+
+def _choose_facts(view: ReadView, key: GroupKey, events: Sequence[ItemState], stems: set[str]) -> list[ItemState]:
+    """Return facts that are valid during the events. Four rankings take turns: by shared words, by the similarity of
+    their messages, those with one object at a time, and the newest."""
+    column, times = view.scope.columns.column, [event.valid_from for event in events]
+    versions = group_versions(view, key, "Fact")
+    versions = versions[(column("valid_from")[versions] <= max(times)) & (column("valid_to")[versions] > min(times))]
+    newest = view.items(versions[-_MAX_CANDIDATES:][::-1].tolist())
+    by_root = dict(zip(column("root")[versions].tolist(), versions.tolist(), strict=True))
+    similar = _find_similar_facts(view, key, events, list(by_root)) if len(versions) > MAX_KNOWN_FACTS else []
+    functional = {name for name, predicate in view.catalog.predicates.items() if predicate.is_functional}
+    ranking = _interleave(
+        _rank_by_words({fact.dense: _read(fact, "text") for fact in newest}, stems),
+        [by_root[root] for root in similar if root in by_root],
+        [fact.dense for fact in newest if _read(fact, "predicate") in functional],
+        [fact.dense for fact in newest],
+    )
+    facts = view.items(sorted(ranking[:MAX_KNOWN_FACTS]))
+    return [fact for fact in facts if len(_read(fact, "text")) <= _MAX_CHARACTERS]
+
+
+def _find_similar_facts(view: ReadView, key: GroupKey, events: Sequence[ItemState], facts: Sequence[int]) -> list[int]:
+    """Return the roots of what was derived from the messages that are most similar to the events, among those that
+    tell these facts. Facts have no vectors, so the memories of their messages stand for them."""
+    if view.embedder is None:
+        return []
+    vectors = view.embedder.embed([read_content(event)[:_MAX_CHARACTERS] for event in events])
+    sources = view.expand(facts, "out", ["DERIVED_FROM"])
+    derived = sources if isinstance(sources, Refusal) else view.expand(np.unique(sources.ends), "in", ["DERIVED_FROM"])
+    if isinstance(vectors, Refusal) or isinstance(derived, Refusal):
+        return []  # The other rankings remain.
+    roots, memories = view.scope.columns.column("root"), group_versions(view, key, "Memory")
+    mask = np.zeros(view.scope.count, np.bool_)
+    mask[memories[np.isin(roots[memories], derived.ends)]] = True
+    hits = view.stores.vectors.find_similar(
+        view.embedder.model, vectors, mask=mask, min_cosine=0.0, limit=_SIMILAR_MEMORIES
+    )
+    scored = sorted((-cosine, dense) for each in hits for dense, cosine in zip(*each, strict=True))
+    best = list(dict.fromkeys(roots[dense] for _, dense in scored))[:MAX_KNOWN_FACTS]
+    messages = (message for memory in best for message in derived.origins[derived.ends == memory])
+    return [root for message in messages for root in derived.ends[derived.origins == message].tolist()]
+
+
+def _choose_entities(view: ReadView, key: GroupKey, facts: Sequence[ItemState], stems: set[str]) -> list[KnownEntity]:
+    """Return the entities whose names share words with the events, in turns with those of the chosen facts."""
+    versions = group_versions(view, key, "Entity")
+    versions = versions[view.scope.columns.column("valid_to")[versions] == NEVER]
+    ends = unwrap(view.expand([fact.root for fact in facts], "out", ["SUBJECT", "OBJECT"])).ends
+    of_facts = versions[np.isin(view.scope.columns.column("root")[versions], ends)]
+    entities = map(_describe_entity, view.items(versions[-_MAX_CANDIDATES:].tolist()))
+    named = _rank_by_words({each: " ".join([each.name, *each.aliases]) for each in entities}, stems)
+    return _interleave(named, list(map(_describe_entity, view.items(of_facts.tolist()))))[:MAX_KNOWN_ENTITIES]
+
+
+def _rank_by_words(texts: dict[Known, str], stems: set[str]) -> list[Known]:
+    """Return those whose texts have some of the stems, the best first. A stem counts less if many have it."""
+    shared = {known: find_stems(text) & stems for known, text in texts.items()}
+    counts = Counter(stem for each in shared.values() for stem in each)
+    return sorted(filter(shared.get, shared), key=lambda known: -sum(1 / counts[it] for it in sorted(shared[known])))
+
+
+def _interleave(*rankings: Sequence[Known]) -> list[Known]:
+    return list(dict.fromkeys(each for row in zip_longest(*rankings) for each in row if each is not None))
+
+
+def _describe_entity(entity: ItemState) -> KnownEntity:
+    aliases = entity.properties.get("aliases")
+    names = tuple(map(str, aliases[:_MAX_ALIASES])) if isinstance(aliases, list) else ()
+    return KnownEntity(entity.id, _read(entity, "name"), _read(entity, "category"), names)
+
+
+def _read(item: ItemState, name: str) -> str:
+    return str(item.properties.get(name) or "")

@@ -10,6 +10,8 @@ import numpy as np
 from engine.lifecycle.batch import WORKER, Batch, EventPlan, RecordedFact, StepContext
 from engine.lifecycle.fact_background import read_background
 from engine.lifecycle.memory_planner import plan_memories
+from engine.lifecycle.verdicts import find_memory
+from engine.llm.findings import ModelExtraction
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
 from engine.model.item_names import normalize_name
@@ -60,6 +62,10 @@ def find_facts(context: StepContext, batch: Batch) -> None:
         batch.rejections.update(REJECTED_FACT_CODES.get(problem.code, "unread") for problem in extraction.rejections)
         for fact in extraction.facts:
             facts[fact.event].append(fact)
+        if isinstance(extraction, ModelExtraction):
+            batch.findings.extend(extraction.findings)
+            for fact in extraction.findings.doubtful_facts:
+                facts[fact.event].append(fact)
     batch.fact_counts.update({event: len(recorded) for event, recorded in batch.recorded_facts.items()})
     max_facts = context.tenant.limits.facts_per_event
     batch.rejections["limit"] += sum(max(0, len(each) - max_facts) for each in facts.values())
@@ -90,7 +96,13 @@ def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> It
 def _split_by_owner(
     view: ReadView, events: Sequence[ItemState], plans: Sequence[EventPlan], extractor: ModelFactExtractor
 ) -> Iterator[_Segment]:
-    """Yield a segment for each owner and domain, so that nobody's texts steer what a model finds for another."""
+    """Yield a segment for each owner and domain, so that nobody's texts steer what a model finds for another. A message
+    whose memory was forgotten is not sent, and a corrected one is no context for others."""
+    memories = {event.id: memory for event in events if (memory := find_memory(view, event))}
+    plans = [plan for plan in plans if not (plan.event.id in memories and memories[plan.event.id].retired)]
+    changed_ids = {id_ for id_, memory in memories.items() if memory.retired or memory.version > 1}
+    omitted_ids = changed_ids - {plan.event.id for plan in plans}
+    events = [event for event in events if event.id not in omitted_ids]
     for scope in dict.fromkeys((plan.event.owner, plan.event.domain) for plan in plans):
         own_plans = [plan for plan in plans if (plan.event.owner, plan.event.domain) == scope]
         own_events = [event for event in events if (event.owner, event.domain) == scope]

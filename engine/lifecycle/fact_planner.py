@@ -6,10 +6,13 @@ A fact that was once derived from an event is never derived from it again: someb
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from hashlib import sha256
 
 from engine.lifecycle.batch import RecordedFact
 from engine.lifecycle.entity_linker import EntityLinker
-from engine.model.commands import Link, RememberFact
+from engine.lifecycle.proposal_writer import to_input
+from engine.llm.findings import ModelFact, Source
+from engine.model.commands import Link, Propose, RememberFact
 from engine.model.item_names import normalize_name
 from engine.model.local_time import known_from, known_until
 from engine.model.state import ItemState
@@ -19,6 +22,8 @@ from engine.text.speakers import find_speaker, is_unnamed_speaker
 from engine.write.decide.fact_text import describe_fact
 from memql.catalog.predicates import PREDICATES
 from memql.types.values import Value, instant
+
+DOUBTFUL_CATEGORY = "doubtful_fact"
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,6 +39,7 @@ class FactPlanner:
     def __init__(self, event: ItemState, linker: EntityLinker, rejections: Counter[str]) -> None:
         self._event, self._linker, self._rejections = event, linker, rejections
         self._resolved: list[_ResolvedFact] = []
+        self._doubtful: list[_ResolvedFact] = []
 
     def resolve_entities(self, facts: Sequence[ExtractedFact], recorded: Sequence[RecordedFact]) -> list[EntityRef]:
         """Find or create the entities of those facts that aren't recorded yet, and return them without the speaker's.
@@ -44,7 +50,8 @@ class FactPlanner:
             for number, fact in sorted(enumerate(new_facts), key=lambda entry: not _introduces_somebody(entry[1]))
             if (result := self._resolve(fact))
         }
-        self._resolved = [resolved[number] for number in sorted(resolved)]
+        self._resolved = [resolved[number] for number in sorted(resolved) if not _read_doubt(resolved[number].fact)]
+        self._doubtful = [each for each in resolved.values() if _read_doubt(each.fact)]
         speaker = find_speaker(self._event)
         subjects = [each.subject for each in self._resolved if each.fact.subject != speaker]
         return [*subjects, *(each.object_entity for each in self._resolved if each.object_entity)]
@@ -61,6 +68,10 @@ class FactPlanner:
                 object_entity = None
             commands.append(_create_command(self._event, replace(each, object_entity=object_entity)))
         return tuple(commands)
+
+    def create_proposals(self) -> tuple[Propose, ...]:
+        """Return the proposals of the facts that have failed a soft check."""
+        return tuple(_create_proposal(self._event, each) for each in self._doubtful)
 
     def _begins_in_time(self, fact: ExtractedFact) -> bool:
         """Return whether a fact begins before its event ends."""
@@ -82,6 +93,8 @@ class FactPlanner:
         if subject is None:
             self._rejections["entity"] += 1
             return None
+        if _read_doubt(fact):  # It names and introduces nobody.
+            return _ResolvedFact(fact, subject, self._linker.find(fact.object) if fact.object_entity else None)
         if fact.predicate == "named" and is_unnamed_speaker(fact.subject) and not fact.negated:
             self._linker.name_speaker(subject, fact.object)
             return _ResolvedFact(fact, subject, None)
@@ -101,6 +114,31 @@ def _introduces_somebody(fact: ExtractedFact) -> bool:
     return is_relationship and bool(fact.qualifier and (fact.object_entity or fact.names_entity)) and not fact.negated
 
 
+def _read_doubt(fact: ExtractedFact) -> str:
+    return fact.doubt if isinstance(fact, ModelFact) else ""
+
+
+def _create_proposal(event: ItemState, resolved: _ResolvedFact) -> Propose:
+    fact = resolved.fact
+    assert isinstance(fact, ModelFact)
+    # Once a person has accepted it, it ends other facts as its predicate says.
+    confirmed = replace(fact, exclusivity=None) if fact.exclusivity == "uncertain" else fact
+    command = _create_command(event, replace(resolved, fact=confirmed))
+    claim = sha256(f"{fact.predicate} {normalize_name(fact.object)}".encode()).hexdigest()[:8]
+    sources = (Source(event.id, (fact.start, fact.end)), *fact.other_sources)
+    return Propose(
+        text=f"“{command.text}” {fact.doubt}",
+        command=RememberFact.__name__,
+        input=to_input(command),
+        category=DOUBTFUL_CATEGORY,
+        owner=event.owner,
+        domain=command.domain,
+        valid_to=known_until(event),
+        external_key=f"{event.id}/{fact.start}/{claim}",
+        links=tuple(source.create_link() for source in sources),
+    )
+
+
 def _create_command(event: ItemState, resolved: _ResolvedFact) -> RememberFact:
     fact, subject, object_entity = resolved.fact, resolved.subject, resolved.object_entity
     start = event.valid_from if fact.valid_from is None else fact.valid_from
@@ -109,11 +147,13 @@ def _create_command(event: ItemState, resolved: _ResolvedFact) -> RememberFact:
         None if time is None else instant(time) for time in (fact.happened_from, fact.happened_to, fact.valid_to)
     )
     asserted_at = instant(known_from(event) if fact.asserted_at is None else fact.asserted_at)
+    other_sources = fact.other_sources if isinstance(fact, ModelFact) else ()
     source = Link(
         kind="DERIVED_FROM",
         target=event.id,
         valid_from=min(valid_from, instant(known_from(event))),
-        properties={"start": fact.start, "end": fact.end, "asserted_at": asserted_at},
+        properties={"start": fact.start, "end": fact.end, "asserted_at": asserted_at}
+        | ({"essential": True} if other_sources else {}),
     )
     details: Mapping[str, Value] = {"category": fact.category, "tense": fact.tense, "exclusivity": fact.exclusivity}
     # The object is the entity's name whichever of its names the text has, so that facts about it can be compared.
@@ -133,7 +173,7 @@ def _create_command(event: ItemState, resolved: _ResolvedFact) -> RememberFact:
         valid_from=valid_from,
         valid_to=min(filter(None, (valid_to, known_until(event))), default=None),
         properties={name: value for name, value in details.items() if value},
-        links=(source,),
+        links=(source, *(each.create_link(source.valid_from) for each in other_sources)),
         ends=fact.ends,
     )
     # A name that another event told would stay in this fact after that event was erased.

@@ -10,6 +10,7 @@ from collections.abc import Sequence
 import numpy as np
 import structlog
 
+from engine.lifecycle.arbitration import Arbitration
 from engine.lifecycle.backfill import plan_missing_facts, write_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.state import ConsolidationState
@@ -24,6 +25,8 @@ log = structlog.get_logger(__name__)
 
 _MIN_BACKOFF, _MAX_BACKOFF = 1.0, 300.0
 """Seconds before the next attempt while the extractor is not available, doubled each time up to the maximum."""
+_TURNS_PER_ARBITRATION = 16
+"""Turns after which doubtful pairs come first, so that they are settled in a tenant that is never idle."""
 
 
 class FactWorker(Worker):
@@ -32,6 +35,8 @@ class FactWorker(Worker):
     def __init__(self, tenant: TenantInterface) -> None:
         super().__init__("facts")
         self._context = StepContext(tenant, tenant.embedder, tenant.extractor, ConsolidationState())
+        self._arbitration = Arbitration(self._context)
+        self._turn = 0
         self._has_news = False
         self._last_stream = 0
         """The root of the stream that was read last."""
@@ -64,7 +69,7 @@ class FactWorker(Worker):
                     return
                 self._has_news = False
             try:
-                while self._process_stream():
+                while self._take_turn():
                     backoff = 0.0
                 backoff = 0.0
             except RefusedError as error:
@@ -73,6 +78,13 @@ class FactWorker(Worker):
             except Exception as error:  # A bug: the events are read again after a while.
                 log.error("facts not found", **describe_bug(error))
                 backoff = _MAX_BACKOFF
+
+    def _take_turn(self) -> bool:
+        """Read a stream, or else settle the doubtful pairs that have gathered. Return whether there was any work."""
+        self._turn += 1
+        is_arbitration_due = self._turn % _TURNS_PER_ARBITRATION == 0
+        settle = self._arbitration.settle_batch
+        return (is_arbitration_due and settle()) or self._process_stream() or settle()
 
     def _process_stream(self) -> bool:
         """Find the facts in the next events of one stream. Return whether there were any."""

@@ -40,7 +40,7 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
             memory = _remember_command(pending[event.id], links, instant(known_from(event)), limits)
             last_memories[event.stream] = event.id
         facts = planner.create_commands()
-        plans.append(EventPlan(event, tuple(linker.commands), memory, linker.names, facts))
+        plans.append(EventPlan(event, tuple(linker.commands), memory, linker.names, facts, planner.create_proposals()))
     batch.plans = plans
     batch.rejections += rejections
 

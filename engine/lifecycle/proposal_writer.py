@@ -2,9 +2,12 @@
 
 import structlog
 
-from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext
-from engine.model.commands import AcceptProposal, Propose
+from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, StepContext, is_temporary
+from engine.model.commands import AcceptProposal, Command, Propose, Values
+from engine.model.key_scopes import item_scope
 from engine.model.record_format import Receipt
+from engine.model.state import ItemState
+from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
 
 log = structlog.get_logger(__name__)
@@ -16,12 +19,37 @@ _REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", "RETIRED", "NOT_FOUND", *GONE_SOURCE_CO
 def write_proposal(context: StepContext, proposal: Propose, *, accept: bool = False) -> None:
     """Record a proposal unless it was made before, and with `accept` carry it out. Raise `RefusedError` if that may
     succeed later."""
-    result = context.tenant.write_sync(proposal, WORKER)
-    if isinstance(result, Receipt) and accept:
-        result = context.tenant.write_sync(AcceptProposal(id=result.ids[0]), WORKER)
+    receipt = write_once(context, proposal)
+    if receipt and accept:
+        write_once(context, AcceptProposal(id=receipt.ids[0]))
+
+
+def write_once(context: StepContext, command: Command) -> Receipt | None:
+    """Write a command about a proposal; return None if it was made before, or is no longer possible. Raise
+    `RefusedError` if it may succeed later."""
+    result = context.tenant.write_sync(command, WORKER)
     if isinstance(result, Receipt):
         context.state.memory_position = max(context.state.memory_position, result.position)
-    elif result.problems[0].code not in _REPEATED_CODES:
-        if result.is_temporary:
+        return result
+    if result.problems[0].code not in _REPEATED_CODES:
+        if is_temporary(result):
             raise RefusedError(result)
-        log.warning("proposal not recorded", category=proposal.category, problem=describe_for_log(result))
+        log.warning("proposal not recorded", problem=describe_for_log(result))
+    return None
+
+
+def find_proposal(view: ReadView, owner: str, key: str) -> ItemState | None:
+    """Return the proposal with an external key, even if it was decided or forgotten."""
+    root = view.index.root_by_key(item_scope("Proposal", owner), key)
+    return next(iter(view.index.items([view.index.newest_version(root)]).values())) if root else None
+
+
+def read_input(proposal: ItemState) -> Values:
+    """Return the fields of a proposal's command."""
+    fields = proposal.properties.get("input")
+    return fields if isinstance(fields, dict) else {}
+
+
+def to_input(command: Command) -> Values:
+    """Return a command as the input of a proposal."""
+    return command.model_dump(mode="json", exclude_defaults=True)

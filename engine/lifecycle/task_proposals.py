@@ -17,7 +17,7 @@ from memql.errors import Reason, Refusal
 
 log = structlog.get_logger(__name__)
 
-_CATEGORY = "commitment"
+WORK_CATEGORY = "commitment"
 _REPEATED_CODES = ("EXTERNAL_KEY_TAKEN", *GONE_SOURCE_CODES)
 """Refusals of a proposal that was made before, perhaps rejected since, or whose event was erased meanwhile."""
 
@@ -58,7 +58,7 @@ def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
                 "text": commitment.title,
                 "command": AddTask.__name__,
                 "input": task,
-                "category": _CATEGORY,
+                "category": WORK_CATEGORY,
                 "owner": event.owner,
                 "domain": event.domain,
                 "valid_to": known_until(event),

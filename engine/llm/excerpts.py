@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from engine.model.state import ItemState
 from engine.text.control_characters import blank_control_characters
 from engine.text.event_text import read_content
-from engine.text.facts.clauses import split_sentences
+from engine.text.sentences import find_sentences
 
 _UP_TO_SENTENCE = re.compile(r".*(?:[.!?…]\s|[。！？\n])", re.DOTALL)
 _UP_TO_WORD = re.compile(r".*\s", re.DOTALL)
@@ -95,9 +95,7 @@ def find_sentence(text: str, quote: str) -> tuple[int, int] | None:
         if match is None:
             return None
         start, end = match.span()
-    for sentence in split_sentences(text):
-        sentence_start = sentence[0].start
-        sentence_end = sentence_start + len(text[sentence_start : sentence[-1].end].rstrip())
+    for sentence_start, sentence_end in find_sentences(text):
         if sentence_start < start < sentence_end:
             start = sentence_start
         if sentence_start < end < sentence_end:

@@ -9,14 +9,18 @@ from collections import deque
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from engine.llm.background import Background
+from engine.llm.evidence import Evidence
 from engine.llm.excerpts import Excerpt, find_earlier_excerpts, split_excerpt
-from engine.llm.fact_prompt import Background, FactsReply, create_prompt
+from engine.llm.fact_prompt import create_prompt
+from engine.llm.fact_reply import FactsReply
+from engine.llm.findings import Findings, ModelExtraction, ModelFact
 from engine.llm.language_model import Prompt
-from engine.llm.reply_facts import ReplyReader
+from engine.llm.reply_reader import ReplyReader
 from engine.llm.usage import UsageBudget
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
-from engine.text.fact_extractor import ExtractedFact, Extraction, ModelUsage
+from engine.text.fact_extractor import Extraction, ModelUsage
 from memql.catalog.predicates import Predicate
 from memql.errors import Problem, Refusal
 
@@ -57,7 +61,8 @@ class FactReading:
     background: Background
     predicates: Mapping[str, Predicate]
     context_characters: int
-    _facts: list[ExtractedFact] = field(default_factory=list)
+    _findings: Findings = field(default_factory=Findings)
+    _facts: list[ModelFact] = field(default_factory=list)
     _rejections: list[Problem] = field(default_factory=list)
     _usage: dict[tuple[str, int, str], ModelUsage] = field(default_factory=dict)
     _has_reply: bool = False
@@ -84,7 +89,8 @@ class FactReading:
                 self._skip(group, failure)
         if refusal := self._retry_stalled(stalled):
             return refusal
-        return Extraction(tuple(self._facts), sum(self._usage.values(), ModelUsage()), tuple(self._rejections))
+        usage = sum(self._usage.values(), ModelUsage())
+        return ModelExtraction(tuple(self._facts), usage, tuple(self._rejections), self._findings)
 
     def _retry_stalled(self, stalled: Sequence[tuple[Sequence[Excerpt], Failure]]) -> Refusal | None:
         """Read the groups again that got no reply. They are skipped only if the model replies to other events."""
@@ -103,19 +109,21 @@ class FactReading:
     def _read_group(self, group: Sequence[Excerpt]) -> Failure | None:
         """Add the facts in a group of excerpts, or return why that failed."""
         earlier = find_earlier_excerpts(self.events, group[0], self.context_characters)
-        background = self.background
+        background = self.background.with_results(self._facts, self._findings.work)
         reply = self._call(group, earlier, background)
         is_rejected = isinstance(reply, Failure) and reply.is_text_fault and reply.problem.code in _REJECTION_CODES
-        if is_rejected and (earlier or background.known_facts):
+        if is_rejected and (earlier or background.known_facts or background.known_entities or background.known_work):
             # A flagged message is in the context of those after it, and may be where a known fact comes from.
-            earlier = []
-            reply = self._call(group, earlier, replace(background, known_facts=()))
+            earlier, background = [], Background(background.instructions, background.kinds)
+            reply = self._call(group, earlier, background)
         if isinstance(reply, Failure):
             return reply
         self._has_reply = True
-        outcomes = list(ReplyReader(group, earlier, self.predicates, background.entity_types).read(reply.facts))
-        self._facts += [outcome for outcome in outcomes if isinstance(outcome, ExtractedFact)]
-        self._rejections += [outcome for outcome in outcomes if isinstance(outcome, Problem)]
+        reader = ReplyReader(Evidence(group, earlier, background), self.predicates)
+        reader.read(reply)
+        self._facts += reader.facts
+        self._findings.extend(reader.findings)
+        self._rejections += reader.problems
         return None
 
     def _call(

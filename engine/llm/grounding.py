@@ -1,51 +1,118 @@
-"""Check that the words of a model's reply come from the texts that it is about."""
+"""Check that the names and numbers of a model's reply come from the texts that it is about."""
 
 import re
 import unicodedata
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from decimal import Decimal
+from itertools import pairwise
 
-_WORD = re.compile(r"[^\W_]+")
-_FUNCTION_WORDS = frozenset(
+from engine.text.analyzer import STOP_WORDS, separate_words
+
+_WORD = re.compile(r"[^\W\d_]+")
+_UNSPACED = re.compile("[\u0e00-\u0eff\u3040-\u9fff\uac00-\ud7af]+")
+"""Scripts that have no spaces, or join particles to words."""
+_SENTENCE_END = re.compile(r"[.!?:]\s")
+_FUNCTION_WORDS = frozenset(STOP_WORDS) | frozenset(
     "a an the s t is are was were be been has have had do does did will not no longer to of in on at for with from by "
-    "as and his her their its".split()
+    "as and his her their its i my we our user der die das den dem ein eine und ist".split()
 )
-"""English words that a sentence needs when it is put into the third person."""
-_MIN_STEM, _MAX_ENDING = 4, 3
-"""Letters that two forms of a word have in common, and those in which they may differ."""
+_GERMAN = re.compile(
+    r"\b(?:[Dd](?:er|as|em|es)|Die|die(?= [A-ZÄÖÜ])|eine?[mnrs]?|und|ist|sind|wird|nicht|für|mit|bei|zu[mr]?|auf"
+    r"|[Ii]ch|[Ww]ir)\b"
+)
+_NUMBER = re.compile(r"(\d{1,30}(?:[.,'’]\d{3}(?!\d))*)((?:[.,]\d{1,30})?)(?: ?([a-z]+|[万千]))?")
+_FACTORS = {"k": 10**3, "thousand": 10**3, "千": 10**3, "万": 10**4, "m": 10**6, "mio": 10**6, "million": 10**6}
+_NUMBER_WORDS = {
+    word: str(first + index * step)
+    for first, step, words in (
+        (1, 1, "one two three four five six seven eight nine ten eleven twelve"),
+        (13, 1, "thirteen fourteen fifteen sixteen seventeen eighteen nineteen"),
+        (10, 10, "decade twenty thirty forty fifty sixty seventy eighty ninety hundred"),
+        (1, 1, "first second third fourth fifth sixth seventh eighth ninth tenth"),
+        (1, 1, "once twice thrice"),
+        (1, 1, "eins zwei drei vier fünf sechs sieben acht neun zehn elf zwölf"),
+        (1, 1, "一 二 三 四 五 六 七 八 九 十"),
+    )
+    for index, word in enumerate(words.split())
+}
+_COUNTS = frozenset("three four five six seven eight nine ten eleven twelve".split())
+"""Words that are checked as numbers. "One" and "two" also stand for "a" and "both"."""
+_STEM_LETTERS, _MAX_ENDING = 4, 2
+"""Letters that two forms of a word have in common, and those in which two cases of a name may differ."""
 
 
 class SourceWords:
-    """The words of some texts."""
+    """The words and numbers of some texts."""
 
     def __init__(self, texts: Iterable[str]) -> None:
-        self._text = "".join(f" {word}" for text in texts for word in _WORD.findall(_fold(text))) + " "
-
-    def covers(self, text: str) -> bool:
-        """Return whether all words of a text are among them. Those in lower case may have another ending."""
-        return all(self._has_word(word) for word in _WORD.findall(unicodedata.normalize("NFKC", text)))
+        self._text = _fold("\n".join(texts))
+        words = _split_words(self._text)
+        self._words = frozenset(words)
+        self._compounds = frozenset(map("".join, pairwise(words)))
+        self._numbers = {
+            *find_numbers(self._text),
+            *(digits.lstrip("0") or "0" for digits in re.findall(r"\d+", self._text)),
+            *(_NUMBER_WORDS[word] for word in _NUMBER_WORDS.keys() & {*self._words, *self._text}),
+        }
 
     def covers_names(self, text: str) -> bool:
-        """Return whether the numbers of a text are among them, and its capitalized words that begin no sentence."""
-        sentences = (_WORD.findall(sentence) for sentence in re.split(r"[.!?]\s", text))
-        return all(
-            self._has_word(word)
-            for words in sentences
-            for number, word in enumerate(words)
-            if word[0].isdigit() or (number and word[0].isupper())
-        )
+        """Return whether the names and numbers of a text are among them."""
+        return all(map(self.has_detail, find_details(text)))
 
-    def _has_word(self, word: str) -> bool:
-        folded = _fold(word)
-        if f" {folded} " in self._text or folded in _FUNCTION_WORDS:
+    def has_detail(self, detail: str) -> bool:
+        """Return whether a result of `find_details` or `find_name_parts` is among them, in any case."""
+        word = _fold(detail)
+        if word[0].isdigit():
+            return word in self._numbers
+        if word in self._compounds or not self._words.isdisjoint((word, f"{word}s", word.removesuffix("s"))):
             return True
-        if not word.isascii() and word.lower() == word.upper():
-            return folded in self._text  # Scripts without case often have no spaces, or join particles to words.
-        if not word.isalpha():
+        if word.isascii():
             return False
-        if not word.islower():
-            return f" {folded}s " in self._text
-        stem = folded[: max(_MIN_STEM, len(folded) - _MAX_ENDING)]
-        return f" {folded.removesuffix('s')} " in self._text or (len(stem) >= _MIN_STEM and f" {stem}" in self._text)
+        # Other languages decline names.
+        return (word if _UNSPACED.match(word) else word[: max(_STEM_LETTERS, len(word) - _MAX_ENDING)]) in self._text
+
+
+def find_details(text: str, quotation: str = "") -> list[str]:
+    """Return the numbers of a text, and its capitalized words that begin no sentence. German capitalizes all nouns, so
+    if the text or its quotation is German, only the numbers are returned.
+
+    >>> find_details("Ada pays Norvik 22k.")
+    ['22000', 'Norvik']
+    """
+    sentences = () if _GERMAN.search(f"{text} {quotation}") else _SENTENCE_END.split(text)
+    return [*find_numbers(text), *(word for each in sentences for word in _split_words(each)[1:] if _is_name(word))]
+
+
+def may_be_english(text: str) -> bool:
+    """Return False for a text with German words or with letters that English lacks."""
+    return not _GERMAN.search(text) and all(word.isascii() for word in _split_words(text))
+
+
+def find_name_parts(name: str) -> list[str]:
+    """Return the parts of a name that need a source: all but words in lower case, such as "sister"."""
+    return [*find_numbers(name), *(word for word in _split_words(name) if _is_name(word) or _UNSPACED.match(word))]
+
+
+def find_numbers(text: str) -> Iterator[str]:
+    """Yield the numbers of a text in one form: 22000 for "22,000", "22.000" and "22k"."""
+    text = _fold(text)
+    for whole, fraction, unit in _NUMBER.findall(text):
+        number = Decimal(re.sub(r"\D", "", whole) + fraction.replace(",", ".")) * _FACTORS.get(unit, 1)
+        yield f"{number.normalize():f}"
+    yield from (_NUMBER_WORDS[word] for word in _split_words(text) if word in _COUNTS)
+
+
+def find_stems(text: str) -> set[str]:
+    """Return the beginnings of the words that have a meaning. Texts about the same mostly share one."""
+    return {word.removesuffix("s")[:_STEM_LETTERS] for word in set(separate_words(text).split()) - _FUNCTION_WORDS}
+
+
+def _is_name(word: str) -> bool:
+    return word[0].isupper() and word.lower() not in _FUNCTION_WORDS
+
+
+def _split_words(text: str) -> list[str]:
+    return _WORD.findall(_UNSPACED.sub(r" \g<0> ", unicodedata.normalize("NFKC", text)))
 
 
 def _fold(text: str) -> str:

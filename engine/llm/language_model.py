@@ -9,7 +9,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Generic, NamedTuple, TypeVar
+from typing import Any, Generic, Literal, NamedTuple, TypeVar
 
 import orjson
 from pydantic import BaseModel, ValidationError
@@ -46,6 +46,8 @@ class LanguageModelOptions(ApiOptions):
     describe them."""
 
     temperature: float | None = None
+    verdicts: Literal["apply", "propose"] = "apply"
+    search_seconds: float = 10
     output_tokens: int
     request_characters: int
     context_characters: int

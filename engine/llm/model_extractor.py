@@ -5,16 +5,17 @@ from collections import defaultdict
 from collections.abc import Collection, Mapping, Sequence
 from copy import copy
 from dataclasses import replace
-from functools import partial
 from hashlib import sha256
 
 import structlog
 from cachetools import TTLCache
 
 from engine.clock import Clock
+from engine.llm.background import Background
 from engine.llm.excerpts import Excerpt, group_excerpts
-from engine.llm.fact_prompt import PROMPT_VERSION, Background, FactsReply
+from engine.llm.fact_prompt import PROMPT_VERSION
 from engine.llm.fact_reading import STALL_CODES, CallResult, FactReading
+from engine.llm.fact_reply import FactsReply
 from engine.llm.insight_writer import InsightWriter
 from engine.llm.language_model import LanguageModel, Prompt
 from engine.llm.reply_facts import REJECTED_FACT_CODES
@@ -60,6 +61,11 @@ class ModelFactExtractor:
         limited_extractor._budget = RunBudget(max_calls, self._budget)
         return limited_extractor
 
+    def create_budget(self) -> UsageBudget:
+        """Return the budget of one segment. It counts in that of the run and of the day."""
+        options = self.model.options
+        return UsageBudget("segment", options.calls_per_segment, options.tokens_per_segment, self._budget)
+
     def with_background(self, background: Background) -> "ModelFactExtractor":
         """Return this extractor, with the same model, cache and limits, for events of which more is known. The
         instructions of `background` follow those that it has."""
@@ -78,11 +84,13 @@ class ModelFactExtractor:
         """Return the facts in the new events, as `FactExtractor` describes. Long texts take several calls. `names`
         aren't sent: a fact names things as the events do."""
         options = self.model.options
-        create_budget = partial(
-            UsageBudget, "segment", options.calls_per_segment, options.tokens_per_segment, self._budget
-        )
         reading = FactReading(
-            self._complete, defaultdict(create_budget), events, self._background, predicates, options.context_characters
+            self._complete,
+            defaultdict(self.create_budget),
+            events,
+            self._background,
+            predicates,
+            options.context_characters,
         )
         groups = group_excerpts([event for event in events if event.id in new_events], options.request_characters)
         extraction = reading.read(groups)

@@ -1,39 +1,33 @@
-"""Turn the facts of a model's reply into those to be recorded, or say why not.
+"""Turn a fact of a model's reply into one to be recorded or proposed, or say why not.
 
-A fact belongs to the event that has its quotation. That sentence must be a person's statement, and the fact must be in
-the words of its owner's events. Its times and what it ends are then decided as for rules and the parser.
+The model's text is kept as it is, and its evidence is checked. A wrong quotation rejects a fact. The other checks are
+soft: they can be wrong themselves, so what fails them is proposed.
 """
 
 import re
-from collections import defaultdict
-from collections.abc import Collection, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Mapping, Sequence
+from dataclasses import fields, replace
 from datetime import UTC, date, datetime, time
-from functools import cached_property
 
-from engine.llm.excerpts import Excerpt, find_sentence
-from engine.llm.fact_prompt import FactReply
-from engine.llm.grounding import SourceWords
-from engine.model.local_time import local_time
+from engine.llm.doubts import explain_doubt
+from engine.llm.evidence import Evidence, Quotation, report_misquotation, spell_dates
+from engine.llm.fact_reply import FactReply
+from engine.llm.findings import ModelFact
+from engine.llm.grounding import find_details, find_name_parts, find_numbers, find_stems
+from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
-from engine.text.event_text import read_content
 from engine.text.fact_conversion import convert_fact
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.facts import Fact, Mention
-from engine.text.facts.changes import adjust_changes, find_endings
-from engine.text.facts.predicates import PHRASES
-from engine.text.facts.sincerity import is_joke, is_sincere
 from engine.text.facts.tenses import add_validity
-from engine.text.facts.vocabulary import ROLE_PREDICATES
-from engine.text.own_words import keep_own_words
-from engine.text.questions import question_share
-from engine.text.speakers import THE_USER, find_speaker, is_from_person
+from engine.text.speakers import is_from_person
 from engine.text.time_expressions import DAY, TimeExpression, TimeSpan, find_time_expressions
-from memql.catalog.predicates import FACT_CATEGORIES, Predicate
+from memql.catalog.predicates import FACT_CATEGORIES, Exclusivity, Predicate
 from memql.errors import Problem
 from memql.types.values import micros
 
-MAX_NAME_CHARACTERS, MAX_TEXT_CHARACTERS = 200, 500
+MAX_NAME_CHARACTERS, MAX_TEXT_CHARACTERS, MAX_QUOTATIONS = 200, 1_000, 8
+INVENTED = "has words that aren't in the events"
 REJECTED_FACT_CODES = {
     "LLM_CITATION": "quotation",
     "LLM_FACT": "invalid",
@@ -47,129 +41,104 @@ _EXPLICIT, _IMPLIED = 0.9, 0.7
 """The confidence in a fact that a sentence states, and in one that follows from it."""
 _MOMENTARY = frozenset({"event", "plan", "decision"})
 """Categories of facts that tell of something that happens, unlike those that are true for a while."""
-_PHRASES = {row.name: row for row in reversed(PHRASES)}
-_WITHOUT_OBJECT = frozenset(row.name for row in PHRASES if row.object_kind in ("none", "end"))
-_OPEN_PREDICATE = re.compile(r"[a-z]{2,20}(?:_[a-z]{1,20}){0,3}")
-_SPEAKER = re.compile(r"(?:i|me|we|(?:the )?(?:user|speaker))\Z|(?:my|our|(?:the )?user['’]s)(?= )", re.IGNORECASE)
+_OPEN_PREDICATE = re.compile(r"[a-z]{2,20}(?:_[a-z]{1,20}){0,5}")
 _ASSISTANT = re.compile(r"you|(?:the )?(?:assistant|ai)", re.IGNORECASE)
-_UNREAL = re.compile(r"\b(?:would|could|might|will)\b|['’](?:d|ll)\b", re.IGNORECASE)
-_CONDITION = re.compile(r"\b(?:(?<!even )if|unless|suppose|supposing|imagine|i wish)\b", re.IGNORECASE)
-_STATEMENT_FIRST = re.compile(r"(?:i|we|my|our)\b[^?]*?(?=[,;:—])", re.IGNORECASE)
-"""The statement before a question: "I live in Porto, where can I swim?"."""
+_DESCRIBED_TYPES = (None, "thing", "event", "group")
+"""Types of entities that a model may describe in its own words. The others have names."""
 
 
-@dataclass(frozen=True)
-class _Source:
-    """An excerpt that facts may quote, and the excerpts that the model got with it."""
+class FactReader:
+    """Reads the facts of the reply to one call."""
 
-    excerpt: Excerpt
-    context: Sequence[Excerpt]
+    def __init__(self, evidence: Evidence, predicates: Mapping[str, Predicate]) -> None:
+        self._evidence, self._predicates = evidence, predicates
+        self._entity_types = evidence.background.entity_types
+        self._known_names = {entity.name for entity in evidence.background.known_entities}
 
-    @cached_property
-    def text(self) -> str:
-        return self.excerpt.text
-
-    @cached_property
-    def speaker(self) -> str:
-        return find_speaker(self.excerpt.event) or ""
-
-    @cached_property
-    def own_text(self) -> str:
-        """The text, blank where it isn't meant or isn't the speaker's own."""
-        # The words that present a pasted text may be in another excerpt.
-        whole = Excerpt(self.excerpt.event, 0, len(read_content(self.excerpt.event))).text
-        return "" if is_joke(self.text) else keep_own_words(whole, self.speaker)[self.excerpt.start : self.excerpt.end]
-
-    @cached_property
-    def words(self) -> SourceWords:
-        """The words of the excerpts with this owner and domain, and the names of their speakers."""
-        event = self.excerpt.event
-        own = [each for each in self.context if (each.event.owner, each.event.domain) == (event.owner, event.domain)]
-        return SourceWords(text for each in own for text in (each.text, find_speaker(each.event) or ""))
-
-
-class ReplyReader:
-    """Reads the reply about `excerpts`. `earlier` are those that the model got as context."""
-
-    def __init__(
-        self,
-        excerpts: Sequence[Excerpt],
-        earlier: Sequence[Excerpt],
-        predicates: Mapping[str, Predicate],
-        entity_types: Collection[str],
-    ) -> None:
-        context = [*earlier, *excerpts]
-        self._sources = [_Source(excerpt, context) for excerpt in excerpts]
-        self._predicates, self._entity_types = predicates, entity_types
-
-    def read(self, replies: Sequence[FactReply]) -> Iterator[ExtractedFact | Problem]:
-        """Yield the valid facts in the order of their sentences, and a problem for each other one."""
-        sentences: defaultdict[tuple[int, int, int], list[Fact]] = defaultdict(list)
-        for reply in dict.fromkeys(replies):
-            place = self._find_quotation(reply)
-            if place is None:
-                event = self._sources[reply.event - 1 if 0 < reply.event <= len(self._sources) else 0].excerpt.event
-                hint = "if this happens often, choose another `llm.model`"
-                yield Problem("LLM_CITATION", "a fact quotes a sentence that isn't in its event", event.id, hint)
-                continue
-            number, start, end = place
-            fact = self._read_fact(reply, self._sources[number], start, end)
-            if isinstance(fact, Problem):
-                yield fact
-            elif fact not in sentences[place]:  # Small models repeat themselves.
-                sentences[place].append(fact)
-        for (number, start, end), facts in sorted(sentences.items()):
-            yield from _convert_sentence(self._sources[number], start, end, facts)
-
-    def _find_quotation(self, reply: FactReply) -> tuple[int, int, int] | None:
-        """Return the index of the excerpt with a fact's quotation, and the characters of the sentence. Models miscount,
-        so the fact's number only decides between several that have it."""
-        hinted = reply.event - 1
-        if 0 <= hinted < len(self._sources) and (sentence := find_sentence(self._sources[hinted].text, reply.quote)):
-            return hinted, *sentence
-        places = [
-            (number, *sentence)
-            for number, source in enumerate(self._sources)
-            if (sentence := find_sentence(source.text, reply.quote))
-        ]
-        return places[0] if len({self._sources[place[0]].speaker for place in places}) == 1 else None
-
-    def _read_fact(self, reply: FactReply, source: _Source, start: int, end: int) -> Fact | Problem:
-        event, predicate = source.excerpt.event, self._find_predicate(reply)
+    def read(self, reply: FactReply, quotation: Quotation) -> ModelFact | Problem:
+        """Return the fact whose first quotation is at this place."""
+        evidence, event, predicate = self._evidence, quotation.event, self._find_predicate(reply)
+        others = [evidence.find_other_quotation(each, quotation) for each in reply.other_quotes[: MAX_QUOTATIONS - 1]]
+        if None in others:
+            return report_misquotation(event)
         if predicate is None:
             return Problem("LLM_FACT", "a fact has an invalid predicate or category", event.id)
-        subject, object_ = (_replace_speaker(name, source.speaker) for name in (reply.subject, reply.object))
-        qualifier = (reply.qualifier or "").strip()
-        needs_object = predicate.name not in _WITHOUT_OBJECT and not (
-            predicate.category == "event" and predicate.name not in self._predicates
-        )
-        if not subject or (needs_object and not object_):
+        subject, object_ = (evidence.read_name(name, quotation) for name in (reply.subject, reply.object))
+        reply = reply.model_copy(update={"subject": subject, "object": object_, "text": " ".join(reply.text.split())})
+        if problem := self._check_fields(reply, predicate, quotation):
+            return problem
+        fact = _convert(self._create_fact(reply, predicate, quotation), quotation)
+        if fact is None and reply.tense == "past":
+            return Problem("LLM_PAST", "an instruction applied only at an unknown time in the past", event.id)
+        if fact is None:
+            return Problem("LLM_UNSTATED", "a fact is an instruction of a pasted text", event.id)
+        return self._check_evidence(fact, reply, [quotation, *filter(None, others)])
+
+    def _check_fields(self, reply: FactReply, predicate: Predicate, quotation: Quotation) -> Problem | None:
+        """Return why a fact can't even be proposed."""
+        event = quotation.event
+        needs_object = predicate.category != "event" and predicate.name in self._predicates
+        if not reply.subject or (needs_object and not reply.object):
             return Problem("LLM_FACT", "a fact lacks its subject or its object", event.id)
-        if max(map(len, (subject, qualifier, object_ if reply.object_type else ""))) > MAX_NAME_CHARACTERS:
-            return Problem("LLM_FACT", "a fact has a very long name", event.id)
+        names = (reply.subject, reply.qualifier or "", reply.object if reply.object_type else "")
+        if max(map(len, names)) > MAX_NAME_CHARACTERS or max(len(reply.text), len(reply.object)) > MAX_TEXT_CHARACTERS:
+            return Problem("LLM_FACT", "a fact has a very long name or text", event.id)
         if reply.from_date and reply.to_date and reply.from_date > reply.to_date:
             return Problem("LLM_FACT", "a fact ends before it begins", event.id)
-        if reason := _explain_unstated(source, start, end, predicate, subject, object_):
-            return Problem("LLM_UNSTATED", f"a fact {reason}", event.id)
-        if not all(source.words.covers(_remove_role(words)) for words in (subject, object_, qualifier)):
-            return Problem("LLM_WORDS", "a fact has words that aren't in the events", event.id)
-        subject_type = self._find_type(reply.subject_type)
-        if subject == source.speaker:
-            subject_type = "person" if is_from_person(event) else "agent"
-        value = _locate(source, object_, start, end) if object_ else None
+        if not quotation.message.speaker or (not is_from_person(event) and predicate.name != "how_to"):
+            return Problem("LLM_UNSTATED", "a fact is told by an assistant or a tool", event.id)
+        if _ASSISTANT.fullmatch(reply.subject) and predicate.category != "procedure":
+            return Problem("LLM_UNSTATED", "a fact is about the assistant", event.id)
+        # A proposal would need an entity with the invented name.
+        if not self._evidence.trace_details(_find_entity_details(reply.subject, reply.subject_type), [quotation]):
+            return Problem("LLM_WORDS", "a fact is about somebody who isn't in the events", event.id)
+        return None
+
+    def _check_evidence(self, fact: ModelFact, reply: FactReply, quotations: Sequence[Quotation]) -> ModelFact:
+        """Add the other sources of a fact, and the soft check that it fails."""
+        first, wording = quotations[0], f"{reply.text} {reply.object}"
+        details = [
+            *find_details(reply.text, first.text),
+            *_find_entity_details(reply.subject, reply.subject_type),
+            *_find_entity_details(reply.object, reply.object_type),
+            *find_name_parts(reply.qualifier or ""),
+        ]
+        dates = spell_dates(wording, quotations, (reply.from_date, reply.to_date))
+        sources = self._evidence.trace_details(details, quotations, dates)
+        stems = find_stems(wording) - find_stems(first.message.speaker) or find_stems(wording)
+        context = " ".join([self._evidence.read_surroundings(first), *(each.text for each in quotations)])
+        is_supported = bool(stems & find_stems(context))
+        if fact.predicate == "rule":  # It gets into every prompt, so it can't be made of a pasted text's words.
+            own_text = " ".join(each.message.own_text for each in quotations)
+            is_supported &= 2 * len(stems & find_stems(own_text)) >= len(stems & find_stems(context))
+        # An instruction has its condition: "If a deploy fails, page Ada."
+        kept_words = first.text if fact.category == "procedure" else reply.text
+        doubt = explain_doubt(first.message.own_text, first.start, first.end, reply.object or reply.text, kept_words)
+        start, end = _join_spans(quotations)
+        return replace(
+            fact,
+            start=start,
+            end=end,
+            other_sources=(sources or self._evidence.trace_details((), quotations) or ())[1:],
+            doubt=doubt or ("" if sources and is_supported else INVENTED),
+        )
+
+    def _create_fact(self, reply: FactReply, predicate: Predicate, quotation: Quotation) -> Fact:
+        speaker, subject_type = quotation.message.speaker, self._find_type(reply.subject_type)
+        if reply.subject == speaker:
+            subject_type = "person" if is_from_person(quotation.event) else "agent"
+        value = _locate(quotation, reply.object) if reply.object else None
         is_start = reply.is_new and predicate.category not in _MOMENTARY and reply.tense != "future"
-        phrases = _PHRASES.get(predicate.name) if reply.tense == "past" and not reply.negated else None
         fact = Fact(
-            _name_entity(_locate(source, subject, start, end), subject_type, source.speaker), predicate, value,
-            qualifier=qualifier or None, is_negated=reply.negated, tense="present" if is_start else reply.tense,
-            confidence=_EXPLICIT if reply.is_explicit else _IMPLIED, is_hedged=not reply.is_explicit, is_start=is_start,
-            ends=find_endings(phrases, object_) if phrases else (),
-            text=_check_text(reply, source.text[start:end], subject, object_),
+            _name_entity(_locate(quotation, reply.subject), subject_type, speaker), predicate, value,
+            qualifier=(reply.qualifier or "").strip() or None, is_negated=reply.negated,
+            tense="present" if is_start else reply.tense, confidence=_EXPLICIT if reply.is_explicit else _IMPLIED,
+            is_hedged=not reply.is_explicit, is_start=is_start, text=reply.text or None,
         )  # fmt: skip
-        if value and reply.object_type and predicate.name != "named" and _is_particular(object_, source.text):
-            entity = _name_entity(value, self._find_type(reply.object_type), source.speaker)
-            fact = replace(fact, object_entity=entity)
-        return _add_times(fact, reply, event, source.text[start:end])
+        is_entity = reply.object in self._known_names or _is_particular(reply.object, quotation.message.text)
+        if value and reply.object_type and predicate.name != "named" and is_entity:
+            fact = replace(fact, object_entity=_name_entity(value, self._find_type(reply.object_type), speaker))
+        return _add_times(fact, reply, quotation.event, quotation.text)
 
     def _find_predicate(self, reply: FactReply) -> Predicate | None:
         name = "_".join(reply.predicate.split())
@@ -184,45 +153,25 @@ class ReplyReader:
         return name.lower() if name.lower() in self._entity_types else "thing"
 
 
-def _explain_unstated(source: _Source, start: int, end: int, predicate: Predicate, subject: str, object_: str) -> str:
-    """Return why the sentence at these characters doesn't state a fact; empty if it may."""
-    sentence = source.text[start:end]
-    if not source.speaker or (not is_from_person(source.excerpt.event) and predicate.name != "how_to"):
-        return "is told by an assistant or a tool"
-    if _ASSISTANT.fullmatch(subject) and predicate.category != "procedure":
-        return "is about the assistant"
-    if question_share(sentence) == 1:
-        statement = _STATEMENT_FIRST.match(sentence)
-        if not (statement and SourceWords([statement[0]]).covers(object_)):
-            return "quotes a question"
-    # An instruction has its condition: "If a deploy fails, page Ada."
-    if predicate.category != "procedure" and (condition := _CONDITION.search(sentence)):
-        before = sentence[: condition.start()]
-        if _UNREAL.search(before) or not (object_ and SourceWords([before]).covers(object_)):
-            return "quotes a condition or a wish"
-    if not source.own_text[start:end].strip() or not is_sincere(source.text, start, end):
-        return "quotes a joke, fiction or the words of somebody else"
-    return ""
+def _join_spans(quotations: Sequence[Quotation]) -> tuple[int, int]:
+    """Return the characters of the first quotation in its event, together with the others that are near it."""
+    first = quotations[0]
+    near = [
+        it for it in quotations if it.message is first.message and abs(it.start - first.start) <= MAX_TEXT_CHARACTERS
+    ]
+    span = Quotation(first.message, min(it.start for it in near), max(it.end for it in near)).source.span
+    assert span
+    return span
 
 
-def _replace_speaker(name: str, speaker: str) -> str:
-    """Return a name with that of the speaker for "I" and "my"."""
-    name = " ".join(name.split())
-    match = None if name.startswith(f"{THE_USER} (") else _SPEAKER.match(name)
-    if match is None:
-        return name
-    return f"{speaker}'s{name[match.end() :]}" if match.end() < len(name) else speaker
+def _find_entity_details(name: str, entity_type: str | None) -> list[str]:
+    return list(find_numbers(name)) if entity_type in _DESCRIBED_TYPES else find_name_parts(name)
 
 
-def _remove_role(words: str) -> str:
-    """Return words without a role such as "sister", which is in English whatever the language of the message."""
-    holder, _, role = words.rpartition("'s ")
-    return holder if role in ROLE_PREDICATES else words
-
-
-def _locate(source: _Source, words: str, start: int, end: int) -> Mention:
+def _locate(quotation: Quotation, words: str) -> Mention:
     """Return words with their characters in a sentence; those of the whole sentence if they aren't there."""
-    position = source.text.find(words, start, end)
+    start, end = quotation.start, quotation.end
+    position = quotation.message.text.find(words, start, end)
     return Mention(words, start, end) if position < 0 else Mention(words, position, position + len(words))
 
 
@@ -237,15 +186,6 @@ def _is_particular(name: str, text: str) -> bool:
     return not name.islower() or "'s " in name or f"the {name.removeprefix('the ')}" in text.lower()
 
 
-def _check_text(reply: FactReply, sentence: str, subject: str, object_: str) -> str | None:
-    """Return the text of a fact, or None if it is to be made from its parts: the model's has other words than the fact
-    and its sentence, or doesn't say whom it is about."""
-    text = " ".join(reply.text.split())
-    words = SourceWords([sentence, subject, object_, reply.predicate, reply.qualifier or ""])
-    is_valid = len(text) <= MAX_TEXT_CHARACTERS and words.covers(text) and SourceWords([text]).covers(subject)
-    return text if text and is_valid else None
-
-
 def _add_times(fact: Fact, reply: FactReply, event: ItemState, sentence: str) -> Fact:
     """Add the time of a fact. Models miscalculate dates, so theirs count only if the sentence doesn't have exactly one
     time that the rules can read."""
@@ -255,25 +195,38 @@ def _add_times(fact: Fact, reply: FactReply, event: ItemState, sentence: str) ->
         return fact
     if len(times := find_time_expressions(sentence, local_time(event))) == 1:
         return add_validity(fact, times)
-    start, end = _midnight(first, event) if first else None, _midnight(last, event) + DAY if last else None
+    start, end = find_midnight(first, event) if first else None, find_midnight(last, event) + DAY if last else None
     if start is not None and (fact.is_start or fact.predicate.category in _MOMENTARY):
         span = TimeSpan(start, start + DAY if end is None or fact.is_start else end)
         return replace(fact, time=TimeExpression(0, len(sentence), span, "during", "day"))
     return replace(fact, valid_from=start, valid_to=end)
 
 
-def _midnight(day: date, event: ItemState) -> int:
+def find_midnight(day: date, event: ItemState) -> int:
     """Return the start of a day for the speaker of an event; for the first day of the calendar, in UTC."""
     return micros(datetime.combine(day, time.min, UTC if day == date.min else local_time(event).tzinfo))
 
 
-def _convert_sentence(
-    source: _Source, start: int, end: int, facts: Sequence[Fact]
-) -> Iterator[ExtractedFact | Problem]:
-    """Yield the facts of one sentence with their times and endings, and a problem for each that is left out."""
-    event, offset = source.excerpt.event, source.excerpt.start
-    past = Problem("LLM_PAST", "a fact was true only at an unknown time in the past", event.id)
-    adjusted = adjust_changes(source.text, start, end, facts)
-    yield from [past] * (len(facts) - len(adjusted))
-    for fact in adjusted:
-        yield convert_fact(event, replace(fact, start=offset + start, end=offset + end)) or past
+def _convert(fact: Fact, quotation: Quotation) -> ModelFact | None:
+    """Return a fact with its times, or None if it is an instruction of a document or of the past."""
+    offset = quotation.message.excerpt.start
+    fact = replace(fact, start=offset + quotation.start, end=offset + quotation.end)
+    result = convert_fact(quotation.event, fact)
+    if result is None and fact.predicate.name != "rule":
+        # A state at an unknown time in the past has no validity. Under its own predicate it would count as current.
+        fact = replace(fact, predicate=Predicate(f"formerly_{fact.predicate.name}", "event"), tense="past")
+        result = convert_fact(quotation.event, fact)
+    if result is None:
+        return None
+    model_fact = ModelFact(**{field.name: getattr(result, field.name) for field in fields(result)})
+    if known_until(quotation.event):  # Rules let the earlier fact continue after such an event; a verdict can't.
+        return replace(model_fact, text=fact.text)
+    return replace(model_fact, text=fact.text, ends=(), exclusivity=_weaken_exclusivity(result, fact.predicate))
+
+
+def _weaken_exclusivity(fact: ExtractedFact, predicate: Predicate) -> Exclusivity | None:
+    """Return the exclusivity with which a fact ends none with another object: that takes a verdict, with its reason. If
+    the reply has none, the two become a doubtful pair."""
+    if fact.exclusivity == "single" or (fact.exclusivity is None and predicate.is_functional and not fact.negated):
+        return "uncertain"
+    return "holder" if fact.exclusivity == "new_holder" else fact.exclusivity

@@ -90,6 +90,12 @@ class DailyBudget(UsageBudget):
         super().__init__("day", max_calls, max_tokens)
         self._clock, self._day = clock, 0
 
+    @property
+    def used_share(self) -> float:
+        """The share of today's calls or tokens that is used, whichever is larger."""
+        is_today = self._day == self._clock.now() // _DAY
+        return max(self.usage.calls / self._max_calls, self.tokens / self._max_tokens) if is_today else 0.0
+
     def reserve(self, tokens: int, *, is_probe: bool = False) -> Failure | None:
         day = self._clock.now() // _DAY
         with self._lock:

@@ -159,6 +159,7 @@ class User(Queries):
         recent_turns: Messages = (),
         explain: bool = False,
         expected: str | Sequence[str | Mapping[str, str]] = (),
+        arbitrate: bool = False,
     ) -> Context:
         """Return what a language model should know to answer: what always holds for the user, and the sentences that
         matter, with what was said later. An empty question gives their rules and latest decisions.
@@ -166,13 +167,15 @@ class User(Queries):
         >>> prompt = f"What you know:\\n{ann.context('What should I cook?', max_tokens=500)}"
 
         The profile does not depend on `where`; leave it out if a prompt must have nothing from outside the filter.
-        `weights` are those of `search`. Record what the model makes of it with `answered`.
+        `weights` and `arbitrate` are those of `search`. Record what the model makes of it with `answered`.
 
         "Last week" is counted from `now`. `recent_turns`, texts or messages, complete a question such as "and for
         him?". With `explain`, `context.lines` says why each line is there. `context.expected` says why the `expected`
         items have none: pass IDs, or references such as `{"key": "tea/1"}`.
         """
-        fields = without_none(text=question, where=to_filter(where) if where else None, weights=weights)
+        fields = without_none(
+            text=question, where=to_filter(where) if where else None, weights=weights, arbitrate=arbitrate or None
+        )
         variables = {"input": fields, "maxTokens": max_tokens, "profile": profile}
         items = [expected] if isinstance(expected, str) else expected
         options = without_none(
@@ -193,17 +196,25 @@ class User(Queries):
         min_relevance: float | None = None,
         embedding: Mapping[str, Any] | None = None,
         weights: Mapping[str, float] | None = None,
+        arbitrate: bool = False,
     ) -> Hits:
         """Return the memories, insights, goals and tasks that match a question or keywords, the best first.
 
         >>> hits = ann.search("allergy", where={"metadata.project": "kiln"})
 
         `embedding` is a vector of your own to search by: `{"model": name, "vector": numbers}`. `weights` such as
-        `{"recency": 1}` let `importance`, `recency` and `use` count.
+        `{"recency": 1}` let `importance`, `recency` and `use` count. With `arbitrate`, the server's language model
+        leaves out the hits that others replace or repeat; `notices` names them, or says that it failed.
         """
         item_filter = to_filter(where) if where else None
         fields = without_none(
-            text=text, where=item_filter, kinds=kinds, minRelevance=min_relevance, embedding=embedding, weights=weights
+            text=text,
+            where=item_filter,
+            kinds=kinds,
+            minRelevance=min_relevance,
+            embedding=embedding,
+            weights=weights,
+            arbitrate=arbitrate or None,
         )
         return Hits(self._read_filtered(operations.SEARCH, {"input": fields, "first": limit}))
 

@@ -1,5 +1,7 @@
 """Settings of the language model: the table `llm`."""
 
+from typing import Literal
+
 from pydantic import BaseModel, ConfigDict, Field
 
 
@@ -15,6 +17,11 @@ class LanguageModelSettings(BaseModel):
     """Model that the API uses."""
     instructions: str = Field("", max_length=4_000)
     """What the model is told about the facts to find, for all tenants, such as "Keep order numbers and deadlines"."""
+    verdicts: Literal["apply", "propose"] = "apply"
+    """What becomes of the model's verdict that a fact has ended, or that two facts or entities are one: it is applied
+    and can be undone, or it is a proposal until somebody accepts it."""
+    search_seconds: float = Field(10, gt=0)
+    """Maximum time that a search or context with `arbitrate` waits for the model. It then answers without it."""
     temperature: float | None = Field(None, ge=0, le=2)
     """Temperature of the model; with none the API chooses it. 0 gives the most repeatable facts, but makes some models,
     such as Qwen3, repeat themselves endlessly."""

@@ -40,7 +40,7 @@ def fact(quote: str, **changes: Any) -> Data:
         "event": 1, "quote": quote, "subject": "Ada", "subject_type": "person", "predicate": "lives_in",
         "category": "attribute", "qualifier": None, "object": "Porto", "object_type": "place", "negated": False,
         "tense": "present", "is_new": False, "is_explicit": True, "from_date": None, "to_date": None,
-        "text": "Ada lives in Porto.",
+        "text": f"Ada lives in {changes.get('object', 'Porto')}.",
     } | changes  # fmt: skip
 
 

@@ -62,6 +62,8 @@ export interface ContextOptions {
   readonly now?: Date | undefined;
   /** The texts or messages before the question. They complete one such as "and for him?". */
   readonly recentTurns?: Messages | undefined;
+  /** Whether the server's language model leaves out what others replace or repeat. `notices` say what, or that it failed. */
+  readonly arbitrate?: boolean | undefined;
   /** Whether to load `lines`, which say why each is there. */
   readonly explain?: boolean | undefined;
   /** Items of which `expected` says why they have no line: IDs, or references such as `{ key: "tea/1" }`. */
@@ -74,6 +76,8 @@ export interface SearchOptions {
   readonly limit?: number;
   readonly kinds?: readonly string[];
   readonly minRelevance?: number;
+  /** Whether the server's language model leaves out what others replace or repeat. `notices` say what, or that it failed. */
+  readonly arbitrate?: boolean | undefined;
   readonly weights?: Weights;
   readonly embedding?: Embedding;
 }
@@ -206,8 +210,8 @@ export class User extends Queries {
   /** Returns what a language model should know to answer: what always holds, and the sentences that matter. */
   async context(question: string, options: ContextOptions = {}): Promise<Context> {
     this.connection.checkOptions("context", options, TURN_OPTIONS);
-    const { maxTokens = 1000, where, profile = true, weights } = options;
-    const input = { text: question, where: where && toFilter(where), weights };
+    const { maxTokens = 1000, where, profile = true, weights, arbitrate } = options;
+    const input = { text: question, where: where && toFilter(where), weights, arbitrate };
     const result = await this.readContext(question, { input, maxTokens, profile }, options);
     return parseContext(result, (text, answerOptions = {}) => {
       this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
@@ -270,7 +274,9 @@ export class User extends Queries {
   /** Lets the server's language model answer from the user's context, and records the answer. */
   async ask(
     question: string,
-    options: Omit<ContextOptions, "now" | "explain" | "expected"> & { readonly conversation?: string } = {},
+    options: Omit<ContextOptions, "now" | "explain" | "expected" | "arbitrate"> & {
+      readonly conversation?: string;
+    } = {},
   ): Promise<Answer> {
     this.connection.checkOptions("ask", options, [...ASK_OPTIONS, "conversation"]);
     const { conversation, where, maxTokens = 1000, profile, weights } = options;

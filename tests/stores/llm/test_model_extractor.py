@@ -6,6 +6,7 @@ from typing import Any
 
 import pytest
 
+from engine.llm.findings import ModelExtraction
 from engine.llm.language_model import LanguageModel
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.state import NEVER, ItemState
@@ -101,7 +102,7 @@ def test_fact_cites_its_sentence(create_extractor: ExtractorFactory, api: Api) -
     assert found_fact.valid_to is None
     assert not extraction.rejections
     assert extraction.usage == ModelUsage(1, INPUT_TOKENS, OUTPUT_TOKENS)
-    assert extractor.method == "m, prompt 3"
+    assert extractor.method == "m, prompt 4"
     time = {"time": "Monday 2026-05-04 09:00 UTC", "role": "user", "speaker": "Ada"}
     assert requests(api) == [
         {
@@ -153,12 +154,12 @@ def test_dates_say_when_something_is_true_or_happens(
         ({"subject": "Lisbon's mayor"}, "LLM_WORDS"),
         ({"qualifier": "Lisbon"}, "LLM_WORDS"),
         ({"subject": "the assistant"}, "LLM_UNSTATED"),
-        ({"tense": "past"}, "LLM_PAST"),
+        ({"other_quotes": ["I love Lisbon."]}, "LLM_CITATION"),
+        ({"predicate": "rule", "tense": "past"}, "LLM_PAST"),
         ({"subject": " "}, "LLM_FACT"),
         ({"object": ""}, "LLM_FACT"),
         ({"object": "x" * 201}, "LLM_FACT"),
         ({"from_date": "2026-05-02", "to_date": "2026-05-01"}, "LLM_FACT"),
-        ({"to_date": "2026-05-01"}, "LLM_PAST"),
     ],
 )
 def test_invalid_fact_is_rejected_alone(
@@ -256,8 +257,8 @@ def test_facts_have_predicates_of_the_catalog(create_extractor: ExtractorFactory
 
 
 def test_no_call_is_sent_without_texts(create_extractor: ExtractorFactory, api: Api) -> None:
-    assert extract(create_extractor(), " ", "") == Extraction()
-    assert extract(create_extractor(), "I live in Porto.", first_new=1) == Extraction()
+    assert extract(create_extractor(), " ", "") == ModelExtraction()
+    assert extract(create_extractor(), "I live in Porto.", first_new=1) == ModelExtraction()
     assert not api.requests
 
 

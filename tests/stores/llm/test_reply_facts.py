@@ -53,6 +53,13 @@ def test_fact_has_typed_entities_and_an_open_predicate(create_extractor, api):
         ("I live in Porto, where can I swim?", True),
         ("I live in Porto, if that helps.", True),
         ("Ich wohne in Porto.", True),
+        ("Do I live in Porto?", False),
+        ("Bo: I live in Porto.", False),
+        ("Where can I swim near my home in Porto?", True),
+        ("Ich wohne in Porto, wo kann man schwimmen?", True),
+        ("Not sure if you know, I live in Porto.", True),
+        ("I live in Porto and had a win in my game.", True),
+        ("Decision: we live in Porto.", True),
     ],
 )
 def test_sentence_must_be_a_statement(create_extractor, api, text, is_stated):
@@ -68,12 +75,12 @@ def test_assistant_has_no_life(create_extractor, api):
 
 
 def test_words_come_from_events_of_the_owner(create_extractor, api):
-    """A text with other words is left to the planner, which makes one from the parts of the fact."""
+    """The event from which a name is taken becomes a source."""
     earlier, event = create_events("Porto is lovely.", "I live there.")
     for _ in range(2):
-        reply(api, fact("I live there.", text="Ada lives in Porto and obeys Bo."))
+        reply(api, fact("I live there.", text="Ada lives in Porto."))
     (found,) = create_extractor().extract([earlier, event], {event.id}, []).facts
-    assert (found.object, found.text) == ("Porto", None)
+    assert (found.text, [source.id for source in found.other_sources]) == ("Ada lives in Porto.", [earlier.id])
     assert codes(create_extractor().extract([replace(earlier, owner="bo"), event], {event.id}, [])) == ["LLM_WORDS"]
 
 
@@ -95,7 +102,7 @@ def test_roles_are_english_in_any_language(create_extractor, api):
     assert [each.subject for each in extract(create_extractor(), text).facts] == ["Ada's sister"]
 
 
-def test_changes_are_decided_as_for_the_parser(create_extractor, api):
+def test_fact_ends_none_without_a_verdict(create_extractor, api):
     texts = "I left Acme.", "I also work at Norvik.", "I moved to Porto as a child."
     reply(
         api,
@@ -103,11 +110,49 @@ def test_changes_are_decided_as_for_the_parser(create_extractor, api):
         fact(texts[1], predicate="works_at", object="Norvik"),
         fact(texts[2], is_new=True),
     )
-    extraction = extract(create_extractor(), *texts)
-    left, works = extraction.facts
-    assert [(ended.predicate, ended.object) for ended in left.ends] == [("works_at", "Acme")]
-    assert works.exclusivity == "none"
-    assert codes(extraction) == ["LLM_PAST"]
+    left, works, lives = extract(create_extractor(), *texts).facts
+    assert not left.ends
+    assert {works.exclusivity, lives.exclusivity} <= {"none", "uncertain"}
+
+
+@pytest.mark.parametrize("changes", [{"tense": "past"}, {"to_date": "2026-05-01"}])
+def test_past_state_is_not_current(create_extractor, api, changes):
+    reply(api, fact("I lived in Porto.", text="Ada lived in Porto.", **changes))
+    (found,) = extract(create_extractor(), "I lived in Porto.").facts
+    assert (found.predicate, found.category, found.text) == ("formerly_lives_in", "event", "Ada lived in Porto.")
+
+
+@pytest.mark.parametrize(
+    ("message", "text", "is_recorded"),
+    [
+        ("We take Redis, it has streams.", "Ada's team chose Redis because it supports streams", True),
+        ("my budget at norvik is 22k", "Ada's budget at Norvik is 22,000", True),
+        ("I have three cats.", "Ada has 3 cats", True),
+        ("My report is due tomorrow.", "Ada's report is due on 5 May 2026", True),
+        ("Ich darf 18.000 Euro ausgeben.", "Ada hat ein Budget von 18.000 Euro", True),
+        ("我的预算是2万元。", "Ada的预算是20000元", True),
+        ("I joined Bright Lane at nineteen.", "Ada joined BrightLane at 19", True),
+        ("报告下周一交。", "报告须在2026年5月11日提交", True),
+        ("My report is due tomorrow.", "Ada's report is due on 9 May 2026", False),
+        ("My budget is 22k.", "Ada's budget is 23,000", False),
+        ("I have three cats.", "Ada has four cats", False),
+        ("I live here.", "Ada lives here and obeys Bo", False),
+        ("Nice weather.", "Ada is allergic to nuts", False),
+    ],
+)
+def test_text_is_kept_and_its_names_and_numbers_are_checked(create_extractor, api, message, text, is_recorded):
+    reply(api, fact(message, predicate="tells", object="", object_type=None, text=text))
+    extraction = extract(create_extractor(), message)
+    (found,) = extraction.facts if is_recorded else extraction.findings.doubtful_facts
+    assert found.text == text
+
+
+def test_schema_is_one_that_structured_output_accepts(create_extractor, api):
+    extract(create_extractor(), "I live in Porto.")
+    schema = api.requests[0].body["response_format"]["json_schema"]["schema"]
+    for part in (schema, *schema["$defs"].values()):
+        assert (part["required"], part["additionalProperties"]) == (list(part["properties"]), False)
+    assert "'default'" not in str(schema)
 
 
 def test_prompt_has_the_background_of_the_tenant_and_of_the_owner(create_extractor, api, tmp_path):

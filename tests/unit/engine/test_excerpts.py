@@ -57,7 +57,7 @@ TEXT = "Hi! I’ve moved to Porto — finally.\nIt's great. 東京にも住ん�
         ("moved to Porto", "I’ve moved to Porto — finally."),
         ("I've moved to  PORTO, finally", "I’ve moved to Porto — finally."),
         ("finally. It's great", "I’ve moved to Porto — finally.\nIt's great."),
-        ("住んでいた", "東京にも住んでいた。 Art is a party."),
+        ("住んでいた", "東京にも住んでいた。"),
         ("I have moved to Porto", None),
         ("I’ve moved to Lisbon", None),
         ("par ty", None),

@@ -2,7 +2,7 @@
 
 import hashlib
 import math
-from collections.abc import Hashable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
 from enum import Enum
 from itertools import islice
@@ -25,7 +25,7 @@ from engine.search.passages import find_passages
 from engine.search.ranking import EMPTY_RANKING, MIN_BEST_RELEVANCE, ZSUM, Fusion, Ranking
 from engine.search.search import SearchSession, SearchSignal
 from engine.search.signals import SIGNAL_NAMES
-from memql.errors import invalid, over_limit
+from memql.errors import Refusal, invalid, over_limit
 from server.graphql.connections.cursors import PageCursor, format_cursor, invalid_cursor
 from server.graphql.connections.field_loaders import load_sources, load_told_facts
 from server.graphql.connections.pages import PageRows, Paging, page_info, query_checksum
@@ -39,8 +39,10 @@ from server.graphql.queries.arguments import (
     parse_paging,
     read_options,
 )
+from server.graphql.queries.search.arbitration import Hit, arbitrate_hits
 from server.graphql.queries.search.inputs import DEFAULT_KINDS, Search, SearchInput, SearchWeights
 from server.graphql.queries.search.query_embedding import read_query_embedding
+from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field, resolve_loaded
 from server.graphql.types.items import Fact
 from server.graphql.types.nodes import Event, Item, Passage
@@ -161,11 +163,26 @@ async def search_items(info: ResolverInfo, input_: Search, first: First = 10, af
     options, notices = await prepare_read(info.context, input_, cursor)
     result = await info.context.read(read_page, options, needs=("texts", "vectors"))
     result.notices += notices
+    if input_.arbitrate:
+        await _arbitrate_page(info.context, input_.text, result)
     if input_.as_of is None and after is None:
         await info.context.count_use(edge.node.state for edge in result.edges)
         if not _only_waits(info):
             await info.context.count_search(is_empty=not result.total_count)
     return result
+
+
+async def _arbitrate_page(context: Context, question: str, page: SearchConnection) -> None:
+    """Remove the needless hits of a page. Its cursors stay, so that the next page doesn't bring them back."""
+    catalog = await context.run_on_tenant(lambda tenant: tenant.catalog)
+    if isinstance(catalog, Refusal):
+        raise RefusalError(catalog)
+    items = [edge.node.state for edge in page.edges]
+    hits = [Hit(item, catalog.text_of(item.kind, item.properties)) for item in items]
+    arbitration = await arbitrate_hits(context, question, hits)
+    page.edges = [edge for edge in page.edges if edge.node.state.dense not in arbitration.needless]
+    page.nodes = [node for node in page.nodes if node.state.dense not in arbitration.needless]
+    page.notices += arbitration.notices
 
 
 def _only_waits(info: ResolverInfo) -> bool:
@@ -252,8 +269,10 @@ class FinishedSearch(NamedTuple):
     ranking: Ranking
 
 
-def run_search(builder: ResponseBuilder, input_: SearchInput, now: int | None = None) -> FinishedSearch | None:
-    """Search the view of the builder. Return None if that has a refusal afterwards."""
+def run_search(
+    builder: ResponseBuilder, input_: SearchInput, now: int | None = None, excluded: Collection[int] = ()
+) -> FinishedSearch | None:
+    """Search the view of the builder, without the `excluded` versions. Return None if that has a refusal afterwards."""
     view, kinds = builder.view, _check_search(builder, input_)
     given_vector = builder.unwrap(read_query_embedding(view, input_.embedding), None) if input_.embedding else None
     if builder.refusal:
@@ -263,6 +282,8 @@ def run_search(builder: ResponseBuilder, input_: SearchInput, now: int | None = 
     if not input_.kinds and view.scope.shared.owners:
         kinds = (*kinds, "Fact")
     mask = apply_filter(builder, kinds, input_.where, items)
+    if excluded:
+        mask = mask & ~np.isin(np.arange(len(mask)), list(excluded))
     signals, fusion = _read_signals(builder, input_)
     if builder.refusal:
         return None

@@ -87,6 +87,11 @@ class SearchInput:
     )
     fuse: SearchFusion | None = optional_field("How to combine the signals. Default: ZSUM.")
     where: ItemFilter | None = optional_field(f"{WHERE} The filter is applied before the items are ranked.")
+    arbitrate: bool | None = optional_field(
+        "Lets the server's language model leave out the hits of a page, or lines of a context, that a later one "
+        "replaces or another one repeats. Nothing is written. `notices` names them, or says why the result is without "
+        "arbitration. Only `search` and `promptContext` use it. Default: false."
+    )
     as_of: AsOf | None = optional_field(AS_OF)
     valid_at: Timestamp | None = optional_field(
         "Searches what was true in the world at this time. Default: what is true now, or was at a time that the text "

@@ -1,13 +1,15 @@
 """The field `promptContext`: it searches, lets `engine.context` write the text, and builds the response."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Annotated, Any
 
 import numpy as np
 import strawberry
 
 from engine.context.context import Line, WrittenContext, write_context
+from engine.context.draft import Reason
 from engine.context.request import Request, complete_request
 from engine.context.selection import Omission
 from engine.context.text import estimate_prompt_tokens
@@ -27,6 +29,7 @@ from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import RequestedField, nested_fields, requested_fields
+from server.graphql.queries.search.arbitration import Hit, arbitrate_hits
 from server.graphql.queries.search.context_types import (
     MAX_OMITTED,
     ContextItem,
@@ -113,7 +116,7 @@ async def create_prompt_context(
 ) -> PromptContext:
     """Search the tenant, and write what the request needs into a text."""
 
-    def read(builder: ResponseBuilder) -> PromptContext:
+    def read(builder: ResponseBuilder, excluded: Collection[int] = ()) -> tuple[PromptContext, WrittenContext]:
         view = builder.view
         if options.max_tokens < 1:
             builder.unwrap(invalid("INVALID_VALUE", "`maxTokens` is at least 1", "maxTokens", "2000"), None)
@@ -122,7 +125,7 @@ async def create_prompt_context(
         check_min_relevance(builder, input_)
         completed = replace(input_, text=complete_request(input_.text, options.recent_turns))
         # A sentence may be relevant although its message isn't.
-        search = run_search(builder, replace(completed, min_relevance=0.0), options.now)
+        search = run_search(builder, replace(completed, min_relevance=0.0), options.now, excluded)
         if search is None:
             assert builder.refusal
             raise RefusedError(builder.refusal)
@@ -137,10 +140,17 @@ async def create_prompt_context(
         result = _build_context(builder, written, search.ranking, query_checksum(query_key_of(builder, input_)), fields)
         result.expected = list(_explain_expected(builder, context, completed, written, options.expected))
         result.notices += [NO_PROFILE_NOTICE] if options.profile and not profile else []
-        return result
+        return result, written
 
     read_options, notices = await prepare_read(context, input_, refers_to_events=bool(options.expected))
-    result = await context.read(read, read_options, needs=("texts", "vectors"))
+    result, written = await context.read(read, read_options, needs=("texts", "vectors"))
+    if input_.arbitrate:
+        hits = [Hit(line.item, line.text, line.cause.reason is Reason.ALWAYS) for line in written.lines]
+        arbitration = await arbitrate_hits(context, input_.text, hits)
+        notices += arbitration.notices
+        if arbitration.needless:
+            read_again = partial(read, excluded=arbitration.needless)
+            result, _ = await context.read(read_again, read_options, needs=("texts", "vectors"))
     result.notices += notices
     if input_.as_of is None:
         await context.count_use(edge.node.state for edge in result.hits)

@@ -37,7 +37,8 @@ export function ChangeSentence({ proposal, items }: ChangeProps) {
   switch (proposal.command) {
     case "supersedeItem": {
       const isEntity = items.get(referenceText(fields.id) ?? "")?.kind === "Entity";
-      return <Sentence parts={isEntity ? text.merge : text.replace} items={[name("id"), name("by")]} />;
+      const parts = isEntity || fields.isDuplicate ? text.merge : text.replace;
+      return <Sentence parts={parts} items={[name("id"), name("by")]} />;
     }
     case "forgetItem":
       return <Sentence parts={text.forget} items={[name("id")]} />;

@@ -63,6 +63,7 @@ export const text = {
     rememberEntity: "Create the entity:",
     rememberTask: "Create the task:",
     rememberGoal: "Create the goal:",
+    forgetRelation: "Remove a link:",
   } as Readonly<Record<string, string>>,
 
   empty: "Nothing waits for a decision.",

@@ -1,0 +1,79 @@
+"""What a language model is told beside the events, and the short ids by which its reply refers to it."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from engine.llm.findings import ModelFact, Work
+
+ENTITY_TYPES = ("person", "animal", "group", "agent", "place", "organization", "work", "product", "event", "thing")
+MAX_KNOWN_FACTS, MAX_KNOWN_ENTITIES, MAX_KNOWN_WORK = 60, 40, 20
+
+
+@dataclass(frozen=True, slots=True)
+class KnownFact:
+    """A fact that new events may repeat or change: by its id, or as an earlier call about them has found it."""
+
+    fact: str | ModelFact
+    text: str
+    predicate: str
+    qualifier: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class KnownEntity:
+    id: str
+    name: str
+    category: str | None
+    aliases: Sequence[str] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class KnownWork:
+    """A goal or task: by its id or that of its proposal, or as an earlier call has found it."""
+
+    work: str | Work
+    is_goal: bool
+    title: str
+    assignee: str | None
+    due_at: str | None
+
+
+@dataclass(frozen=True, slots=True)
+class Background:
+    """`instructions` are those of administrators, and `kinds` the descriptions of the tenant's declared kinds, by their
+    names. Everything that is known has the owner and domain of the events."""
+
+    instructions: Sequence[str] = ()
+    kinds: Mapping[str, str] = field(default_factory=dict)
+    known_facts: Sequence[KnownFact] = ()
+    known_entities: Sequence[KnownEntity] = ()
+    known_work: Sequence[KnownWork] = ()
+
+    @property
+    def entity_types(self) -> Mapping[str, str]:
+        """The types that an entity may have, with their descriptions."""
+        return dict.fromkeys(ENTITY_TYPES, "") | {name.lower(): text for name, text in self.kinds.items()}
+
+    @property
+    def facts_by_id(self) -> Mapping[str, KnownFact]:
+        return {f"k{number}": fact for number, fact in enumerate(self.known_facts, 1)}
+
+    @property
+    def entities_by_id(self) -> Mapping[str, KnownEntity]:
+        return {f"e{number}": entity for number, entity in enumerate(self.known_entities, 1)}
+
+    @property
+    def work_by_id(self) -> Mapping[str, KnownWork]:
+        return {f"w{number}": work for number, work in enumerate(self.known_work, 1)}
+
+    def with_results(self, facts: Sequence[ModelFact], work: Sequence[Work]) -> "Background":
+        """Return this background with the last results of earlier calls, which aren't recorded yet."""
+        new_facts = [KnownFact(each, each.text or each.object, each.predicate, each.qualifier) for each in facts]
+        new_work = [
+            KnownWork(each, each.is_goal, each.title, each.assignee, each.due_at) for each in work if not each.changes
+        ]
+        return replace(
+            self,
+            known_facts=(*self.known_facts, *new_facts[-MAX_KNOWN_FACTS:]),
+            known_work=(*self.known_work, *new_work[-MAX_KNOWN_WORK:]),
+        )

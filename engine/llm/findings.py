@@ -1,0 +1,93 @@
+"""What a language model finds in events, after its reply was checked: facts, verdicts, goals and tasks."""
+
+from dataclasses import dataclass, field
+from typing import Literal, TypeAlias
+
+from engine.model.commands import Link, Time
+from engine.text.fact_extractor import ExtractedFact, Extraction
+
+VerdictKind: TypeAlias = Literal["same_as", "replaces", "ends"]
+
+
+@dataclass(frozen=True, slots=True)
+class Source:
+    """An item from which a model's text has words. `span` are the quoted characters of an event, as recorded."""
+
+    id: str
+    span: tuple[int, int] | None = None
+
+    def create_link(self, valid_from: Time | None = None) -> Link:
+        """Return the link by which an item is forgotten and erased with this source, even if it has others."""
+        span = {"start": self.span[0], "end": self.span[1]} if self.span else {}
+        return Link(kind="DERIVED_FROM", target=self.id, valid_from=valid_from, properties=span | {"essential": True})
+
+
+@dataclass(frozen=True, slots=True)
+class ModelFact(ExtractedFact):
+    """A fact that may need `other_sources` beside its sentence. With a `doubt`, it has failed a soft check."""
+
+    other_sources: tuple[Source, ...] = ()
+    doubt: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class FactVerdict:
+    """The fact `new` repeats or replaces `old`, or `old` ends. A recorded fact is given by its id. The first of the
+    `sources` is the quotation. With a `doubt`, it has failed a soft check."""
+
+    kind: VerdictKind
+    old: str | ModelFact
+    new: str | ModelFact | None
+    reason: str
+    sources: tuple[Source, ...]
+    doubt: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class EntityVerdict:
+    """The entity `new` is `old` under another name. Each is given by its id, or by its name if it wasn't known."""
+
+    old: str
+    new: str
+    reason: str
+    sources: tuple[Source, ...]
+    doubt: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class Work:
+    """A new goal or task, or new values for the one in `changes`. That and `goal` are ids of items or of their
+    proposals, or were found before. `due_at` is in ISO 8601."""
+
+    is_goal: bool
+    title: str
+    sources: tuple[Source, ...]
+    sentence: str
+    assignee: str | None = None
+    due_at: str | None = None
+    status: str | None = None
+    goal: "str | Work | None" = None
+    changes: "str | Work | None" = None
+
+
+@dataclass(slots=True)
+class Findings:
+    """What is written as a proposal: everything but the facts that passed all checks."""
+
+    doubtful_facts: list[ModelFact] = field(default_factory=list)
+    fact_verdicts: list[FactVerdict] = field(default_factory=list)
+    entity_verdicts: list[EntityVerdict] = field(default_factory=list)
+    work: list[Work] = field(default_factory=list)
+
+    def extend(self, other: "Findings") -> None:
+        self.doubtful_facts += other.doubtful_facts
+        self.fact_verdicts += other.fact_verdicts
+        self.entity_verdicts += other.entity_verdicts
+        self.work += other.work
+
+
+@dataclass(frozen=True, slots=True)
+class ModelExtraction(Extraction):
+    """The doubtful facts of `findings` count among the `rejections` too."""
+
+    findings: Findings = field(default_factory=Findings)

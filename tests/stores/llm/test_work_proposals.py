@@ -1,0 +1,63 @@
+"""Goals, tasks and their changes in a model's reply. The replies are written here."""
+
+import pytest
+
+from engine.lifecycle.backfill import backfill_facts
+from engine.model.commands import AcceptProposal, EraseItem, RejectProposal
+from tests.harness.files import find_in_files
+from tests.harness.worlds.scripted_model import open_scripted_world
+
+PLAN, CHANGE = "We want a kiln, and Bo buys the bricks.", "Zoltan takes over the bricks, until 2 June 2099."
+GOAL = {"quote": PLAN, "event": 1, "id": "t1", "kind": "goal", "title": "Build a kiln"}
+TASK = GOAL | {"id": "t2", "kind": "task", "title": "Buy bricks", "assignee": "Bo", "goal": "t1"}
+HANDOVER = TASK | {"quote": CHANGE, "id": "Buy bricks", "assignee": "Zoltan", "due_date": "2099-06-02", "goal": None}
+
+
+@pytest.fixture
+def world(tmp_path):
+    with open_scripted_world(tmp_path) as opened:
+        opened.say(PLAN, work=[GOAL, TASK])
+        yield opened
+
+
+def accept_last(world):
+    world.write(AcceptProposal(id=max(world.proposals("commitment"), key=lambda each: each.root).id))
+
+
+@pytest.mark.parametrize("decision", [None, AcceptProposal, RejectProposal])
+def test_task_is_part_of_its_goal_unless_that_was_rejected(world, decision):
+    backfill_facts(world.tenant, max_model_calls=5)
+    goal, _ = world.proposals("commitment")
+    assert not world.items_of_kind("Task")
+    if decision:
+        world.write(decision(id=goal.id))
+    accept_last(world)
+    assert len(world.links("PART_OF")) == len(world.items_of_kind("Goal")) == (decision is not RejectProposal)
+
+
+@pytest.mark.parametrize("is_accepted", [False, True])
+def test_change_reaches_a_task_or_its_proposal(world, is_accepted):
+    if is_accepted:
+        accept_last(world)
+    world.say(CHANGE, work=[HANDOVER])
+    accept_last(world)
+    (task,) = world.items_of_kind("Task")
+    assert (task.properties["assignee"], str(task.properties["due_at"])) == ("Zoltan", "2099-06-02 23:59:59+00:00")
+
+
+@pytest.mark.parametrize(("is_accepted", "words"), [(False, "Zoltan"), (True, "takes over")])
+def test_change_is_erased_with_its_message(world, is_accepted, words):
+    """A value that a person has put into an existing task is their correction, and stays."""
+    if is_accepted:
+        accept_last(world)
+    event = world.say(CHANGE, work=[HANDOVER])
+    accept_last(world)
+    world.write(EraseItem(id=event))
+    assert world.tenant.wait_until_purged()
+    assert not find_in_files(world.directory, words)
+
+
+def test_task_of_the_rules_is_not_proposed_twice(world):
+    text = "I'll send the drawing by tomorrow."
+    world.say(text, work=[TASK | {"quote": text, "title": "Send it", "assignee": "I"}])
+    assert len(world.proposals("commitment")) == 3
