@@ -2,7 +2,7 @@
 
 hits of the search
   → candidates         sentences with their scores                     candidates, standing
-  → later statements   what the owner said later about the same        later_statements
+  → later statements   what the owner said later about the same        later_statements, doubted_statements
   → selection          units of sentences that fit into the budget     selection, surroundings, draft
   → text               numbered lines under their days                 text, notes
 """
@@ -12,6 +12,7 @@ from dataclasses import dataclass, field
 
 from engine.context.candidates import Candidate, find_candidates
 from engine.context.corpus import Corpus
+from engine.context.doubted_statements import DoubtedStatements
 from engine.context.draft import Cause, Draft, Reason
 from engine.context.later_statements import LaterStatements
 from engine.context.messages import Sentence
@@ -51,7 +52,7 @@ class WrittenContext:
     profile_text: str
     profile_lines: Sequence[Line]
     lines: Sequence[Line]
-    noted_facts: Sequence[ItemState]
+    noted_items: Sequence[ItemState]
     omissions: Mapping[int, Omission]
 
 
@@ -72,7 +73,7 @@ def write_context(
     remarks = "".join(f"\n({remark})" for remark in request.remarks)
     max_bytes = request.max_tokens * BYTES_PER_TOKEN
     remarks = remarks if 2 * len(remarks.encode()) <= max_bytes else ""
-    draft = Draft(view, profile, messages)
+    draft = Draft(view, profile, messages, DoubtedStatements(corpus, messages))
     later = LaterStatements(corpus, request, ranking.dense_ids)
     selection = Selection(corpus, request, later, draft, max_bytes - len(remarks.encode()))
 
@@ -115,18 +116,18 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
         Line(str(number), message.item, statement.text, Cause(Reason.MATCH))
         for number, (message, statement) in enumerate(draft.restated.items(), 1)
     ]
-    noted_facts = []
+    noted_items = [doubt.event for each in draft.statements for doubt in each.noted_doubts]
     for number, (message, entry) in enumerate(draft.entries.items(), len(lines) + 1):
         sentences = [each for each in draft.sentences if each.message is message]
         shares = {
             name: SENTENCE_WEIGHTS[name] * value for name, value in signals.get(sentences[0], {}).items() if value
         }
         lines.append(Line(str(number), message.item, entry.body, draft.sentences[sentences[0]], shares))
-        noted_facts += [note.fact for note in draft.find_notes(sentences)]
+        noted_items += [note.item for note in draft.find_notes(sentences)]
     omissions = {
         message.item.dense: selection.omissions.get(message, Omission.NO_SPACE)
         for message in (each.sentence.message for each in candidates)
         if message not in draft.entries and message not in draft.restated
     }
     text = (draft.text + remarks).lstrip("\n")
-    return WrittenContext(text, draft.profile, draft.profile_text, profile_lines, lines, noted_facts, omissions)
+    return WrittenContext(text, draft.profile, draft.profile_text, profile_lines, lines, noted_items, omissions)

@@ -4,6 +4,7 @@ from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from enum import Enum
 
+from engine.context.doubted_statements import DoubtedStatements
 from engine.context.messages import Message, Sentence
 from engine.context.notes import Note, read_notes
 from engine.context.standing import ProfileStatement
@@ -44,9 +45,11 @@ class Unit:
 
 
 class Draft:
-    def __init__(self, view: ReadView, profile: Profile | None, messages: Sequence[Message]) -> None:
+    def __init__(
+        self, view: ReadView, profile: Profile | None, messages: Sequence[Message], doubts: DoubtedStatements
+    ) -> None:
         """`messages` are likely to be quoted, so their notes are read at once."""
-        self._view, self._profile = view, profile
+        self._view, self._profile, self.doubts = view, profile, doubts
         self._notes = dict(read_notes(view, messages))
         self._stream_names = {0: ""}
         self._read_stream_names({message.item.stream for message in messages})
@@ -95,7 +98,8 @@ class Draft:
         message = sentences[0].message
         if message not in self._notes:
             self._notes.update(read_notes(self._view, [message]))
-        return [note for note in self._notes[message] if any(each in sentences for each in note.sentences)]
+        notes = [note for note in self._notes[message] if any(each in sentences for each in note.sentences)]
+        return notes + self.doubts.find_notes(sentences)
 
     def _read_stream_names(self, roots: Set[int]) -> None:
         if missing := roots - self._stream_names.keys():

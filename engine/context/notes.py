@@ -16,9 +16,9 @@ from memql.types.values import FOREVER
 
 
 class Note(NamedTuple):
-    """`sentences` are those that may tell the fact."""
+    """`item` is the fact or event that it quotes. `sentences` are those that may tell the fact."""
 
-    fact: ItemState
+    item: ItemState
     text: str
     sentences: Sequence[Sentence]
 

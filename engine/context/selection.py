@@ -11,12 +11,15 @@ import numpy as np
 from engine.context import cues
 from engine.context.candidates import Candidate
 from engine.context.corpus import Corpus
+from engine.context.doubted_statements import find_later_sentences
 from engine.context.draft import Cause, Draft, Reason, Unit
 from engine.context.later_statements import LaterStatement, LaterStatements
 from engine.context.messages import Message, Sentence
 from engine.context.request import Request
 from engine.context.standing import ProfileStatement
 from engine.context.surroundings import find_continuation, find_needed
+from engine.context.text import MAX_SHOWN_DOUBTS
+from engine.read.doubts import Doubt
 from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.machine_text import find_log_words
 from engine.text.time_expressions import mentions_time
@@ -55,6 +58,7 @@ class Selection:
         """Add a line of the profile, if the text then takes at most this share of the budget."""
         unit = Unit(statement=statement)
         self._add_later(unit, statement.sentence, statement.line.fact.root)
+        self._add_doubts(unit, statement.line.doubts[:MAX_SHOWN_DOUBTS], statement.line.fact.root)
         return self._draft.add(unit, int(share * self._max_bytes))
 
     def add_sentence(self, sentence: Sentence, cause: Cause, share: float = 1) -> bool:
@@ -169,7 +173,21 @@ class Selection:
         unit = Unit(dict.fromkeys(sentences, Cause(Reason.NEEDED, root)) | {sentences[0]: cause})
         for sentence in filter(_is_statement, sentences):
             self._add_later(unit, sentence, sentence.message.item.root)
+        self._add_doubts(unit, (), root)
         return unit
+
+    def _add_doubts(self, unit: Unit, doubts: Sequence[Doubt], origin: int) -> None:
+        """Add the sentences of these doubts, and of those about any sentence that the unit has or gets by that."""
+        pending = [*doubts, *(doubt for each in unit.sentences for doubt in self._draft.doubts.find(each))]
+        while pending:
+            doubt = pending.pop()
+            for later in find_later_sentences(self._corpus, doubt):
+                if doubt in doubts and later.message not in unit.later:
+                    unit.later.append(later.message)
+                for sentence in find_needed(self._corpus, later):
+                    if sentence not in unit.sentences:
+                        unit.sentences[sentence] = Cause(Reason.LATER, origin)
+                        pending += self._draft.doubts.find(sentence)
 
     def _add_later(self, unit: Unit, earlier: Sentence, origin: int) -> None:
         """Add the most certain later statement and the newest one, then theirs: a decision may change twice."""

@@ -22,16 +22,20 @@ from engine.context import cues
 from engine.context.messages import Message, Sentence
 from engine.model.local_time import to_local, utc_offset
 from engine.profiles.profile import Profile, ProfileLine
+from engine.read.doubts import Doubt
 from engine.text.control_characters import remove_control_characters
 from memql.text.cleaning import clean_text
 
 BYTES_PER_TOKEN = 3
 """UTF-8 bytes of a token, for estimates. In English there are about four, so that a text rarely has more tokens."""
-NO_LONGER_TRUE, CORRECTED = "no longer true", "corrected"
+NO_LONGER_TRUE, CORRECTED, POSSIBLY_OUTDATED = "no longer true", "corrected", "possibly outdated"
 """The words with which notes begin."""
+MAX_SHOWN_DOUBTS, _MAX_DOUBT_CHARACTERS = 2, 300
+"""The newest sentences that may have outdated a fact which come with it, and the length of one in a note."""
 _GAP, _INDENT = "…", "    "
 _SHORTEST_SECRET = 16
-_NOTE_START = re.compile(rf"[(（]\s*({NO_LONGER_TRUE.replace(' ', '.')}|{CORRECTED})\s*[:：]", re.IGNORECASE)
+_NOTE_WORDS = f"{NO_LONGER_TRUE}|{CORRECTED}|{POSSIBLY_OUTDATED}".replace(" ", ".")
+_NOTE_START = re.compile(rf"[(（]\s*({_NOTE_WORDS})\s*[:：]", re.IGNORECASE)
 _GENERATED_NAME = re.compile(
     r"(?:default|chat|session|conversation|conv|thread|[a-z]?)[\W\d_]*|\S*[0-9a-f]{8}\S*", re.IGNORECASE
 )
@@ -97,7 +101,9 @@ def format_profile(profile: Profile) -> str:
     rows, numbers = [format_title(profile)] if profile.lines else [], count(1)
     for section, lines in profile.sections().items():
         rows.append(f"{section.value}:")
-        rows += (f"[P{next(numbers)}] {_join_lines(line.text)}{line.when and f' ({line.when})'}" for line in lines)
+        for line in lines:
+            notes = _format_doubts(line.doubts[:MAX_SHOWN_DOUBTS])
+            rows.append(f"[P{next(numbers)}] {_join_lines(line.text)}{line.when and f' ({line.when})'}{notes}")
     return "\n".join(rows)
 
 
@@ -105,9 +111,24 @@ def format_title(profile: Profile) -> str:
     return f"Profile of {_join_lines(str(profile.entity.properties.get('name', '')))}"
 
 
-def format_dated_line(line: ProfileLine, offset: int) -> str:
-    """Return a line of a profile for a context. `offset` is that of the speaker's time zone, in seconds."""
-    return f"{_join_lines(line.text)} ({line.when or f'since {to_local(line.fact.valid_from, offset).date()}'})"
+def format_dated_line(line: ProfileLine, offset: int, noted_doubts: Sequence[Doubt]) -> str:
+    """Return a line of a profile for a context. `offset` is that of the speaker's time zone, in seconds.
+    `noted_doubts` are those that have no lines of their own."""
+    when = line.when or f"since {to_local(line.fact.valid_from, offset).date()}"
+    mark = f", {POSSIBLY_OUTDATED}" if line.doubts and not noted_doubts else ""
+    return f"{_join_lines(line.text)} ({when}{mark}){_format_doubts(noted_doubts)}"
+
+
+def describe_doubt(doubt: Doubt) -> str:
+    """Return the note that quotes a later sentence."""
+    day = to_local(doubt.event.valid_from, utc_offset(doubt.event)).date()
+    text = doubt.text[:_MAX_DOUBT_CHARACTERS] + _GAP * (len(doubt.text) > _MAX_DOUBT_CHARACTERS)
+    speaker = doubt.event.properties.get("author") or doubt.event.properties.get("role") or "user"
+    return f"{POSSIBLY_OUTDATED}: on {day} {speaker} said “{text}”"
+
+
+def _format_doubts(doubts: Sequence[Doubt]) -> str:
+    return "".join(f" ({_join_lines(describe_doubt(doubt))})" for doubt in doubts)
 
 
 def _quote(text: str) -> str:

@@ -12,6 +12,7 @@ from engine.model.state import ItemState, RelationState
 from engine.profiles.sections import Candidate, Choice, Section, choose_facts
 from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
+from engine.read.doubts import Doubt, read_doubts
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from memql.text.cleaning import clean_text
@@ -21,7 +22,8 @@ from memql.types.values import micros
 @dataclass(frozen=True, slots=True)
 class ProfileLine:
     """A fact in a profile. `text` is one line. `when` dates an event or a plan whose text doesn't, and is otherwise
-    empty. `source` is the DERIVED_FROM relation to where the fact was last told; None if the principal sees none."""
+    empty. `source` is the DERIVED_FROM relation to where the fact was last told; None if the principal sees none.
+    `doubts` are the later sentences that may have outdated it, the newest first."""
 
     section: Section
     is_essential: bool
@@ -29,6 +31,7 @@ class ProfileLine:
     when: str
     fact: ItemState
     source: RelationState | None
+    doubts: Sequence[Doubt]
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,10 +61,9 @@ def read_profile(view: ReadView, entities: Sequence[ItemState], *, owner: str | 
         for fact in view.items(view.scope.visible_versions(roots).tolist())
         if not fact.erased and not _is_past_plan(view, fact)
     ]
-    lines = [
-        _create_line(view, choice, sources[choice.candidate.fact.root])
-        for choice in choose_facts(candidates, view.limits)
-    ]
+    choices = {choice.candidate.fact.root: choice for choice in choose_facts(candidates, view.limits)}
+    doubts = read_doubts(view, choices)
+    lines = [_create_line(view, choice, sources[root], doubts.get(root, ())) for root, choice in choices.items()]
     return Profile(entities[0], lines, len(as_subject) + len(as_object))
 
 
@@ -106,7 +108,9 @@ def _is_past_plan(view: ReadView, fact: ItemState) -> bool:
     return fact.properties.get("category") == "plan" and end is not None and now is not None and end <= now
 
 
-def _create_line(view: ReadView, choice: Choice, sources: Sequence[tuple[int, int]]) -> ProfileLine:
+def _create_line(
+    view: ReadView, choice: Choice, sources: Sequence[tuple[int, int]], doubts: Sequence[Doubt]
+) -> ProfileLine:
     candidate, max_characters = choice.candidate, view.limits.profile_line_characters
     source = view.relations([max(sources)[1]])[0] if sources else None
     text = " ".join(clean_text(candidate.text_of("text")).text.split())
@@ -116,7 +120,7 @@ def _create_line(view: ReadView, choice: Choice, sources: Sequence[tuple[int, in
     if choice.section in (Section.RECENT, Section.PLANS):
         offset = utc_offset(view.last_known_items([source.target])[0]) if source else 0
         when = _describe_time(candidate, offset)
-    return ProfileLine(choice.section, choice.is_essential, text, when, candidate.fact, source)
+    return ProfileLine(choice.section, choice.is_essential, text, when, candidate.fact, source, doubts)
 
 
 def _describe_time(candidate: Candidate, offset: int) -> str:

@@ -32,7 +32,7 @@ from .core.protocol import Retries
 from .core.runtime import StatementError
 from .database_sync import Database
 from .grants import Grant
-from .results import Added, Erased, Hit, Hits, Item, Profile
+from .results import Added, Erased, Hit, Hits, Item, LaterSentence, Profile
 from .retention import RetentionPreview, RetentionTemplate
 from .table import LiveTable, Table
 from .user_sync import User
@@ -56,7 +56,7 @@ __all__ = [
     "ActiveUser", "ActivityCounts", "Added", "Analytics", "Answer", "AnswerSource", "AsyncContext", "AsyncConversation",
     "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "Context",
     "ContextLine", "Conversation", "Database", "DisconnectedError", "Erased", "ExpectedLine", "ForbiddenError", "Grant",
-    "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LimitExceededError", "LiveTable",
-    "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
+    "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError",
+    "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
     "RetentionTemplate", "Retries", "ServerBusyError", "StatementError", "Table", "UnavailableError", "User",
 ]  # fmt: skip

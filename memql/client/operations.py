@@ -43,7 +43,7 @@ def _list(field: str, selection: str) -> Document:
 
 
 MEMORIES = _list("memories", f"{_VERSION} sharedBy {_SOURCES}")
-FACTS = _list("facts", f"{_VERSION} sharedBy {_SOURCES}")
+FACTS = _list("facts", f"{_VERSION} sharedBy {_SOURCES} possiblyOutdatedBy {{ text saidAt relationId }}")
 STREAMS = _list("streams", _VERSION)
 EVENTS = _query(
     "Events",

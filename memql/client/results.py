@@ -12,6 +12,16 @@ _TEXT_PROPERTIES = ("text", "content", "title", "name")
 
 
 @dataclass(frozen=True, slots=True)
+class LaterSentence:
+    """A sentence that may have outdated an earlier fact."""
+
+    text: str
+    said_at: datetime = field(repr=False)
+    relation_id: str = field(repr=False)
+    """The link from the fact. Forget that relation if the fact is still true."""
+
+
+@dataclass(frozen=True, slots=True)
 class Item:
     """One version of a memory, fact, event or any other item. `str(item)` is its text."""
 
@@ -37,6 +47,8 @@ class Item:
     reason: str | None = field(default=None, repr=False)
     shared_by: str | None = field(default=None, repr=False)
     """Its owner, if that is somebody who has shared it with this user."""
+    possibly_outdated_by: tuple[LaterSentence, ...] = field(default=(), repr=False, compare=False)
+    """The later sentences that may have outdated a fact, the newest first. Only `facts` loads them."""
 
     @classmethod
     def parse(cls, node: Mapping[str, Any]) -> Item:
@@ -56,6 +68,10 @@ class Item:
             provenance.get("actor"),
             provenance.get("reason"),
             node.get("sharedBy"),
+            tuple(
+                LaterSentence(later["text"], datetime.fromisoformat(later["saidAt"]), later["relationId"])
+                for later in node.get("possiblyOutdatedBy", ())
+            ),
         )
 
     @property

@@ -114,7 +114,9 @@ def to_profile_result(profile: Mapping[str, Any] | None) -> CallToolResult:
 
 def _list_lines(profile: Mapping[str, Any] | None) -> list[dict[str, Any]]:
     lines = [line for section in (profile or {}).get("sections", ()) for line in section["lines"]]
-    return [{"number": f"P{number}", **line["fact"], "text": line["text"]} for number, line in enumerate(lines, 1)]
+    return [
+        {"number": f"P{number}", **shorten(line["fact"]), "text": line["text"]} for number, line in enumerate(lines, 1)
+    ]
 
 
 def _list_ids(citations: list[dict[str, Any]]) -> str:

@@ -105,3 +105,23 @@ def test_erasure_is_confirmed_and_has_a_receipt(page: Page, example_server: Serv
     dialog.get_by_role("button", name="Erase permanently").click()
     expect(page.get_by_text("No file of this tenant holds the content any more.")).to_be_visible()
     expect(page.get_by_role("button", name="Edit")).to_have_count(0)
+
+
+def test_possibly_outdated_fact_is_confirmed_on_its_page(page: Page, example_server: ServerProcess) -> None:
+    later = "The <b>boxes</b> are unpacked."
+    (entity,) = write(example_server, "rememberEntity", name="Ilse")["ids"]
+    fact = write(example_server, "rememberFact", subject={"id": entity}, predicate="lives_in", object="Ghent")["ids"][0]
+    event = write(example_server, "recordEvents", stream={"key": "boxes"}, events=[{"content": later}])["ids"][0]
+    write(example_server, "link", source={"id": fact}, kind="POSSIBLY_OUTDATED_BY", target={"id": event})
+    page.goto(f"/item/{entity}?tenant=demo")
+    expect(page.get_by_text("possibly outdated", exact=True)).to_have_count(2)
+    page.screenshot(path="/tmp/b1.png")
+    page.goto(f"/item/{fact}?tenant=demo")
+    expect(page.locator("q")).to_have_text(later)
+    page.screenshot(path="/tmp/b2.png")
+    assert find_violations(page) == []
+    page.get_by_role("button", name="Still true").click()
+    expect(page.get_by_text("Marked as still true.")).to_be_visible()
+    expect(page.locator("q")).to_have_count(0)
+    page.keyboard.press("z")
+    expect(page.locator("q")).to_have_text(later)

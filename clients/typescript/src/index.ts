@@ -13,7 +13,7 @@ export type { ConnectOptions } from "./database.js";
 export type { Grant, ShareOptions } from "./grants.js";
 export type { Messages } from "./messages.js";
 export type { LiveRows, Row } from "./queries.js";
-export type { Added, Context, Erased, Hit, Item, Profile } from "./results.js";
+export type { Added, Context, Erased, Hit, Item, LaterSentence, Profile } from "./results.js";
 export type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
 export { User } from "./user.js";
 export type { Lifetime, Where } from "./variables.js";

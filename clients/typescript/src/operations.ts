@@ -48,7 +48,7 @@ function list(field: string, selection: string): Operation {
 
 export const operations = {
   memories: list("memories", `${VERSION} sharedBy ${SOURCES}`),
-  facts: list("facts", `${VERSION} sharedBy ${SOURCES}`),
+  facts: list("facts", `${VERSION} sharedBy ${SOURCES} possiblyOutdatedBy { text saidAt relationId }`),
   streams: list("streams", VERSION),
   events: query(
     "Events",

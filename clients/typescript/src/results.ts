@@ -35,6 +35,16 @@ export interface Item {
   readonly reason: string | null;
   /** Its owner, if that is somebody who has shared it with this user. */
   readonly sharedBy: string | null;
+  /** The later sentences that may have outdated a fact, the newest first. Only `facts` loads them. */
+  readonly possiblyOutdatedBy?: readonly LaterSentence[];
+}
+
+/** A sentence that may have outdated an earlier fact. */
+export interface LaterSentence {
+  readonly text: string;
+  readonly saidAt: DateTime;
+  /** The link from the fact. Forget that relation if the fact is still true. */
+  readonly relationId: string;
 }
 
 /** An item that a search has found. */
@@ -113,6 +123,7 @@ export interface ItemJson extends Pick<Item, "id" | "kind" | "version" | "proper
   readonly stream?: { readonly externalKey: string | null };
   readonly sharedBy?: string | null;
   readonly sources?: readonly ItemJson[];
+  readonly possiblyOutdatedBy?: readonly LaterSentence[];
   readonly provenance?: Pick<Item, "actor" | "reason">;
 }
 

@@ -1,4 +1,4 @@
-"""Summaries of entities, which a language model writes from their current facts.
+"""Summaries of entities, which a language model writes from their current facts, without possibly outdated ones.
 
 A summary is derived from all facts that the model got, and supported by those that it cites. It stays as long as these
 are the entity's facts: one that is outdated is retired, also if no model writes another.
@@ -13,6 +13,7 @@ from engine.lifecycle.insights.groups import GroupKey, group_versions
 from engine.lifecycle.insights.insight import DerivedInsight
 from engine.lifecycle.insights.reconciliation import InsightChange, Reconciler
 from engine.model.state import ItemState
+from engine.read.doubts import read_doubts
 from engine.read.read_view import ReadView
 from engine.write.decide.dependents import SUMMARY_METHOD
 from memql.text.cleaning import clean_text
@@ -89,7 +90,9 @@ def _is_kept(reconciler: Reconciler, summary: ItemState, entity: EntityFacts) ->
 
 def _read_entities(view: ReadView, key: GroupKey) -> list[EntityFacts]:
     by_subject: defaultdict[str, list[ItemState]] = defaultdict(list)
-    for fact in view.items(group_versions(view, key, "Fact")[-_MAX_GROUP_FACTS:].tolist()):
+    group_facts = view.items(group_versions(view, key, "Fact")[-_MAX_GROUP_FACTS:].tolist())
+    doubts = read_doubts(view, (fact.root for fact in group_facts))
+    for fact in (each for each in group_facts if each.root not in doubts):
         subject, text = fact.properties.get("subject"), fact.properties.get("text")
         if isinstance(subject, str) and isinstance(text, str) and len(text) <= _MAX_FACT_CHARACTERS:
             by_subject[subject].append(fact)

@@ -12,11 +12,12 @@ from engine.embedding.contract import Embedder
 from engine.lifecycle.batch import WORKER
 from engine.lifecycle.insights.groups import find_groups_of, find_outdated_groups
 from engine.lifecycle.insights.updater import InsightUpdater
-from engine.model.events import ItemErased, ItemRecorded, ItemRetired
+from engine.model.events import ItemErased, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.record_format import Record
 from engine.refusals import RefusedError, describe_bug, describe_for_log
 from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
+from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 
 log = structlog.get_logger(__name__)
 
@@ -52,15 +53,25 @@ class InsightWorker(Worker):
             for event in record.events
             if isinstance(event, ItemRecorded | ItemRetired | ItemErased) and event.id.startswith(("mem_", "fact_"))
         ]
-        if events:
+        doubted_facts = self._find_doubted_facts(records)
+        if events or doubted_facts:
             with self._condition:
-                self._written_roots.update(event.root for event in events)
+                self._written_roots.update((event.root for event in events), doubted_facts)
                 self._changed_memories.update(
                     event.root
                     for event in events
                     if event.id.startswith("mem_") and not (isinstance(event, ItemRecorded) and event.version == 1)
                 )
                 self.wake()
+
+    def _find_doubted_facts(self, records: Sequence[Record]) -> list[int]:
+        """Return the facts that have become possibly outdated, or no longer are."""
+        code, column = self._tenant.columns.codes.get(POSSIBLY_OUTDATED_BY), self._tenant.adjacency.column
+        if code is None:
+            return []
+        events = (event for record in records for event in record.events)
+        rows = [event.row for event in events if isinstance(event, RelationRecorded | RelationRetired)]
+        return list(column("source")[rows][column("kind")[rows] == code].tolist())
 
     def wake(self) -> None:
         """Update the insights after a quiet while."""

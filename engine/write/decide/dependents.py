@@ -23,7 +23,7 @@ from engine.model.commands import (
     SupersedeItem,
     replaces_by_key,
 )
-from engine.model.events import Event, ItemRecorded, ItemRetired
+from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRetired
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState, RelationState
 from engine.refusals import RefusedError
@@ -32,7 +32,7 @@ from engine.write.decide.decision import Decision, DecisionView, create_version,
 from engine.write.decide.fact_lifetime import shorten_fact
 from engine.write.decide.reopened_facts import reopen_facts
 from engine.write.decide.staged_view import StagedView
-from memql.catalog.catalog import WORK_KINDS
+from memql.catalog.catalog import POSSIBLY_OUTDATED_BY, WORK_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict
 
 SUMMARY_METHOD = "model_summary"
@@ -123,6 +123,8 @@ class _Cascade:
         if source.retired and find_quoted_event(self.after, source):
             self._forgotten_quotations.add(source.root)
         pending = [source] if source.retired or self._is_reworded(source) else []
+        if pending:
+            self._end_doubts(source)
         while pending:
             for dependent in self._find_dependents(pending.pop()):
                 self._forget(dependent)
@@ -154,6 +156,16 @@ class _Cascade:
             hint = "forget fewer items at once, such as some of the events of a stream, or raise the limit"
             raise RefusedError(Refusal(Reason.LIMIT, (Problem("LIMIT_EXCEEDED", message, "", hint),)))
         self.after.add_events([ItemRetired(item.id, item.root, item.dense, 0, FOLLOWED_SOURCE)])
+
+    def _end_doubts(self, source: ItemState) -> None:
+        """Retire the POSSIBLY_OUTDATED_BY links of a corrected fact, and those to a sentence that a memory has lost."""
+        is_corrected_fact = source.kind == "Fact" and not source.retired
+        end = source if is_corrected_fact else find_quoted_event(self.after, source)
+        if end is None or self.after.catalog.is_declared(POSSIBLY_OUTDATED_BY):
+            return
+        for link in self.after.relations_at(end.root):
+            if link.kind == POSSIBLY_OUTDATED_BY and (is_corrected_fact or not _is_told(self.after, end, _span(link))):
+                self.after.add_events([RelationRetired(link.id, link.root, link.row, FOLLOWED_SOURCE)])
 
     def _end_facts(self, memory: ItemState, successor_text: str) -> None:
         """End the facts that only a memory tells when its validity ends, unless its successor tells them too."""

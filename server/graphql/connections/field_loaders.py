@@ -17,6 +17,7 @@ from engine.read.restatements import find_restatements
 from engine.read.work_progress import compute_progress
 from memql.catalog.catalog import REJECTION_REASONS, RUN_KIND
 from server.graphql.connections import answers, grants, related
+from server.graphql.connections.doubts import load_doubts
 from server.graphql.connections.lineage import load_lineage
 from server.graphql.connections.profiles import load_profiles
 from server.graphql.connections.related import NO_STEPS
@@ -213,6 +214,7 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "milestones": related.related_items("PART_OF", "in", "Goal"),
     "objectEntity": related.fact_entity("OBJECT"),
     "outdated": answers.load_outdated,
+    "possiblyOutdatedBy": load_doubts,
     "produced": related.related_items("DERIVED_FROM", "in"),
     "profile": load_profiles,
     "progress": _progress,

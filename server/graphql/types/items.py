@@ -111,6 +111,16 @@ class Memory(Item):
     )
 
 
+@strawberry.type(description="A sentence that may have outdated an earlier fact.")
+class LaterSentence:
+    text: str = field("The sentence, without secrets.")
+    said_at: Timestamp = field("When it was said.")
+    event: Event = field("The event that has it.")
+    relation_id: strawberry.ID = field(
+        "ID of the POSSIBLY_OUTDATED_BY relation. Pass it to `forgetRelation` if the fact is still true."
+    )
+
+
 @strawberry.type(description="What is known about an entity: a subject, a predicate and an object.")
 class Fact(Item):
     text: str | None = property_field("The fact as a sentence; null if erased.")
@@ -134,6 +144,12 @@ class Fact(Item):
     confidence: float | None = property_field("Confidence that it is true, from 0 to 1; null if not set.")
     happened_from: Timestamp | None = property_field(_HAPPENED_FROM, to_response)
     happened_to: Timestamp | None = property_field(_HAPPENED_TO, to_response)
+    possibly_outdated_by: list[LaterSentence] = strawberry.field(
+        resolver=resolve_loaded,
+        description="The later sentences that may have outdated the fact, the newest first; usually none. Only those "
+        "of its owner that you may see.",
+        directives=[Cost(weight=1, assumed_size=1)],
+    )
 
 
 @strawberry.type(description="How many memories of a theme or pattern a month has.")

@@ -35,7 +35,9 @@ class ProfileLine:
         "For an event, plan or decision, the speaker's days: `2026-06-07`, `2026-06-01 to 2026-06-07`, or `said "
         "2026-06-14` if only that is known. Null for other facts, and if `text` has the time."
     )
-    fact: Annotated["Fact", strawberry.lazy("server.graphql.types.items")] = field("The fact.")
+    fact: Annotated["Fact", strawberry.lazy("server.graphql.types.items")] = field(
+        "The fact. Show its `possiblyOutdatedBy` with the line."
+    )
     source: Item | None = field(
         "Where it was last told, usually an event; null if it has no source that you may see, or that is current."
     )

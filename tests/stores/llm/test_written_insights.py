@@ -3,7 +3,7 @@
 import pytest
 
 from engine.lifecycle.insights.updater import InsightUpdater
-from engine.model.commands import EraseItem, NameEntity, Remember, RememberFact, RetireItem, ReviseItem
+from engine.model.commands import EraseItem, NameEntity, Relate, Remember, RememberFact, RetireItem, ReviseItem
 from engine.refusals import unwrap
 from tests.harness.chat_api import chat_response
 from tests.harness.embedding_api import status_response
@@ -60,6 +60,16 @@ def test_summary_cites_its_facts_and_is_erased_with_any(world, api):
     assert (update(world), len(api.requests)) == ([summary], 1)
     world.write(EraseItem(id=facts[2]))
     assert world.tenant.read_sync(lambda view: view.last_known_items([summary.root])[0].erased, ADA) is True
+
+
+def test_summary_leaves_out_a_possibly_outdated_fact(world, api):
+    api.default = chat_response(SUMMARY)
+    mina, facts = add_facts(world)
+    world.write(RememberFact(subject=mina, predicate="likes", object="tea"))
+    (summary,) = update(world)
+    world.write(Relate(source=facts[2], kind="POSSIBLY_OUTDATED_BY", target=world.record("Too loud for her.")[0]))
+    assert update(world)[0].id != summary.id
+    assert "opera" not in str(requests(api)[-1])
 
 
 def test_outdated_summary_ends_even_if_the_model_fails(world, api):

@@ -1,5 +1,6 @@
 import { Link } from "@tanstack/react-router";
 import type { ProfileSectionFragment } from "../api/operations";
+import { DoubtMark } from "./DoubtMark";
 import styles from "./profile.module.css";
 
 interface ProfileProps {
@@ -21,7 +22,7 @@ export function Profile({ sections, isBrief = false }: ProfileProps) {
                 <Link to="/item/$id" params={{ id: fact.id }}>
                   {text}
                 </Link>{" "}
-                {when && <small>{when}</small>}
+                {when && <small>{when}</small>} <DoubtMark fact={fact} />
               </span>
               {!isBrief && source && passage && (
                 <Link to="/item/$id" params={{ id: source.id }} className={styles.source}>

@@ -216,7 +216,7 @@ def _build_context(
 
 def _list_items(written: WrittenContext) -> list[ContextItem]:
     labelled = [(line.item, line.label) for line in (*written.profile_lines, *written.lines)]
-    others = [*([written.profile.entity] if written.profile and written.profile_lines else []), *written.noted_facts]
+    others = [*([written.profile.entity] if written.profile and written.profile_lines else []), *written.noted_items]
     roots = {state.root for state, _ in labelled}
     unlabelled = {state.root: (state, None) for state in others if state.root not in roots}
     return [

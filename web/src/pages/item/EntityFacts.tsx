@@ -3,6 +3,7 @@ import { usePages } from "../../api/usePages";
 import { toSpans, type Span } from "../../domain/timeBar";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
+import { DoubtMark } from "../../ui/DoubtMark";
 import { ItemLink } from "../../ui/Item";
 import { Section } from "../../ui/Page";
 import { Empty, ErrorPanel, Skeleton } from "../../ui/States";
@@ -63,7 +64,9 @@ export function EntityFacts({ entity }: { entity: string }) {
 function FactValue({ fact, span, isOver }: { fact: Fact; span: Span | undefined; isOver: boolean }) {
   return (
     <dd data-over={isOver ? "" : undefined}>
-      <ItemLink item={fact}>{fact.object || fact.text}</ItemLink>
+      <span>
+        <ItemLink item={fact}>{fact.object || fact.text}</ItemLink> {!isOver && <DoubtMark fact={fact} />}
+      </span>
       <span className={styles.muted}>
         <Time value={fact.validFrom} /> – {fact.validTo ? <Time value={fact.validTo} /> : text.now}
       </span>

@@ -12,6 +12,7 @@ import { EntityFacts } from "./EntityFacts";
 import { EntityMentions } from "./EntityMentions";
 import { EntityProfile } from "./EntityProfile";
 import { EventConversation } from "./EventConversation";
+import { FactDoubts } from "./FactDoubts";
 import { InsightDetails } from "./InsightDetails";
 import { ItemAnswers } from "./ItemAnswers";
 import { ItemText } from "./ItemText";
@@ -103,6 +104,7 @@ function Body({ item }: { item: ShownItemFragment }) {
     default:
       return (
         <>
+          {item.__typename === "Fact" && <FactDoubts fact={item} />}
           {item.__typename === "Insight" && <InsightDetails insight={item} />}
           {item.__typename === "Proposal" && <ProposalDetails proposal={item} />}
           <Sources item={item} />

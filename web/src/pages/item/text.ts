@@ -11,6 +11,12 @@ export const text = {
   ended: "No longer true since",
   upcoming: "True only from",
   by: "by",
+  // Possibly outdated facts
+  possiblyOutdated: "Possibly outdated",
+  saidLater: "Said later,",
+  stillTrue: "Still true",
+  confirmed: "Marked as still true.",
+  outdatedHint: "If it is no longer true, correct it or set its end under Edit.",
   // Missing items
   missing: "Item not found",
   missingHint:

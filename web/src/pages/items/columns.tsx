@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import type { ItemListQuery } from "../../api/operations";
+import { DoubtMark } from "../../ui/DoubtMark";
 import { ItemLink } from "../../ui/Item";
 import { Time } from "../../ui/Time";
 import { ItemState } from "./ItemState";
@@ -146,7 +147,15 @@ const LISTS: Readonly<Record<string, ListStyle>> = {
         )),
       },
       { title: text.columns.predicate, width: 150, cell: only("Fact", predicate) },
-      { title: text.columns.object, width: "fill", cell: only("Fact", (item) => item.object) },
+      {
+        title: text.columns.object,
+        width: "fill",
+        cell: only("Fact", (item) => (
+          <>
+            {item.object} <DoubtMark fact={item} />
+          </>
+        )),
+      },
       { ...WHEN, title: text.columns.trueFrom },
       {
         title: text.columns.trueUntil,
