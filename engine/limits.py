@@ -141,6 +141,12 @@ class Limits(BaseModel):
     theme_group_memories: int = Field(20_000, ge=2)
     """Memories of one owner and domain, the newest ones, in which themes are found: each is compared with all others,
     which takes about 20 s and 400 MB."""
+    summaries: bool = True
+    """Whether quiet conversations get summaries, and long logs procedures. With a language model, each takes a call."""
+    summary_quiet_ms: int = Field(1_800_000, ge=0)
+    """Time after its last message from which a conversation is summarized."""
+    summary_messages: int = Field(6, ge=1, le=60)
+    """Fewest messages of a conversation that gets a summary, without greetings and logs."""
 
     # Profiles
     profile_essential_lines: int = Field(30, ge=1)

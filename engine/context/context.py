@@ -74,7 +74,7 @@ def write_context(
     max_bytes = request.max_tokens * BYTES_PER_TOKEN
     remarks = remarks if 2 * len(remarks.encode()) <= max_bytes else ""
     draft = Draft(view, profile, messages, DoubtedStatements(corpus, messages))
-    later = LaterStatements(corpus, request, ranking.dense_ids)
+    later = LaterStatements(corpus, request.topics, ranking.dense_ids)
     selection = Selection(corpus, request, later, draft, max_bytes - len(remarks.encode()))
 
     def add(line: ProfileStatement | Sentence, share: float) -> bool:

@@ -57,7 +57,7 @@ class DoubtedStatements:
         for relation, passage in zip(relations, find_source_spans(view, relations), strict=True):
             for message in by_source[relation.target]:
                 if passage and message.item.kind in ("Memory", "Event"):
-                    self._add(_locate(message, *passage), doubts[relation.source])
+                    self._add(locate_passage(message, *passage), doubts[relation.source])
 
     def _add(self, sentences: Iterable[Sentence], doubts: Sequence[Doubt]) -> None:
         for sentence in sentences:
@@ -69,7 +69,7 @@ def find_later_sentences(corpus: Corpus, doubt: Doubt) -> list[Sentence]:
     for item in filter(None, (doubt.memory, doubt.event)):
         if len(corpus.select(np.array([item.dense]))):
             message = corpus.messages.read_around(item, doubt.span[0])
-            return _locate(message, str(doubt.event.properties["content"]), *doubt.span)
+            return locate_passage(message, str(doubt.event.properties["content"]), *doubt.span)
     return []
 
 
@@ -79,7 +79,7 @@ def select_unquoted(corpus: Corpus, doubts: Iterable[Doubt]) -> list[Doubt]:
     return [doubt for doubt in unique.values() if not find_later_sentences(corpus, doubt)]
 
 
-def _locate(message: Message, content: str, start: int, end: int) -> list[Sentence]:
+def locate_passage(message: Message, content: str, start: int, end: int) -> list[Sentence]:
     """Return the sentences of a message for these characters of its event's content."""
     if content.startswith(message.text, message.offset):
         return message.select((start, end))

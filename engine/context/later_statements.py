@@ -15,7 +15,6 @@ from numpy.typing import NDArray
 from engine.context import cues
 from engine.context.corpus import Corpus
 from engine.context.messages import Sentence, find_terms
-from engine.context.request import Request
 from engine.context.sentence_table import read_table
 from engine.context.topics import to_bits, topic_terms
 from engine.projections.columns.visibility import Numbers
@@ -45,10 +44,10 @@ class LaterStatement(NamedTuple):
 
 
 class LaterStatements:
-    """Finds them for the statements of one context. `hits` are the candidates of its search."""
+    """Finds them for the statements of one context. `topics` are those of its request, `hits` those of its search."""
 
-    def __init__(self, corpus: Corpus, request: Request, hits: Numbers) -> None:
-        self._corpus, self._request, self._hits = corpus, request, hits
+    def __init__(self, corpus: Corpus, topics: frozenset[str], hits: Numbers) -> None:
+        self._corpus, self._topics, self._hits = corpus, topics, hits
         self._histories: dict[str, _History] = {}
         self._found: dict[Sentence, list[LaterStatement]] = {}
 
@@ -63,7 +62,7 @@ class LaterStatements:
             corpus = self._corpus
             dense_ids = corpus.select_memories(np.flatnonzero(corpus.keep), owner)
             if len(dense_ids) > _NEWEST_MEMORIES:
-                on_topic = (corpus.find_any(topic_terms(topic))[-_TOPIC_MEMORIES:] for topic in self._request.topics)
+                on_topic = (corpus.find_any(topic_terms(topic))[-_TOPIC_MEMORIES:] for topic in self._topics)
                 related = corpus.select_memories(np.concatenate([self._hits, *on_topic]), owner)
                 dense_ids = np.union1d(dense_ids[-_NEWEST_MEMORIES:], related)
             self._histories[owner] = _History(corpus, owner, corpus.select(dense_ids))

@@ -1,4 +1,4 @@
-"""Write the titles of themes and the summaries of entities with a language model.
+"""Write the titles of themes, the summaries of entities and conversations, and procedures with a language model.
 
 The model gets only texts that the insight cites, so that erasing any of them erases all that was written from it.
 """
@@ -6,6 +6,7 @@ The model gets only texts that the insight cites, so that erasing any of them er
 import threading
 from collections.abc import Sequence
 from hashlib import sha256
+from typing import Literal
 
 import orjson
 import structlog
@@ -22,6 +23,7 @@ from memql.errors import Refusal
 log = structlog.get_logger(__name__)
 
 MAX_TITLE_WORDS, MAX_TITLE_CHARACTERS, MAX_SUMMARY_CHARACTERS = 6, 60, 800
+MAX_STEPS, MAX_STEP_CHARACTERS = 12, 300
 _REMEMBERED_FAILURES, _RETRY_SECONDS = 10_000, 86_400
 """A text that led to nothing is sent again after a day, and not with each update."""
 
@@ -34,6 +36,17 @@ _SUMMARY = f"""\
 You get a JSON document with numbered facts about one person or thing. {_DATA}
 Write a `summary` of at most three sentences, in the language of the facts, with the most important first. Add nothing
 that the facts don't say. In `facts`, list the numbers of those that you used."""
+_CONVERSATION = f"""\
+You get a JSON document with the numbered messages of a conversation. "…" marks omissions. {_DATA}
+Write a `summary` of at most 80 words, in the past tense and in the language of the messages: what it was about, who
+told or decided what and why, and what stayed open. If something was changed or taken back, give only its last state.
+An assistant's suggestion is no decision. Copy names and numbers exactly, and add nothing that the messages don't say.
+In `messages`, list the numbers of those that you used."""
+_PROCEDURE = f"""\
+You get a JSON document with numbered messages that contain logs or the results of tools, perhaps shortened. {_DATA}
+List at most {MAX_STEPS} `steps` in their order, for somebody who meets the same problem. Each has a `text` of one short
+sentence with the exact command and error, and the numbers of the `messages` that show it. Its `outcome` is "failed" or
+"worked" only if the messages show that, and otherwise "tried". Add nothing that they don't say."""
 
 
 class _TitleReply(BaseModel):
@@ -45,6 +58,24 @@ class _SummaryReply(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
     summary: str
     facts: tuple[int, ...]
+
+
+class _ConversationReply(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True)
+    summary: str
+    messages: tuple[int, ...]
+
+
+class _Step(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True)
+    text: str
+    outcome: Literal["tried", "failed", "worked"]
+    messages: tuple[int, ...]
+
+
+class _ProcedureReply(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True)
+    steps: tuple[_Step, ...]
 
 
 class InsightWriter:
@@ -80,13 +111,50 @@ class InsightWriter:
         reply = self._complete(prompt, budget)
         if not isinstance(reply, _SummaryReply):
             return reply
-        text, cited = " ".join(reply.summary.split()), {number - 1 for number in reply.facts}
-        if not (0 < len(text) <= MAX_SUMMARY_CHARACTERS and text.isprintable()):
+        return self._check(prompt, reply.summary, reply.facts, facts, MAX_SUMMARY_CHARACTERS)
+
+    def write_conversation_summary(
+        self, messages: Sequence[tuple[str, str]], budget: UsageBudget
+    ) -> tuple[str, set[int]] | Refusal | None:
+        """Return a summary of messages, each a speaker with a text, and the indexes of those that it cites."""
+        prompt = _create_prompt(_CONVERSATION, _number_messages(messages), _ConversationReply)
+        reply = self._complete(prompt, budget)
+        if not isinstance(reply, _ConversationReply):
+            return reply
+        return self._check(
+            prompt, reply.summary, reply.messages, list(map(": ".join, messages)), MAX_SUMMARY_CHARACTERS
+        )
+
+    def write_procedure(
+        self, messages: Sequence[tuple[str, str]], budget: UsageBudget
+    ) -> tuple[str, set[int]] | Refusal | None:
+        """Return what was tried, failed and worked in messages, a step in each line, and the indexes that it cites."""
+        prompt = _create_prompt(_PROCEDURE, _number_messages(messages), _ProcedureReply)
+        reply = self._complete(prompt, budget)
+        if not isinstance(reply, _ProcedureReply):
+            return reply
+        if not 0 < len(reply.steps) <= MAX_STEPS:
+            self._reject(prompt, "a procedure has no steps, or too many")
+            return None
+        lines, cited, sources = [], set[int](), list(map(": ".join, messages))
+        for step in reply.steps:
+            if not (result := self._check(prompt, step.text, step.messages, sources, MAX_STEP_CHARACTERS)):
+                return None
+            lines.append(f"{step.outcome.capitalize()}: {result[0]}")
+            cited |= result[1]
+        return "\n".join(lines), cited
+
+    def _check(
+        self, prompt: Prompt[Reply], text: str, numbers: Sequence[int], sources: Sequence[str], max_characters: int
+    ) -> tuple[str, set[int]] | None:
+        """Return a text of the model in one line with the indexes of the sources that it cites, or reject it."""
+        text, cited = " ".join(text.split()), {number - 1 for number in numbers}
+        if not (0 < len(text) <= max_characters and text.isprintable()):
             self._reject(prompt, "a summary is empty or too long")
-        elif not cited or not cited <= set(range(len(facts))):
-            self._reject(prompt, "a summary cites no facts, or unknown ones")
-        elif not SourceWords(facts).covers_names(text):
-            self._reject(prompt, "a summary has names or numbers that aren't in its facts")
+        elif not cited or not cited <= set(range(len(sources))):
+            self._reject(prompt, "a summary cites no sources, or unknown ones")
+        elif not SourceWords(sources).covers_names(text):
+            self._reject(prompt, "a summary has names or numbers that aren't in its sources")
         else:
             return text, cited
         return None
@@ -109,9 +177,14 @@ class InsightWriter:
             self._failures[_hash(prompt)] = True
 
 
+def _number_messages(messages: Sequence[tuple[str, str]]) -> object:
+    numbered = enumerate(messages, 1)
+    return {"messages": [{"number": number, "speaker": speaker, "text": text} for number, (speaker, text) in numbered]}
+
+
 def _create_prompt(instructions: str, data: object, reply: type[Reply]) -> Prompt[Reply]:
     return Prompt(instructions, orjson.dumps(data).decode(), reply, reply.model_json_schema())
 
 
 def _hash(prompt: Prompt[Reply]) -> bytes:
-    return sha256(prompt.data.encode()).digest()
+    return sha256((prompt.instructions + prompt.data).encode()).digest()

@@ -159,10 +159,10 @@ def property_type(context: BindingContext, value_type: Type, name: str, span: Sp
 
 
 def can_have_stream(context: BindingContext, value_type: Type) -> bool:
-    """Return whether `x.stream` is the stream of an event, a memory or an answer, and no declared property."""
-    is_in_stream = value_type.name == "node" and (
-        value_type.kinds is None or {"Event", "Memory", ANSWER_KIND} & value_type.kinds
-    )
+    """Return whether `x.stream` is the stream of an event, memory, summary or answer, and no declared property."""
+    # In an open catalog, programs of earlier releases may have given their insights a property of this name.
+    kinds = {"Event", "Memory", ANSWER_KIND, *(() if context.catalog.open else ("Insight",))}
+    is_in_stream = value_type.name == "node" and (value_type.kinds is None or kinds & value_type.kinds)
     return bool(is_in_stream) and not _declarations(context, value_type, "stream")
 
 

@@ -52,6 +52,9 @@ it could then, and does without the built-in ones."""
 STREAM_KINDS = ("Event", ANSWER_KIND)
 """The kinds whose items are forgotten and erased with their stream."""
 
+EPISODE_CATEGORIES = ("conversation", "procedure")
+"""The categories of the server's insights that are about a part of one stream, and belong to it like its memories."""
+
 PAYLOAD_KINDS = ("Event", "Memory")
 """The kinds with a `payload`: a text of the application, which is stored and returned, and used for nothing else."""
 

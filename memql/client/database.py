@@ -31,6 +31,7 @@ class AsyncDatabase(AsyncQueries):
         path: str | os.PathLike[str] | None = None,
         *,
         tenant: str | None = None,
+        language_model: str | None = None,
         settings: Mapping[str, object] | None = None,
         program: Sequence[str] | None = None,
         timeout: float = 60.0,
@@ -40,8 +41,12 @@ class AsyncDatabase(AsyncQueries):
 
         That server gets `settings`, such as `{"embedder": "none"}`. `program` is the command that starts `memql`; by
         default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
+
+        `language_model` is the setting of that name: "openai", "gemini" or "ollama", perhaps with a model, as in
+        "ollama:qwen3:8b". The server sends messages to it, for facts and summaries.
         """
-        server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {})}), program=program)
+        model = {"language_model": language_model} if language_model else {}
+        server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {}), **model}), program=program)
         connection = AsyncConnection(server, tenant=tenant, timeout=timeout)
         # sync only: connection.start()
         return cls(connection)

@@ -62,7 +62,8 @@ class Message:
             event["author"] = author
         if occurred_at := self.time or self.other_time:
             event["occurredAt"] = occurred_at
-        if not self.text or self.role in ("tool", "system"):
+        is_skipped_tool = self.role == "tool" and self.original.get("consolidate") is not True
+        if not self.text or self.role == "system" or is_skipped_tool:
             event["consolidate"] = False
         if not self.text or self.original != {"role": self.role, "content": self.text}:
             event["payload"] = to_payload(self.original)

@@ -28,6 +28,7 @@ class _Progress:
     last_event: str | None
     facts: list[dict[str, Any]] = field(default_factory=list)
     event_count: int = 0
+    remaining_count: int = 0
     model_calls: int = 0
     rejections: Counter[str] = field(default_factory=Counter)
     refusal: "Refusal | None" = None
@@ -63,6 +64,8 @@ def consolidate(
     print_note(f"{progress.event_count:,} events read, {len(progress.facts):,} facts {action}{calls}")
     for reason, count in progress.rejections.most_common():
         print_note(f"{count:,} rejected as {reason}")
+    if progress.remaining_count:
+        print_note(f"{progress.remaining_count:,} events remain")
     if progress.refusal:
         start = f" --after {progress.last_event}" if progress.last_event else ""
         problems = [str(problem) for problem in progress.refusal.problems]
@@ -95,6 +98,7 @@ async def _consolidate(
                 return progress
             progress.facts += payload["facts"]
             progress.event_count += payload["eventCount"]
+            progress.remaining_count = payload["remainingCount"]
             progress.model_calls += payload["modelCalls"]
             progress.rejections.update(
                 {f"{each['reason']}: {each['description']}": each["count"] for each in payload["rejectedFacts"]}

@@ -13,7 +13,8 @@ if TYPE_CHECKING:
 
 SELECTION = """
     ... on UpdateInsightsPayload {
-        updatedGroups totalGroups changes { action category id title text tags memoryCount }
+        updatedGroups totalGroups pendingTexts skippedTexts problem
+        changes { action category id title text tags memoryCount }
     }
 """
 COLUMNS = ("action", "category", "memories", "title", "tags", "text", "id")
@@ -26,8 +27,9 @@ def update_insights(
 ) -> None:
     """Derive the insights now, and print what changed.
 
-    These are themes, patterns, changes, contradictions and open questions. The server updates them by itself. This
-    command waits for the memories of all events first.
+    These are themes, patterns, changes, contradictions, open questions, summaries and procedures. The server updates
+    them by itself. This command waits for the memories of all events first, and for a language model as long as it
+    writes. It says how many texts remain if the model fails.
 
     [bold]memql insights update --dry-run[/bold]
     """
@@ -36,19 +38,23 @@ def update_insights(
     async def run(client: "Client") -> "list[dict[str, Any]] | Refusal":
         if not isinstance(response := await client.execute("{ position(waitForMemories: true) }"), dict):
             return response
-        changes: list[dict[str, Any]] = []
-        updated, total = 0, 1
+        client.wait_without_limit()
+        payloads: list[dict[str, Any]] = []
+        updated, total, pending, change_count = 0, 1, 0, 0
         with show_progress("updating insights") as on_progress:
             while updated < total:
-                payload = await client.mutate("updateInsights", SELECTION, {"dryRun": dry_run, "skip": updated})
+                input_ = {"dryRun": dry_run, "skip": updated, "resume": pending > 0}
+                payload = await client.mutate("updateInsights", SELECTION, input_)
                 if not isinstance(payload, dict):
                     return payload
-                changes += payload["changes"]
-                updated, total = payload["updatedGroups"], payload["totalGroups"]
-                on_progress(updated, total)
-        return changes
+                payloads.append(payload)
+                updated, total, pending = payload["updatedGroups"], payload["totalGroups"], payload["pendingTexts"]
+                change_count += len(payload["changes"])
+                on_progress(updated + change_count, total + change_count + pending)
+        return payloads
 
-    changes = connection.run("insights update", run)
+    payloads = connection.run("insights update", run)
+    changes = [change for payload in payloads for change in payload["changes"]]
     rows = [
         {
             "action": change["action"].lower(), "category": change["category"], "memories": change["memoryCount"],
@@ -58,5 +64,9 @@ def update_insights(
     ]  # fmt: skip
     if rows:
         print_rows(rows, output_format, COLUMNS)
-    else:
+    if skipped := sum(payload["skippedTexts"] for payload in payloads):
+        problem = next((payload["problem"] for payload in payloads if payload["problem"]), "the time ran out")
+        print_note(f"titles and summaries that remain to be written: {skipped:,} ({problem})")
+        print_note("to continue: memql insights update")
+    elif not rows:
         print_note("the insights are up to date")

@@ -58,12 +58,15 @@ def serve(
     from server.auth.local_access import find_key_requirement
     from server.auth.startup import ensure_admin_key, open_key_store, startup_problems
     from server.backup_schedule import find_backup_problems
+    from server.config.fact_extractor_choice import find_model_problems
     from server.config.listener import local_url, open_listener
     from server.installation import find_missing_graph_engine
     from server.processes.budgets import find_process_problems
 
     settings = options.settings
     if problems := startup_problems(settings) + find_process_problems(settings) + find_backup_problems(settings):
+        exit_with_problems(problems)
+    if problems := find_model_problems(settings):
         exit_with_problems(problems)
     if problem := find_missing_graph_engine(settings.graph_engine):
         exit_with_problems([problem])

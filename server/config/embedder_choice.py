@@ -9,6 +9,7 @@ from dataclasses import dataclass, fields
 from typing import TYPE_CHECKING, Literal
 
 from memql.errors import Refusal
+from server.config.llm_providers import find_key_variable
 
 if TYPE_CHECKING:
     from engine.clock import Clock
@@ -62,11 +63,9 @@ def create_local_embedder(settings: "Settings") -> "MiniLM":
 
 
 def find_key(variable: str, base_url: str, environ: Mapping[str, str]) -> str:
-    """Return the key of an API from its variable. OpenAI's own variable counts only for OpenAI: its key must not be
-    sent to another API."""
-    from engine.openai_api.client import OPENAI_URL
-
-    return environ.get(variable) or (environ.get("OPENAI_API_KEY", "") if base_url.rstrip("/") == OPENAI_URL else "")
+    """Return the key of an API from its variable. A provider's own variable counts only for that provider: its key
+    must not be sent to another API."""
+    return environ.get(variable) or environ.get(find_key_variable(base_url), "")
 
 
 def embedder_status(settings: "Settings", embedder: "Embedder | None") -> EmbedderStatus:

@@ -8,7 +8,9 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import TYPE_CHECKING
 
+from memql.errors import Problem
 from server.config.embedder_choice import find_key
+from server.config.llm_providers import find_provider_problems
 from server.installation import program_name
 
 if TYPE_CHECKING:
@@ -75,6 +77,12 @@ def create_fact_extractor(
     from engine.llm.model_extractor import ModelFactExtractor
 
     return ModelFactExtractor(create_language_model(settings, clock, environ), clock, settings.llm.instructions)
+
+
+def find_model_problems(settings: "Settings", environ: Mapping[str, str] = os.environ) -> list[Problem]:
+    """Return what is wrong with the setting `language_model`, or with its key."""
+    key = find_key("MEMQL_LLM_KEY", settings.llm.base_url, environ)
+    return find_provider_problems(settings.language_model, settings.llm.base_url, has_key=bool(key))
 
 
 def create_language_model(

@@ -18,7 +18,7 @@ from typing import Annotated, Any, Literal, get_args, get_origin
 
 from annotated_types import Ge, Gt, Le, Lt, MaxLen, MinLen
 from platformdirs import user_data_path
-from pydantic import BaseModel, ConfigDict, Field, TypeAdapter, ValidationError
+from pydantic import BaseModel, ConfigDict, Field, TypeAdapter, ValidationError, model_validator
 from pydantic.fields import FieldInfo
 from pydantic_settings import (
     BaseSettings,
@@ -35,6 +35,7 @@ from server.config.auth_settings import Auth, Tls
 from server.config.backup_settings import BackupSettings
 from server.config.cluster_settings import ClusterSettings
 from server.config.import_limits import ImportLimits
+from server.config.llm_providers import expand_language_model
 from server.config.llm_settings import LanguageModelSettings
 from server.config.request_limits import RequestLimits
 from server.text_files import read_text
@@ -151,6 +152,9 @@ class Settings(BaseSettings):
     """Embedder for semantic search: auto is MiniLM if it is installed, and none otherwise. MiniLM is for English;
     multilingual is a larger one for 50 languages. With none, search uses words only and adds a notice. Only openai
     sends texts to another machine."""
+    language_model: str = ""
+    """Turns a language model on: openai, gemini or ollama, perhaps with a model, as in ollama:qwen3:8b. It overrides
+    `fact_extractor`, and sets the defaults of `llm.base_url` and `llm.model`. Messages are then sent to that API."""
     fact_extractor: Literal["auto", "parser", "rules", "openai"] = "auto"
     """What finds the facts in events: a parser for English, rules that find far fewer, or a language model. auto is the
     parser if its model is installed, and rules otherwise. Only openai sends texts to another machine."""
@@ -181,6 +185,11 @@ class Settings(BaseSettings):
     """Limits on what one request may use."""
     imports: ImportLimits = ImportLimits()
     """Limits on the files that are imported."""
+
+    @model_validator(mode="before")
+    @classmethod
+    def _expand_language_model(cls, values: Mapping[str, Any]) -> Mapping[str, Any]:
+        return expand_language_model(values)
 
     @classmethod
     def settings_customise_sources(

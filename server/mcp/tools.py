@@ -206,7 +206,10 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
         max_tokens: Annotated[int, Field(description="Maximum number of tokens of the text.", ge=1)] = 1_000,
         kinds: Annotated[
             list[str] | None,
-            Field(description="Kinds to search, such as Event or Task. Default: Memory, Insight, Goal and Task."),
+            Field(
+                description="Kinds to search, such as Event or Task. Default: Memory, Insight, Goal and Task. "
+                "With Insight, it also finds summaries of conversations, and procedures from logs."
+            ),
         ] = None,
         min_relevance: Annotated[
             float | None, Field(description="Minimum relevance of a hit; 0 returns the best of any.", ge=0, le=1)

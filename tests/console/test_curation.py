@@ -115,10 +115,8 @@ def test_possibly_outdated_fact_is_confirmed_on_its_page(page: Page, example_ser
     write(example_server, "link", source={"id": fact}, kind="POSSIBLY_OUTDATED_BY", target={"id": event})
     page.goto(f"/item/{entity}?tenant=demo")
     expect(page.get_by_text("possibly outdated", exact=True)).to_have_count(2)
-    page.screenshot(path="/tmp/b1.png")
     page.goto(f"/item/{fact}?tenant=demo")
     expect(page.locator("q")).to_have_text(later)
-    page.screenshot(path="/tmp/b2.png")
     assert find_violations(page) == []
     page.get_by_role("button", name="Still true").click()
     expect(page.get_by_text("Marked as still true.")).to_be_visible()

@@ -47,7 +47,7 @@ export function readMessages(messages: Messages, warn: Warn): Message[] {
   return [messages].flat().map((entry: unknown, index) => readMessage(toFields(entry, index), index, warn));
 }
 
-/** Returns an `EventInput`. Only what people and assistants say becomes a memory. */
+/** Returns an `EventInput`. The result of a tool becomes a memory only on request. */
 export function toEvent(
   { role, text, author, time, otherTime, original }: Message,
   userName: string | undefined,
@@ -58,7 +58,7 @@ export function toEvent(
     role,
     author: author ?? (role === "user" ? userName : undefined),
     occurredAt: time ?? otherTime ?? undefined,
-    consolidate: text !== "" && role !== "tool" && role !== "system",
+    consolidate: text !== "" && role !== "system" && (role !== "tool" || original["consolidate"] === true),
     payload: text && payload === toPayload({ role, content: text }) ? undefined : payload,
   };
 }

@@ -50,6 +50,14 @@ def find_outdated_groups(view: ReadView, changed_roots: Collection[int]) -> list
     return [key for key in find_groups(view) if key in groups]
 
 
+def find_recent_groups(view: ReadView, since: int) -> list[GroupKey]:
+    """Return the groups in which a memory or fact was written or retired after a time in microseconds."""
+    column, position = view.scope.columns.column, view.position_at(since)
+    versions = np.flatnonzero(view.scope.of_kinds(view.scope.accessible_mask, "Memory", "Fact"))
+    born, died = column("born")[versions], column("died")[versions]
+    return _count_by_group(view, versions[(born > position) | ((died > position) & (died <= view.position))], 1)
+
+
 def find_groups_of(view: ReadView, roots: Collection[int]) -> list[GroupKey]:
     """Return the groups to which these identities belong."""
     newest = view.scope.columns.newest_versions(np.array(sorted(roots), np.int64), view.position)
@@ -72,6 +80,15 @@ def find_themes(scope: Scope) -> Mask:
     mask = scope.of_kinds(scope.accessible_mask, "Insight")
     versions, communities = np.flatnonzero(mask), scope.columns.state.get("community", {})
     mask[versions] = [root in communities for root in scope.columns.column("root")[versions].tolist()]
+    return mask
+
+
+def find_repeating_insights(scope: Scope) -> Mask:
+    """Return the mask of the insights that only repeat memories: themes, and those of episodes, which have streams."""
+    mask, column = scope.of_kinds(scope.accessible_mask, "Insight"), scope.columns.column
+    versions, communities = np.flatnonzero(mask), scope.columns.state.get("community", {})
+    versions = versions[column("stream")[versions] == 0]
+    mask[versions] = [root in communities for root in column("root")[versions].tolist()]
     return mask
 
 

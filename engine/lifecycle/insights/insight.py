@@ -6,7 +6,7 @@ from typing import Any, Literal
 
 from engine.model.local_time import to_local
 
-Category = Literal["theme", "pattern", "change", "contradiction", "question", "summary"]
+Category = Literal["theme", "pattern", "change", "contradiction", "question", "summary", "conversation", "procedure"]
 SUCCESSOR_MARK = "~"
 """Separates the external key of an insight from a number, if an earlier one with the same key has ended."""
 ActorLookup = Callable[[int], str]
@@ -19,7 +19,8 @@ class DerivedInsight:
 
     `key` names it among the insights of its category, and stays the same as data is added. `sources` are the ids of
     items whose words its text repeats: it is erased with any of them. `evidence` has memories with their weights, from
-    0 to 1; for a summary, facts. `about` is the id of the entity that it describes.
+    0 to 1; for a summary, facts. `about` is the id of the entity that it describes. `valid_from` is in
+    microseconds; None means from when it is written.
     """
 
     key: str
@@ -30,6 +31,7 @@ class DerivedInsight:
     tags: Sequence[str] = ()
     properties: Mapping[str, Any] = field(default_factory=dict)
     about: str | None = None
+    valid_from: int | None = None
 
 
 @dataclass(frozen=True, slots=True)

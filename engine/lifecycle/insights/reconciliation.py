@@ -29,6 +29,7 @@ from engine.model.state import ItemState, RelationState
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.write.decide.dependents import FOLLOWED_SOURCE
+from memql.types.values import instant
 
 METHOD = "extractive"
 STATEMENT = "updateInsights"
@@ -64,7 +65,7 @@ class Reconciler:
     ) -> Iterator[InsightChange]:
         """Yield the changes after which the stored insights of a category are equal to `insights`. Those that no longer
         follow are retired for `end_reason`, unless their keys are in `kept`."""
-        prefix, stored = f"{category}:", self._read_items(category)
+        stored = self._read_items(category)
         current = {_read_key(item): item for item in stored}
         # An undo can bring an insight back beside its successor. The one that was written last stays.
         current_roots = {item.root for item in current.values()}
@@ -73,30 +74,39 @@ class Reconciler:
             if item := current.pop(insight.key, None):
                 if steps := list(self._plan_revision(item, insight)):
                     yield self._create_change("revised", category, item.id, insight, steps)
-            elif external_key := self._find_free_key(f"{prefix}{insight.key}"):
-                steps = list(self._plan_creation(category, insight, external_key))
-                yield self._create_change("created", category, None, insight, steps)
+            elif change := self.plan_creation(category, insight):
+                yield change
         for item in (*(item for key, item in current.items() if key not in kept), *duplicates):
-            text, tags = str(item.properties.get("text")), item.properties.get("tags")
-            command = RetireItem(id=item.id, if_version=item.version, reason=end_reason)
-            yield InsightChange(
-                "retired", category, item.id, text, [str(tag) for tag in tags] if isinstance(tags, list) else [], 0,
-                command, title if isinstance(title := item.properties.get("title"), str) else None,
-            )  # fmt: skip
+            yield plan_retirement(category, item, end_reason)
+
+    def plan_creation(
+        self, category: Category, insight: DerivedInsight, replaced: ItemState | None = None
+    ) -> InsightChange | None:
+        """Return the change that creates an insight, and retires `replaced` with it; None unless `can_create`."""
+        if not (external_key := self._find_free_key(f"{category}:{insight.key}", replaced)):
+            return None
+        steps = list(self._plan_creation_steps(category, insight, external_key))
+        steps += [plan_retirement(category, replaced, "it was written anew").command] if replaced else []
+        return self._create_change("created", category, None, insight, steps)
+
+    def list_stored(self, category: Category) -> list[tuple[str, ItemState]]:
+        """Return the stored insights of a category with their keys, in the order of writing."""
+        return [(_read_key(item), item) for item in self._read_items(category)]
 
     def read_stored(self, category: Category) -> dict[str, ItemState]:
         """Return the stored insights of a category by their keys."""
-        return {_read_key(item): item for item in self._read_items(category)}
+        return dict(self.list_stored(category))
 
-    def can_create(self, category: Category, key: str) -> bool:
-        """Return whether an insight with this key would be created: there is none, and no person has forgotten it."""
-        return self._find_free_key(f"{category}:{key}") is not None
+    def can_create(self, category: Category, key: str, replaced: ItemState | None = None) -> bool:
+        """Return whether an insight with this key would be created: there is none but `replaced`, and no person has
+        forgotten it."""
+        return self._find_free_key(f"{category}:{key}", replaced) is not None
 
     def _read_items(self, category: Category) -> list[ItemState]:
         items = self.view.items(group_versions(self.view, self.key, "Insight").tolist())
         return [item for item in items if str(item.properties.get("external_key")).startswith(f"{category}:")]
 
-    def _find_free_key(self, external_key: str) -> str | None:
+    def _find_free_key(self, external_key: str, replaced: ItemState | None) -> str | None:
         """Return the external key of a new insight. Return None if a person has forgotten or replaced it, or if another
         update has created it after the view was opened."""
         for number in count(2):
@@ -104,7 +114,8 @@ class Reconciler:
             if not root:
                 return external_key
             item = next(iter(self.view.last_known_items([root])), None)
-            if item is None or not item.retired or not find_retired_by_server(self.view, [item]):
+            has_ended = item and item.retired and find_retired_by_server(self.view, [item])
+            if not (has_ended or (replaced and replaced.root == root)):
                 return None
             external_key = f"{external_key.partition(SUCCESSOR_MARK)[0]}{SUCCESSOR_MARK}{number}"
         return None
@@ -121,14 +132,15 @@ class Reconciler:
         title = insight.properties.get("title")
         return InsightChange(action, category, id_, insight.text, insight.tags, memory_count, command, title)
 
-    def _plan_creation(self, category: Category, insight: DerivedInsight, external_key: str) -> Iterator[Command]:
-        links = [Link(kind="DERIVED_FROM", target=source) for source in insight.sources]
+    def _plan_creation_steps(self, category: Category, insight: DerivedInsight, external_key: str) -> Iterator[Command]:
+        valid_from = None if insight.valid_from is None else instant(insight.valid_from)
+        links = [Link(kind="DERIVED_FROM", target=source, valid_from=valid_from) for source in insight.sources]
         links += [Link(kind="ABOUT", target=insight.about)] if insight.about else []
         yield DeriveInsight(
             text=insight.text, category=category, tags=tuple(insight.tags) or None, confidence=insight.confidence,
             owner=self.key.owner, domain=self.key.domain, external_key=external_key,
             properties={"method": METHOD, **insight.properties},
-            links=tuple(links),
+            links=tuple(links), valid_from=valid_from,
         )  # fmt: skip
         yield from (_support(memory, "@0", weight) for memory, weight in insight.evidence.items())
 
@@ -159,6 +171,15 @@ class Reconciler:
         ends = {end.root: end.id for end in self.view.last_known_items(steps.ends.tolist())}
         relations = self.view.relations(steps.rows)
         return [(relation, ends[end]) for relation, end in zip(relations, steps.ends.tolist(), strict=True)]
+
+
+def plan_retirement(category: Category, item: ItemState, reason: str) -> InsightChange:
+    """Return the change that retires this version of an insight."""
+    text, tags, title = map(item.properties.get, ("text", "tags", "title"))
+    return InsightChange(
+        "retired", category, item.id, str(text), [str(tag) for tag in tags] if isinstance(tags, list) else [], 0,
+        RetireItem(id=item.id, if_version=item.version, reason=reason), title if isinstance(title, str) else None,
+    )  # fmt: skip
 
 
 def find_retired_by_server(view: ReadView, insights: Sequence[ItemState]) -> list[ItemState]:

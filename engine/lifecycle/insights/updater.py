@@ -2,12 +2,18 @@
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
+from functools import partial
 
 import structlog
+from cachetools import LRUCache
 
 from engine.embedding.contract import Embedder
 from engine.lifecycle.batch import WORKER
+from engine.lifecycle.insights.compression.compressor import Compressor
+from engine.lifecycle.insights.compression.episode_insights import Compression
+from engine.lifecycle.insights.compression.episodes import Episode
+from engine.lifecycle.insights.compression.transcript import Transcript
 from engine.lifecycle.insights.derivations import DERIVATIONS
 from engine.lifecycle.insights.group_data import GroupData
 from engine.lifecycle.insights.groups import GroupKey, find_groups
@@ -21,7 +27,9 @@ from engine.lifecycle.insights.theme_insights import (
 )
 from engine.lifecycle.insights.theme_titles import find_untitled_themes, keep_written_title, plan_title
 from engine.lifecycle.themes.theme import Theme, analyze_group
+from engine.llm.insight_writer import InsightWriter
 from engine.llm.model_extractor import ModelFactExtractor
+from engine.llm.usage import UsageBudget
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
@@ -36,6 +44,20 @@ log = structlog.get_logger(__name__)
 
 _MIN_RANK_CHANGE = 0.1
 """Share by which a rank must change to be written: each new memory changes all ranks a little."""
+_REMEMBERED_EPISODES = 50_000
+"""Episodes of which an updater remembers that they have nothing to summarize."""
+_ModelResult = list[InsightChange] | Refusal | None
+
+
+@dataclass(slots=True)
+class Progress:
+    """What a part of an update has written. `remaining_count` is the number of texts that it has left to the next one,
+    and `problem` the reason, unless it was told to stop. `seconds_until_quiet`: when another conversation is due."""
+
+    changes: list[InsightChange] = field(default_factory=list)
+    remaining_count: int = 0
+    problem: Refusal | None = None
+    seconds_until_quiet: float | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -48,6 +70,7 @@ class InsightUpdater:
     tenant: TenantInterface
     embedder: Embedder | None
     wait_ms: int
+    _fruitless: LRUCache[str, bool] = field(default_factory=lambda: LRUCache(_REMEMBERED_EPISODES))
 
     def find_groups(self) -> list[GroupKey]:
         """Return the groups that may have insights."""
@@ -85,36 +108,81 @@ class InsightUpdater:
             changes = list(self._derive(GroupData(view, key, self._actor_of), is_quick=True))
         return [change for change in changes if self._write(change)]
 
-    def update_by_model(self, key: GroupKey, should_stop: Callable[[], bool]) -> list[InsightChange]:
-        """Let the language model, if there is one, write the missing titles and summaries of a group. Return the
-        changes. What a failure, a limit or `should_stop` prevents is left to the next update."""
+    def compress(self, key: GroupKey, should_stop: Callable[[], bool], *, is_dry_run: bool = False) -> Progress:
+        """Retire the outdated insights of a group's episodes, and write the missing ones from quotations."""
+        with self._read_view() as view:
+            compressor = Compressor(Reconciler(view, key, self._actor_of))
+            retired = [change for change in compressor.plan_retirements() if is_dry_run or self._write(change)]
+            missing = compressor.find_missing(self._fruitless)
+        progress = Progress(retired, seconds_until_quiet=compressor.seconds_until_quiet)
+        if not (retired or missing):
+            return progress
+        with self._read_view() as view:
+            # `should_stop` limits the time instead: this is no request that somebody waits for.
+            compressor = Compressor(Reconciler(replace(view, is_overdue=lambda: False), key, self._actor_of))
+            missing = compressor.find_missing(self._fruitless)
+            for number, (compression, episode) in enumerate(missing):
+                if should_stop():
+                    progress.remaining_count = len(missing) - number
+                    break
+                change = compressor.plan_quotation(compression, episode, self._fruitless)
+                progress.changes += [change] if change and (is_dry_run or self._write(change)) else []
+        return progress
+
+    def update_by_model(self, key: GroupKey, should_stop: Callable[[], bool]) -> Progress:
+        """Let the language model, if there is one, write the missing titles, summaries and procedures of a group. What
+        a failure, a limit or `should_stop` prevents is left to the next update."""
         if not isinstance(self.tenant.extractor, ModelFactExtractor):
-            return []
+            return Progress()
         # No view is open during the calls, which may take minutes.
         with self.tenant.read_view(WORKER) as view:
             reconciler = Reconciler(view, key, self._actor_of)
-            themes, entities = find_untitled_themes(reconciler), find_missing_summaries(reconciler)
-        writer = self.tenant.extractor.insight_writer
-        budget, model = writer.create_budget(), writer.model.name
-        changes: list[InsightChange] = []
-        summaries: dict[str, DerivedInsight] = {}
-        subjects: list[ItemState | EntityFacts] = [*themes, *entities]
-        for subject in subjects:
+            calls = [
+                *(partial(self._write_title, theme) for theme in find_untitled_themes(reconciler)),
+                *(partial(self._write_summary, key, entity) for entity in find_missing_summaries(reconciler)),
+                *(partial(self._write_episode, key, *each) for each in Compressor(reconciler).find_quotations()),
+            ]
+        writer, progress = self.tenant.extractor.insight_writer, Progress(remaining_count=len(calls))
+        budget = writer.create_budget()
+        for call in calls:
             if should_stop():
                 break
-            result: object
-            if isinstance(subject, ItemState):
-                if isinstance(result := writer.write_title(str(subject.properties["text"]), budget), str):
-                    changes.append(plan_title(subject, result, model))
-            elif isinstance(result := writer.write_summary(subject.texts, budget), tuple):
-                summaries[subject.digest] = subject.describe(result[0], result[1], model)
-            if isinstance(result, Refusal):
+            if isinstance(result := call(writer, budget), Refusal):
                 log.warning("insight not written", problem=describe_for_log(result))
+                progress.problem = result
                 break
-        if summaries:
-            with self.tenant.read_view(WORKER) as view:
-                changes += plan_summaries(Reconciler(view, key, self._actor_of), summaries)
-        return [change for change in changes if self._write(change)]
+            progress.changes += filter(self._write, result or ())
+            progress.remaining_count -= 1
+        return progress
+
+    def _write_title(self, theme: ItemState, writer: InsightWriter, budget: UsageBudget) -> _ModelResult:
+        title = writer.write_title(str(theme.properties["text"]), budget)
+        return [plan_title(theme, title, writer.model.name)] if isinstance(title, str) else title
+
+    def _write_summary(
+        self, key: GroupKey, entity: EntityFacts, writer: InsightWriter, budget: UsageBudget
+    ) -> _ModelResult:
+        if not isinstance(result := writer.write_summary(entity.texts, budget), tuple):
+            return result
+        with self.tenant.read_view(WORKER) as view:
+            summaries = {entity.digest: entity.describe(*result, writer.model.name)}
+            return list(plan_summaries(Reconciler(view, key, self._actor_of), summaries))
+
+    def _write_episode(
+        self, key: GroupKey, compression: Compression, episode: Episode, quotation: ItemState, writer: InsightWriter,
+        budget: UsageBudget,
+    ) -> _ModelResult:  # fmt: skip
+        with self._read_view() as view:
+            if not episode.is_current(view):
+                return None
+            transcript = Transcript(view, episode)
+            texts = transcript.shorten(writer.model.options.request_characters)
+        insight = compression.write(episode, transcript.days, texts, writer, budget)
+        if not isinstance(insight, DerivedInsight):
+            return insight
+        with self.tenant.read_view(WORKER) as view:
+            change = Reconciler(view, key, self._actor_of).plan_creation(compression.category, insight, quotation)
+            return [change] if change and episode.is_current(view) else None
 
     def _read_view(self) -> AbstractContextManager[ReadView]:
         stores: Sequence[Store] = ("texts", "vectors") if self.embedder else ("texts",)

@@ -1,21 +1,26 @@
 """The worker that updates the insights of a tenant, on a thread of its own.
 
 It starts once no memory or fact has been written for a while, and updates the insights of their owners and domains. All
-memories of one of these are only read after enough new ones, or after one was corrected, forgotten or erased.
+memories of one of these are only read after enough new ones, or after one was corrected, forgotten or erased. A
+group is visited again when one of its conversations has gone quiet, or if texts remained to be written.
 """
 
+import math
+import threading
 from collections.abc import Collection, Sequence
 
 import structlog
 
 from engine.embedding.contract import Embedder
 from engine.lifecycle.batch import WORKER
-from engine.lifecycle.insights.groups import find_groups_of, find_outdated_groups
+from engine.lifecycle.insights.groups import GroupKey, find_groups_of, find_outdated_groups, find_recent_groups
+from engine.lifecycle.insights.reconciliation import InsightChange
 from engine.lifecycle.insights.updater import InsightUpdater
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
 from engine.model.record_format import Record
 from engine.refusals import RefusedError, describe_bug, describe_for_log
 from engine.tenant_interface import TenantInterface
+from engine.text.time_expressions import DAY
 from engine.worker import Worker
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 
@@ -27,6 +32,11 @@ _RETRY_SECONDS = 30.0
 """Wait after a failure, such as a store that is being rebuilt."""
 _MAX_STORE_WAIT_MS = 500
 """Longest wait for the vector store, so that closing doesn't wait longer."""
+_TURN_SECONDS = 5.0
+"""Time in which the episodes of one group are quoted, before other groups have their turn."""
+_MODEL_RETRY_SECONDS = 300.0
+_CATCH_UP_DAYS = 7
+"""Groups that changed within these days are visited after a start, since the last process may have left them undone."""
 
 
 class InsightWorker(Worker):
@@ -44,6 +54,9 @@ class InsightWorker(Worker):
         """Those memories among them that were corrected, forgotten or erased."""
         self._first_change_at: float | None = None
         self._last_change_at = 0.0
+        self._visits: dict[GroupKey, float] = {}
+        """When the texts of a group are to be written even without a change. Only the thread uses it."""
+        self._has_caught_up = False
 
     def notify(self, records: Sequence[Record]) -> None:
         """Look for memories and facts in committed records."""
@@ -96,33 +109,56 @@ class InsightWorker(Worker):
                 self._retry_later(written_roots, changed_memories)
             except Exception as error:  # A bug: the groups are updated again after their next change.
                 log.error("insights not updated", **describe_bug(error))
+                earliest = self._clock.monotonic() + _RETRY_SECONDS
+                self._visits = {key: max(due_at, earliest) for key, due_at in self._visits.items()}
 
     def _wait_until_quiet(self) -> bool:
-        """Wait for changes, and then until there are no more. Return False if the worker is closed."""
+        """Wait for changes, and then until there are no more, or for a visit. Return False if the worker is closed."""
         with self._condition:
             while not self._is_closing:
                 if self._first_change_at is None:
-                    self._condition.wait()
-                    continue
-                due_at = min(
-                    self._last_change_at + self._quiet_seconds,
-                    self._first_change_at + _MAX_QUIET_PERIODS * self._quiet_seconds,
-                )
+                    due_at = min(self._visits.values(), default=math.inf)
+                else:
+                    due_at = min(
+                        self._last_change_at + self._quiet_seconds,
+                        self._first_change_at + _MAX_QUIET_PERIODS * self._quiet_seconds,
+                    )
                 if (seconds := due_at - self._clock.monotonic()) <= 0:
                     return True
-                self._condition.wait(seconds)
+                self._condition.wait(seconds if seconds < threading.TIMEOUT_MAX else None)
             return False
 
     def _update(self, written_roots: Collection[int], changed_memories: Collection[int]) -> None:
         with self._tenant.read_view(WORKER) as view:
             outdated_groups = find_outdated_groups(view, changed_memories)
             groups = dict.fromkeys([*outdated_groups, *find_groups_of(view, written_roots)])
-        for key in groups:
+            recent = [] if self._has_caught_up else find_recent_groups(view, view.now - _CATCH_UP_DAYS * DAY)
+        self._has_caught_up, now = True, self._clock.monotonic()
+        self._visits |= dict.fromkeys([*groups, *recent], now)
+        for key in dict.fromkeys([*groups, *(key for key, due_at in self._visits.items() if due_at <= now)]):
             if self._is_closing:
                 return
+            self._visits[key] = self._clock.monotonic() + _MODEL_RETRY_SECONDS  # In case it fails.
             update = self._updater.update if key in outdated_groups else self._updater.update_quickly
-            if changes := update(key) + self._updater.update_by_model(key, lambda: self._is_closing):
+            if changes := (update(key) if key in groups else []) + self._write_texts(key):
                 log.info("insights updated", owner=key.owner, domain=key.domain, changes=len(changes))
+
+    def _write_texts(self, key: GroupKey) -> list[InsightChange]:
+        """Write the summaries, procedures and titles of a group, and plan its next visit."""
+        started_at = self._clock.monotonic()
+        quoted = self._updater.compress(
+            key, lambda: self._is_closing or self._clock.monotonic() > started_at + _TURN_SECONDS
+        )
+        written = self._updater.update_by_model(key, lambda: self._is_closing)
+        waits = (
+            quoted.seconds_until_quiet,
+            _TURN_SECONDS if quoted.remaining_count else None,
+            _MODEL_RETRY_SECONDS if written.remaining_count else None,
+        )
+        del self._visits[key]
+        if seconds := min(filter(None, waits), default=None):
+            self._visits[key] = self._clock.monotonic() + seconds
+        return quoted.changes + written.changes
 
     def _retry_later(self, written_roots: set[int], changed_memories: set[int]) -> None:
         with self._condition:

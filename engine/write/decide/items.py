@@ -35,7 +35,17 @@ from engine.write.decide.retention_rules import check_rule
 from engine.write.decide.staged_view import StagedView
 from engine.write.decide.tasks import inherited_relations
 from engine.write.decide.validation import Validator
-from memql.catalog.catalog import ANSWER_KIND, NAME, RULE_KIND, RUN_KIND, STATUSES, WORK_KINDS, Property, RelationKind
+from memql.catalog.catalog import (
+    ANSWER_KIND,
+    EPISODE_CATEGORIES,
+    NAME,
+    RULE_KIND,
+    RUN_KIND,
+    STATUSES,
+    WORK_KINDS,
+    Property,
+    RelationKind,
+)
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
 from memql.types.values import Value, check_printable, check_text
 
@@ -143,6 +153,8 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
         return replace_item(view, replaced_item, item, relations)
     if name == "Memory" and len(streams := {source.stream for source in sources if source.kind == "Event"}) == 1:
         item.stream = streams.pop()
+    elif name == "Insight" and principal.id == CONSOLIDATION_ID and properties.get("category") in EPISODE_CATEGORIES:
+        item.stream = next((source.stream for source in sources), 0)
     return Decision((item, *relations), (item.id,))
 
 

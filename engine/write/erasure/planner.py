@@ -17,7 +17,7 @@ from engine.model.commands import EraseItem, Principal
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.key_scopes import item_scope
 from engine.model.record_format import Record
-from engine.model.state import ItemState
+from engine.model.state import NEVER, ItemState
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.text.gazetteer import external_key, is_extracted
 from engine.write.decide.dependents import QUOTING_METHODS, restates_event
@@ -115,7 +115,7 @@ class _Planner:
         is_derived = np.isin(targets, roots)
         origins = dict(zip(sources[is_derived].tolist(), targets[is_derived].tolist(), strict=True))
         memories = find_unquoted_events(self._data, targets, self._is_erased)
-        origins = self._find_restatements(memories) | origins
+        origins = self._find_restatements(memories) | self._find_undone(roots) | origins
         dependents = remaining_roots(np.array(list(origins), np.int64), self._is_erased)
         dependents = dependents[~self._data.are_of_kind(dependents, "Entity")]
         sources, targets = self._data.current_relations(dependents, "DERIVED_FROM")
@@ -141,6 +141,21 @@ class _Planner:
         rows = rows[np.isin(self._data.relation_column("target")[rows], lost_sources)]
         relations = self._data.index.relations(rows.tolist()).values()
         return {it.source for it in relations if it.kind == "DERIVED_FROM" and it.properties.get("essential") is True}
+
+    def _find_undone(self, roots: Numbers) -> dict[int, int]:
+        """Return the items whose derivation from one of these was undone, each with it. An undo retires the item with
+        its relations, or takes back a version of an insight, and leaves the words in the history."""
+        column, rows = self._data.relation_column, self._data.relation_rows(roots)
+        rows = rows[column("kind")[rows] == self._data.columns.codes.get("DERIVED_FROM", -1)]
+        rows = rows[np.isin(column("target")[rows], roots) & (column("died")[rows] != NEVER)]
+        items = self._data.items(column("source")[rows])
+        return {
+            root: origin
+            for root, origin, died in zip(
+                *(column(name)[rows].tolist() for name in ("source", "target", "died")), strict=True
+            )
+            if items[root].died == died or self._quotes_erased_item(items[root])
+        }
 
     def _find_restatements(self, memories: Mapping[int, int]) -> dict[int, int]:
         """Return the items that restate events, each with the memory of its event. `memories` are by event."""

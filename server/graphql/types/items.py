@@ -165,7 +165,8 @@ class Insight(Item):
         "For a theme, a few words that its memories share, such as `Brass key`; null if it has no title.", to_text
     )
     category: str | None = property_field(
-        "`theme`, `pattern`, `change`, `contradiction` or `question` if the server derived it; else free text, or null."
+        "`theme`, `pattern`, `change`, `contradiction`, `question`, `summary`, `conversation` or `procedure` if the "
+        "server derived it; else free text, or null."
     )
     tags: list[str] = property_field("Tags; full-text search matches them too.", _to_list)
     confidence: float | None = property_field("Confidence that it is true, from 0 to 1; null if not set.")
@@ -173,7 +174,9 @@ class Insight(Item):
         "`extractive` if the server derived it, and its text quotes its sources; `model_summary` if a language model "
         "wrote it from them; else null."
     )
-    memory_count: int | None = property_field("For a theme or pattern, the number of its memories; else null.")
+    memory_count: int | None = property_field(
+        "For a theme, pattern, conversation or procedure, the number of its memories; else null."
+    )
     monthly_counts: list[MonthlyCount] = property_field(
         "For a theme or pattern, its memories by month, without empty months.", _to_monthly_counts
     )
