@@ -122,6 +122,9 @@ class Limits(BaseModel):
     consolidation_gather_ms: int = Field(50, ge=0)
     """Longest time that a new event waits for others before it is consolidated: a commit for each event would slow down
     writers."""
+    model_gather_ms: int = Field(15_000, ge=0, le=86_400_000)
+    """Time after a language model has begun to read a conversation in which its next messages are collected, to be read
+    in one call. More saves calls, each of which repeats the instructions, and delays facts."""
     similar_relations: int = Field(8, ge=0)
     """SIMILAR_TO relations from a new memory to the most similar earlier ones. More would add little information."""
     mentions_per_memory: int = Field(16, ge=0)

@@ -40,6 +40,8 @@ class FactWorker(Worker):
         self._has_news = False
         self._last_stream = 0
         """The root of the stream that was read last."""
+        self._gathering_until: dict[int, float] = {}
+        """For streams that were just read to their end, when their next events are read together."""
 
     def notify(self, records: Sequence[Record]) -> None:
         """Look for consolidated events when consolidation has recorded its progress."""
@@ -64,7 +66,9 @@ class FactWorker(Worker):
                 if backoff:
                     self._condition.wait_for(lambda: self._is_closing, backoff)
                 else:
-                    self._condition.wait_for(lambda: self._is_closing or self._has_news)
+                    due_at = min(self._gathering_until.values(), default=None)
+                    seconds = due_at and due_at - self._context.tenant.clock.monotonic()
+                    self._condition.wait_for(lambda: self._is_closing or self._has_news, seconds)
                 if self._is_closing:
                     return
                 self._has_news = False
@@ -91,10 +95,13 @@ class FactWorker(Worker):
         context = self._context
         if context.state.is_closing:
             return False
+        now = context.tenant.clock.monotonic()
+        self._gathering_until = {root: time for root, time in self._gathering_until.items() if time > now}
         with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
             state = view.scope.columns.state
             facts_read, consolidated = state.get("facts_read", {}), state.get("consolidated", {})
             streams = [root for root, dense in list(facts_read.items()) if dense < consolidated.get(root, 0)]
+            streams = [root for root in streams if root not in self._gathering_until]
             if not streams:
                 return False
             stream = self._last_stream = min(streams, key=lambda root: (root <= self._last_stream, root))
@@ -112,4 +119,6 @@ class FactWorker(Worker):
         last = int(dense_ids[-1]) if len(dense_ids) == view.limits.consolidation_events else end - 1
         progress = StateInput(id=last_known_items[0].id, set={"facts_read": last})
         unwrap(context.tenant.write_sync(FoldState(items=(progress,)), WORKER))
+        if last == end - 1:
+            self._gathering_until[stream] = now + view.limits.model_gather_ms / 1000
         return True

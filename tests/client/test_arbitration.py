@@ -35,7 +35,13 @@ def judge(*verdicts):
 @pytest.fixture(scope="module")
 def model_server():
     with serve_api(judge()) as api:
-        settings = {"fact_extractor": "openai", "llm.base_url": api.url, "llm.attempts": 1, "llm.search_seconds": 8}
+        settings = {
+            "fact_extractor": "openai",
+            "llm.base_url": api.url,
+            "llm.attempts": 1,
+            "limits.model_gather_ms": 0,
+            "llm.search_seconds": 8,
+        }
         with memql.open(settings=SETTINGS | settings, program=forked_program()) as db:
             db.user("ann").remember(OLD)
             db.user("ann").remember(NEW)

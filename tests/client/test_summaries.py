@@ -85,6 +85,17 @@ def test_update_says_what_remains_and_goes_on_until_all_is_written(tmp_path):
         assert [row["method"] for row in db.query(METHODS)] == ["model_summary"] * 22
 
 
+@pytest.mark.slow
+def test_messages_that_follow_a_call_are_read_together(tmp_path):
+    with serve_api(respond) as api, open_with_model(tmp_path, api, model_gather_ms=5_000) as db:
+        ann = db.user("ann")
+        for text in TALK:
+            ann.add(text)
+            ann.memories()
+        wait_until(lambda: any("quinces" in str(request.body) for request in api.requests))
+        assert len(api.requests) <= 2
+
+
 def test_unknown_provider_is_refused():
     with pytest.raises(UnavailableError, match="openai, gemini, ollama"):
         memql.open(language_model="gpt-4.1", settings=SETTINGS, program=forked_program())

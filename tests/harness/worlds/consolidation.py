@@ -31,7 +31,8 @@ class World:
     """A tenant that consolidates events, with functions that write to it and read the results."""
 
     def __init__(self, directory: Path, embedder: Embedder | None, parser: Parser | None = None, **limits: Any) -> None:
-        settings = {"consolidation_gather_ms": 0, "text_commit_ms": 0, "graph_gather_ms": 0, "wait_ms": 20_000} | limits
+        settings = {"consolidation_gather_ms": 0, "text_commit_ms": 0, "graph_gather_ms": 0, "wait_ms": 20_000}
+        settings |= {"model_gather_ms": 0, **limits}
         self.directory, self.embedder, self.limits = directory, embedder, Limits(small_tenant_items=0, **settings)
         self.parser = parser
         self.extractor: FactExtractor = ParserFactExtractor(parser) if parser else RuleFactExtractor()
