@@ -11,6 +11,10 @@ from engine.text.analyzer import STOP_WORDS, separate_words
 _WORD = re.compile(r"[^\W\d_]+")
 _UNSPACED = re.compile("[\u0e00-\u0eff\u3040-\u9fff\uac00-\ud7af]+")
 """Scripts that have no spaces, or join particles to words."""
+_POSSESSIVE = re.compile("[的の]")
+"""What follows it in such a script is a role, and no name."""
+_ADJECTIVE, _PLACE_ENDINGS = re.compile(r"(\w{4,}?)(?:i?an|ese|ish)"), ("", "a", "e", "i", "o", "y", "ia", "en", "ey")
+"""How the adjective of a place is made of its name: "Italian" of "Italy"."""
 _SENTENCE_END = re.compile(r"[.!?:]\s")
 _FUNCTION_WORDS = frozenset(STOP_WORDS) | frozenset(
     "a an the s t is are was were be been has have had do does did will not no longer to of in on at for with from by "
@@ -67,7 +71,8 @@ class SourceWords:
         if word in self._compounds or not self._words.isdisjoint((word, f"{word}s", word.removesuffix("s"))):
             return True
         if word.isascii():
-            return False
+            origin = _ADJECTIVE.fullmatch(word)
+            return origin is not None and any(origin[1] + ending in self._words for ending in _PLACE_ENDINGS)
         # Other languages decline names.
         return (word if _UNSPACED.match(word) else word[: max(_STEM_LETTERS, len(word) - _MAX_ENDING)]) in self._text
 
@@ -90,6 +95,7 @@ def may_be_english(text: str) -> bool:
 
 def find_name_parts(name: str) -> list[str]:
     """Return the parts of a name that need a source: all but words in lower case, such as "sister"."""
+    name = _POSSESSIVE.split(name)[0]
     return [*find_numbers(name), *(word for word in _split_words(name) if _is_name(word) or _UNSPACED.match(word))]
 
 

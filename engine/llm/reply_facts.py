@@ -13,7 +13,7 @@ from engine.llm.doubts import explain_doubt
 from engine.llm.evidence import Evidence, Quotation, report_misquotation, spell_dates
 from engine.llm.fact_reply import FactReply
 from engine.llm.findings import ModelFact
-from engine.llm.grounding import find_details, find_name_parts, find_numbers, find_stems
+from engine.llm.grounding import find_details, find_name_parts, find_numbers, find_stems, may_be_english
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
 from engine.text.fact_conversion import convert_fact
@@ -101,7 +101,7 @@ class FactReader:
             *find_details(reply.text, first.text),
             *_find_entity_details(reply.subject, reply.subject_type),
             *_find_entity_details(reply.object, reply.object_type),
-            *find_name_parts(reply.qualifier or ""),
+            *(find_name_parts(reply.qualifier or "") if may_be_english(first.text) else ()),
         ]
         dates = spell_dates(wording, quotations, (reply.from_date, reply.to_date))
         sources = self._evidence.trace_details(details, quotations, dates)

@@ -102,6 +102,12 @@ def test_roles_are_english_in_any_language(create_extractor, api):
     assert [each.subject for each in extract(create_extractor(), text).facts] == ["Ada's sister"]
 
 
+def test_roles_and_qualifiers_without_capitals_are_no_names(create_extractor, api):
+    text = "我姐住在杭州。"
+    reply(api, fact(text, subject="Ada的姐姐", qualifier="城市", object="杭州", text="Ada的姐姐住在杭州"))
+    assert len(extract(create_extractor(), text).facts) == 1
+
+
 def test_fact_ends_none_without_a_verdict(create_extractor, api):
     texts = "I left Acme.", "I also work at Norvik.", "I moved to Porto as a child."
     reply(
@@ -127,6 +133,7 @@ def test_past_state_is_not_current(create_extractor, api, changes):
     [
         ("We take Redis, it has streams.", "Ada's team chose Redis because it supports streams", True),
         ("my budget at norvik is 22k", "Ada's budget at Norvik is 22,000", True),
+        ("I love wine from Italy.", "Ada loves Italian wine", True),
         ("I have three cats.", "Ada has 3 cats", True),
         ("My report is due tomorrow.", "Ada's report is due on 5 May 2026", True),
         ("Ich darf 18.000 Euro ausgeben.", "Ada hat ein Budget von 18.000 Euro", True),
