@@ -322,3 +322,11 @@ test("a context takes the time and the last turns, and explains itself", async (
   const { prompt } = await memoryMiddleware(user, { cite: true }).transformParams({ params });
   assert.match(prompt[0].content, /1240.*<\/recalled_memory>.*cite its label/s);
 });
+
+test("a search and a context ask for arbitration, and answer without a model", async () => {
+  const roofer = db.user("roofer");
+  await roofer.remember("The roof is tin.");
+  const options = { arbitrate: true };
+  for (const { notices } of [await roofer.search("roof", options), await roofer.context("roof", options)])
+    assert.match(notices.join(), /not arbitrated/);
+});
