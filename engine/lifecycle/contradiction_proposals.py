@@ -1,10 +1,11 @@
 """The step of consolidation that asks a person if it is uncertain whether a new fact replaces an earlier one.
-Until then both are valid."""
+Until then both are valid, and the earlier one is possibly outdated."""
 
 from collections.abc import Iterator
 from itertools import pairwise
 
 from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.outdated_links import link_possibly_outdated
 from engine.lifecycle.proposal_writer import write_proposal
 from engine.model.commands import Link, Propose, SupersedeItem
 from engine.model.item_names import NameQuery, fact_holders, fact_topic
@@ -13,6 +14,7 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.write.decide.fact_rivals import says_same
+from memql.catalog.predicates import OPPOSITES
 from memql.types.values import FOREVER
 
 _CATEGORY = "contradiction"
@@ -35,6 +37,9 @@ def propose_replacements(context: StepContext, batch: Batch) -> None:
         pairs = {
             (old.id, new.id): (old, new) for fact in _read_facts(view, events) for old, new in _find_pairs(view, fact)
         }
+        sentences = [(old, *sentence) for old, new in pairs.values() for sentence in _read_sentences(view, new)[-1:]]
+    for old, event, start, end in sentences:
+        link_possibly_outdated(context, old, event, start, end)
     for old, new in pairs.values():
         write_proposal(context, _create_proposal(old, new))
 
@@ -46,19 +51,31 @@ def _read_facts(view: ReadView, events: list[ItemState]) -> list[ItemState]:
     return [fact for fact in view.last_known_items(sorted(set(roots.tolist()))) if _is_open(fact)]
 
 
+def _read_sentences(view: ReadView, fact: ItemState) -> list[tuple[ItemState, int, int]]:
+    """Return the events that tell a fact, each with the characters of its sentence."""
+    return [
+        (event, start, end)
+        for source in view.relations(unwrap(view.expand([fact.root], "out", ["DERIVED_FROM"])).rows)
+        for event in view.last_known_items([source.target])
+        if isinstance(start := source.properties.get("start"), int)
+        and isinstance(end := source.properties.get("end"), int)
+        and event.kind == "Event"
+    ]
+
+
 def _find_pairs(view: ReadView, fact: ItemState) -> Iterator[tuple[ItemState, ItemState]]:
-    """Yield a fact with the one before it and the one after it, if the later one of the two is doubtful."""
+    """Yield a fact with the one before it and the one after it, if it is doubtful whether both are true."""
     subject, name, qualifier, object_ = map(fact.properties.get, ("subject", "predicate", "qualifier", "object"))
     exclusivity, predicate = fact.properties.get("exclusivity"), view.catalog.predicates.get(str(name))
-    if exclusivity is None and not (predicate and predicate.is_functional):
+    if name in OPPOSITES or (exclusivity is None and not (predicate and predicate.is_functional)):
         return
     topic = fact_holders(name, object_) if "holder" in str(exclusivity) else fact_topic(subject, name, qualifier)
     candidates = view.index.items_named(NameQuery(topic, ("Fact",), frozenset([fact.owner]), limit=None))
     rivals = [each for each in candidates if each.domain == fact.domain and _is_open(each)]
     rivals.sort(key=lambda each: (each.valid_from, each.root))
     for old, new in pairwise(rivals):
-        is_doubtful = new.properties.get("exclusivity") in _DOUBTFUL and not says_same(old.properties, new.properties)
-        if is_doubtful and fact.root in (old.root, new.root):
+        is_doubtful = new.properties.get("exclusivity") in _DOUBTFUL or old.properties.get("exclusivity") == "uncertain"
+        if is_doubtful and not says_same(old.properties, new.properties) and fact.root in (old.root, new.root):
             yield old, new
 
 

@@ -29,7 +29,7 @@ from engine.text.gazetteer import (
     fold_name,
     is_ordinary_word,
 )
-from engine.text.nicknames import find_first_name
+from engine.text.nicknames import find_first_name, strip_title
 from engine.text.speakers import find_author_name, find_speaker, is_from_owner, is_from_person, is_unnamed_speaker
 from memql.types.values import Value, instant
 
@@ -115,7 +115,9 @@ class EntityLinker:
         for _, written_name, name, category in sorted(mentions, key=lambda mention: mention[0]):
             if len(unique) >= self._limits.mentions_per_memory:
                 break
-            entity = self.find(name) if self._find_all(name) else self._create(name, category)
+            entity = (
+                self.find(name, category) if self._find_fitting(name, category) else self._create_new(name, category)
+            )
             if entity:
                 entity = self._set_category(entity, category) if entity.category is None else entity
                 self.names.setdefault(written_name, entity)
@@ -171,12 +173,18 @@ class EntityLinker:
 
     # The entities of facts
 
-    def find(self, name: str) -> EntityRef | None:
+    def find(self, name: str, category: str | None = None) -> EntityRef | None:
         """Return the entity that the event means by a name; None if there is none, or if it isn't clear which."""
-        if entity := self._meant.get(fold_for_lookup(name)):
+        if (entity := self._meant.get(fold_for_lookup(name))) and _can_be(entity, category):
             return self._names.update(entity)
-        namesakes = self._find_all(name)
-        if not namesakes or namesakes[0] is BLOCKED:
+        namesakes = self._find_fitting(name, category)
+        if (
+            not namesakes
+            or namesakes[0] is BLOCKED
+            or not all(_can_be(each, namesakes[0].category) for each in namesakes)
+        ):
+            return None
+        if len(namesakes) > 1 and any(each in namesakes for each in self._find_people(name)):
             return None
         related = [entity for entity in namesakes if _read_relations(entity)]
         if len(related) < 2:
@@ -199,11 +207,11 @@ class EntityLinker:
         model = name.rpartition(" ")[2]
         if any(map(str.isdigit, model)) and not self._find_all(name) and self._find_all(model):
             name = model  # A known model number after its maker's name.
-        namesakes = self._find_all(name)
-        is_role = bool(namesakes) and all(fold_name(entity.name) != fold_name(name) for entity in namesakes)
-        entity = self.find(name)
+        namesakes = self._find_fitting(name, category)
+        is_role = "'s " in name and all(fold_name(entity.name) != fold_name(name) for entity in namesakes)
+        entity = self.find(name, category)
         if entity is None and (not namesakes or (is_role and namesakes[0] is not BLOCKED)):
-            return self._create(name, "person" if is_unnamed_speaker(name) else category)
+            return self._create_new(name, "person" if is_unnamed_speaker(name) else category)
         is_unknown = entity is not None and entity.category in (None, "thing")
         return self._set_category(entity, category) if entity and is_unknown else entity
 
@@ -211,8 +219,10 @@ class EntityLinker:
         """Return somebody's relative, friend or pet. Whoever has the same first name and another relation is somebody
         else. The relation becomes an alias, such as "Ada's sister"."""
         name, category, relation = description.name, description.category, f"{holder}'s {role}"
-        namesakes = self._find_all(name)
-        if BLOCKED in namesakes[:1] or len(relation) > MAX_NAME_LENGTH:
+        described = description.relation or relation
+        own_relations = tuple(dict.fromkeys((relation, described)))
+        namesakes = [each for each in self._find_all(name) if _can_be(each, category)]
+        if BLOCKED in namesakes[:1] or len(described) > MAX_NAME_LENGTH:
             return None
         holders = self._list_names(holder)
         fitting = [
@@ -221,19 +231,21 @@ class EntityLinker:
             if any(_is_same_person(*it, other, role) for it in _read_relations(each) for other in holders)
         ]
         fitting += [each for each in namesakes if not _read_relations(each) or " " in name]
-        relations = {fold_name(f"{each}'s {role}") for each in holders}
-        unnamed = [each for each in self._find_all(relation) if fold_name(each.name) in relations]
+        relations = {fold_name(each + described.removeprefix(holder)) for each in holders}
+        unnamed = [each for each in self._find_all(described) if fold_name(each.name) in relations]
         entity: EntityRef | None
         if fitting:
             entity = fitting[0]
-            aliases = entity.aliases if relation in entity.aliases else (*entity.aliases, relation)
+            aliases = tuple(dict.fromkeys((*entity.aliases, *own_relations)))
             is_guess = entity.is_extracted and category is not None
             entity = self._change(entity, aliases=aliases, category=category if is_guess else entity.category)
         elif unnamed:
-            entity = self._change(unnamed[0], name=name, aliases=(*unnamed[0].aliases, relation))
+            entity = self._change(unnamed[0], name=name, aliases=(*unnamed[0].aliases, *own_relations))
         else:
-            aliases = (*self._find_free_first_name(name), relation) if category == "person" else (relation,)
-            entity = self._create(name, category, aliases, key_name=f"{name} ({relation})" if namesakes else name)
+            aliases = (*self._find_free_first_name(name), *own_relations) if category == "person" else own_relations
+            entity = self._create(
+                name, category, aliases, key_name=f"{name} ({relation})" if self._find_all(name) else name
+            )
         if entity:
             self._meant[fold_for_lookup(name)] = entity
         return entity
@@ -254,6 +266,26 @@ class EntityLinker:
         holders = self._list_names(holder) if mark else (holder,)
         entities = (entity for each in holders for entity in self._names.find_all(each + mark + role, self._usable))
         return list(dict.fromkeys(entities))
+
+    def _find_fitting(self, name: str, category: str | None) -> list[EntityRef]:
+        """Return the entities that a name may mean: also the people with it as a surname, or as their first name."""
+        namesakes = [each for each in self._find_all(name) if _can_be(each, category)]
+        people = [each for each in self._find_people(name) if _can_be(each, category)]
+        if any(each is BLOCKED or fold_name(each.name) == fold_name(name) for each in namesakes):
+            people = [each for each in people if _read_relations(each) and all(map(_read_relations, namesakes))]
+        elif not namesakes and len(people) < 2:
+            surname = fold_for_lookup(strip_title(name))
+            people = [
+                each for each in people if category == "person" and fold_for_lookup(each.name).endswith(f" {surname}")
+            ]
+        return list(dict.fromkeys((*namesakes, *people)))
+
+    def _find_people(self, name: str) -> list[EntityRef]:
+        """Return the people whose longer name has this one as a part. Mr Vik is not Mrs Vik."""
+        word = strip_title(name)
+        people = (self._names.update(entity) for lexicon in self._usable for entity in lexicon.get_by_part(word))
+        fitting = (each for each in people if word == name or strip_title(each.name) != word)
+        return [each for each in dict.fromkeys(fitting) if each.category == "person"]
 
     def _list_names(self, person: str) -> Sequence[str]:
         """Return a person's name, and if it is the owner's, their other ones."""
@@ -283,6 +315,11 @@ class EntityLinker:
         changed_entity = replace(entity, is_extracted=False, **values)  # type: ignore[arg-type]
         self._names.add(changed_entity, event)
         return changed_entity
+
+    def _create_new(self, name: str, category: str | None) -> EntityRef | None:
+        """Plan an entity, also if one of another category has its name."""
+        is_taken = any(not _can_be(each, category) for each in self._find_all(name))
+        return self._create(name, category, key_name=f"{name} ({category})" if is_taken else None)
 
     def _create(
         self, name: str, category: str | None, aliases: tuple[str, ...] = (), *, key_name: str | None = None
@@ -319,6 +356,11 @@ class EntityLinker:
         entity = EntityRef(command.name, None, key, category, event.owner, aliases, is_extracted)
         self._names.add(entity, event)
         return entity
+
+
+def _can_be(entity: EntityRef, category: str | None) -> bool:
+    """Return whether an entity can be meant by a name of this category: a daughter is no town."""
+    return {entity.category, category} not in ({"person", "place"}, {"animal", "place"})
 
 
 def _choose_author(namesakes: Sequence[EntityRef]) -> EntityRef:

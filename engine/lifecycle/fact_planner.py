@@ -25,6 +25,9 @@ from memql.types.values import Value, instant
 
 DOUBTFUL_CATEGORY = "doubtful_fact"
 
+_PRONOUNS = frozenset(["they", "them", "their", "he", "him", "his", "she", "her"])
+"""Where an object has one of these, another method may have written a name."""
+
 
 @dataclass(frozen=True, slots=True)
 class _ResolvedFact:
@@ -81,9 +84,12 @@ class FactPlanner:
         """Return whether the event has a fact that says the same, also in more or fewer words: another method may have
         found it. The subject isn't compared, since its name may have become that of another entity."""
         entity = self._linker.find(fact.object) if recorded else None
-        objects = [set(normalize_name(text).split()) for text in (fact.object, *([entity.name] if entity else []))]
+        objects = [
+            set(normalize_name(text).split()) - _PRONOUNS for text in (fact.object, *([entity.name] if entity else []))
+        ]
         return any(
-            (each.predicate, each.qualifier, each.is_negated) == (fact.predicate, fact.qualifier or "", fact.negated)
+            (each.predicate, each.is_negated) == (fact.predicate, fact.negated)
+            and (each.qualifier == (fact.qualifier or "") or (not each.qualifier and fact.exclusivity == "single"))
             and any(words <= each.object_words or each.object_words <= words for words in objects)
             for each in recorded
         )

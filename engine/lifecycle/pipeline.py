@@ -27,6 +27,7 @@ from engine.lifecycle.contradiction_proposals import propose_replacements
 from engine.lifecycle.entity_names import find_new_names, parse_events
 from engine.lifecycle.fact_finder import plan_facts
 from engine.lifecycle.memory_planner import plan_memories
+from engine.lifecycle.outdated_facts import link_outdated_facts
 from engine.lifecycle.owner_entities import merge_own_entities, read_own_names
 from engine.lifecycle.runs import count_results, start_run
 from engine.lifecycle.similar_memories import find_similar_memories
@@ -231,6 +232,7 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     write_memories,
     propose_aliases,
     propose_replacements,
+    link_outdated_facts,
     record_progress,
 )
 _SLOW_STEPS = (propose_tasks, find_new_names, plan_memories, plan_facts, write_memories)

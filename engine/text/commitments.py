@@ -10,38 +10,23 @@ from dataclasses import dataclass
 from datetime import datetime
 from itertools import pairwise
 
+from engine.text.english import read_words
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
 from engine.text.own_words import keep_own_words
 from engine.text.time_expressions import TimeExpression, find_time_expressions
 
 _FIRST_PERSON = re.compile(r"(?<![^\W_])I(?![^\W_])", re.IGNORECASE)
-_ACTIONS = frozenset(
-    "add answer apply arrange ask bake book bring build buy call cancel check clean collect compile complete "
-    "confirm contact create deliver deploy document download draft edit email fill file finalize finish fix "
-    "forward hand implement install invite mail merge message order organize pack paint pay phone pick post "
-    "prepare present print publish push read refactor register release renew repair reply report request research "
-    "return review revise ring rewrite schedule send set share ship show sign sort submit summarize test text "
-    "translate update upload wash write".split()
-)
-"""Verbs of what is done once and has a result, unlike "I'll do my best"."""
+_ACTIONS = read_words("words.commitments.actions")
 _VERBS = VerbReader(sorted(_ACTIONS))
 _OBLIGATIONS = frozenset([("need", "to"), ("have", "to")])
-_UNCERTAIN = frozenset(
-    "if unless imagine suppose assuming pretend wish maybe perhaps probably possibly hopefully might could would try "
-    "kidding joking lol jk".split()
-)
-"""Words that make a sentence no commitment."""
+_UNCERTAIN = read_words("words.commitments.uncertain")
 _LINKS = frozenset("and but so also then ok okay yes yeah yep sure sorry thanks well oh hi hey plus anyway".split())
 """Words that may stand before a clause."""
 _CLAUSE_ENDS = frozenset("but because so when once while after before until as since although though".split())
 _INNER_CLAUSES = frozenset("that which who whether".split())
 """Words after which a time may be that of something else: "the report that Ada sends on Friday"."""
 _BEFORE_NAME = frozenset("because when while once although though".split())
-_APPOINTMENTS = frozenset(
-    "meeting meetings appointment call party dinner lunch breakfast conference interview flight trip game match "
-    "concert wedding exam test class session event show release launch holiday".split()
-)
-"""What takes place at a time: "I'll cancel our meeting on Friday" names no deadline."""
+_APPOINTMENTS = read_words("words.commitments.appointments")
 _OPENINGS = frozenset([("calling", "about"), ("calling", "to"), ("writing", "about"), ("writing", "to")])
 """What somebody is doing, and not going to do."""
 _SUBJECTS = frozenset("i you we he she they it let then".split())

@@ -12,6 +12,7 @@ from dataclasses import dataclass
 from itertools import pairwise
 
 from engine.text.analyzer import STOP_WORDS
+from engine.text.english import read_words
 from engine.text.markup import blank_markup
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 
@@ -52,11 +53,7 @@ _STATES = frozenset("NEW OLD END BUG TAP HOT OFF RUN MAX MIN SET ERR BAD TOO ADD
 """Short words that programs print in capitals."""
 _ACRONYMS = frozenset("nato nasa unesco unicef fifa uefa opec asean ikea nafta darpa noaa osha epcot".split())
 """Acronyms that look like words."""
-_ONSETS = frozenset(
-    "bl br ch cl cr dr dw fl fr gh gl gn gr kl kn kr ll ph pl pr ps rh sc sh sk sl sm sn sp sq st sv sw th tr ts tw wh "
-    "wr zz sh".split()
-)
-"""Two consonants with which words begin."""
+_ONSETS = read_words("words.entity_patterns.onsets")
 _LETTERS = re.compile(r"[^\W\d_]+(?:-[^\W\d_]+)*")
 _VOWEL = re.compile("[aeiouy]")
 _POSSESSIVE = re.compile(r"['’][sS]?\Z")
@@ -64,38 +61,9 @@ _ENDS_SENTENCE = re.compile(r"[.!?…:;\n\r\"“”«»()\[\]{}*•|>—–]|^\s
 _TITLES = frozenset("dr mr mrs ms mx prof st sir sgt capt lt col gen rev hon".split())
 _JOINS = frozenset("of the de la le du des del della di da dos das van von der den ter zu y e".split())
 
-_TIMES = frozenset(
-    "monday tuesday wednesday thursday friday saturday sunday mondays tuesdays wednesdays thursdays fridays saturdays "
-    "sundays weekday weekdays weekend weekends mon tue tues wed thu thur thurs fri sat sun january "
-    "february march april may june july august september october november december jan feb mar apr jun jul aug sep "
-    "sept oct nov dec today yesterday tomorrow tonight am pm utc gmt cet cest est edt pst pdt q1 q2 q3 q4".split()
-)
-_NO_NAMES = frozenset(
-    "not never "
-    "hi hey hello dear thanks thank thx cheers bye goodbye welcome congrats congratulations sorry please morning "
-    "afternoon evening yes yeah yep yup no nope ok okay sure right well oh ah aha wow whoa yay cool nice great good "
-    "awesome perfect exactly absolutely definitely totally lol lmao rofl omg btw fyi imo imho tbh afaik asap tldr eta "
-    "rip wtf brb idk ps nb todo fixme wip lgtm eod eow aka etc eg ie vs faq diy rsvp tba tbd tbc n/a na ooo "
-    "let lets let's maybe perhaps however meanwhile otherwise anyway besides also still though although since because "
-    "unless until while whenever wherever whatever whoever somebody someone something anybody anyone anything nobody "
-    "nothing everybody everyone everything another many several two three four five six seven eight nine ten first "
-    "second third next last finally then today's one ones mom mum mommy mummy dad daddy grandma grandpa granny god "
-    "tv pc id api cpu gpu ram ui ux os ai ml it hr pr qa ceo cto cfo vp json xml yaml csv html css http https url sql "
-    "eur usd gbp chf jpy aud cad kn kw kwh mw mwh kva khz mhz ghz kb mb gb tb mm cm km kg ml dn "
-    "tcp ip ssh dns ssl tls cli sdk ide ci cd db usb pdf faqs ids prs apis urls "
-    "error warning info debug note exception traceback true false none null yes/no".split()
-)
-"""Words that are written with a capital letter or in capitals without being names."""
-_OPENERS = frozenset(
-    "ask tell check use meet call email mail text ping see visit try add fix run make move open close send give show "
-    "take put get find keep bring buy book remind invite review merge deploy ship update upgrade install remove "
-    "delete set start stop restart watch read write play join leave follow help wait look listen think remember "
-    "forget imagine guess hope love like hate want need pick choose plan prepare order pay sell switch turn change "
-    "replace rename drop bump roll push pull test build create draft finish share post reply talk speak say consider "
-    "suppose assume given thinking according regarding despite including apart instead same fwiw heard saw met told "
-    "asked called got went came found made took left just only even both either neither every each any some".split()
-)
-"""Words that a sentence may open with before a name: "Ask Ada", "Both Ada and Bo"."""
+_TIMES = read_words("words.entity_patterns.times")
+_NO_NAMES = read_words("words.entity_patterns.no_names")
+_OPENERS = read_words("words.entity_patterns.openers")
 _SMALL = frozenset("the an and or of to in for on with at by from is are was your our my you how what why do".split())
 """Words that have a capital letter only in headings."""
 _FUNCTION = frozenset(STOP_WORDS)

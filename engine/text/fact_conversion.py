@@ -78,7 +78,7 @@ def convert_fact(event: ItemState, fact: Fact) -> ExtractedFact | None:
 
 
 def _describe(mention: Mention) -> EntityDescription:
-    return EntityDescription(mention.text, mention.category)
+    return EntityDescription(mention.text, mention.category, mention.relation)
 
 
 def _find_change(event: ItemState, fact: Fact) -> int | None:

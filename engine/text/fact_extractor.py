@@ -15,10 +15,12 @@ CONTEXT_EVENTS = 8
 
 @dataclass(frozen=True, slots=True)
 class EntityDescription:
-    """An entity as a text names it, such as "Porto", "Ada's sister" or "billing service"."""
+    """An entity as a text names it, such as "Porto", "Ada's sister" or "billing service". `relation` says whose
+    relative or friend a person is: "Ada's big sister"."""
 
     name: str
     category: str | None = None
+    relation: str | None = None
 
 
 @dataclass(frozen=True, slots=True)

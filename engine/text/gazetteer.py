@@ -11,24 +11,13 @@ from dataclasses import dataclass, field
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.text.analyzer import STOP_WORDS, WORD_START, FoldedText, WholeWords, compose, fold
+from engine.text.english import read_words
+from engine.text.nicknames import strip_title
 from engine.text.speakers import is_unnamed_speaker
 
 ORGANIZATION = "organization"
 
-_ORDINARY_WORDS = frozenset(
-    "will may mark rose hope grace faith joy bill art jack frank pat rob sue drew dean chase hunter carter mason page "
-    "rich penny ruby pearl jade amber crystal dawn eve summer autumn winter april june august violet lily daisy iris "
-    "ivy olive ginger basil sage robin jay wren miles grant pierce lance max major gene guy ray sky storm rocky sandy "
-    "sunny rusty candy honey brandy sherry cherry melody harmony charity destiny star king prince duke earl gray "
-    "apple amazon oracle target shell visa gap meta slack zoom teams word excel access outlook notion linear signal "
-    "discord stripe square block box dash go rust swift spark beam flink hive elm flask dart nim basic scratch "
-    "express next remix ember puppet chef salt vault nomad consul terraform jenkins travis atlas monday asana drive "
-    "sheets docs calendar edge chrome safari brave opera java cocoa pages numbers keynote shortcuts home mail "
-    "green brown black white young long short stone wood wells banks fields rivers hill lake bush rice cook baker "
-    "smith taylor fisher price best sharp strong wise power love day case field field park parks mercury saturn "
-    "china turkey jordan chad georgia paris nice reading bath cork mobile phoenix".split()
-)
-"""Names that are ordinary words as well."""
+_ORDINARY_WORDS = read_words("words.gazetteer.ordinary_words")
 _FUNCTION = frozenset(STOP_WORDS)
 _SENTENCE_START = re.compile(r"(?:\A|[.!?…:;\n\r\"“”«»()\[\]{}*•|>—])\s*\Z")
 _MAX_ACRONYM_LENGTH = 3
@@ -95,12 +84,16 @@ class Lexicon:
 
     _by_name: dict[str, list[EntityRef]] = field(default_factory=dict)
     _by_word: dict[str, list[_SurfaceForm]] = field(default_factory=dict)
+    _by_part: dict[str, list[EntityRef]] = field(default_factory=dict)
 
     def add(self, name: str, entity: EntityRef) -> None:
         folded = fold_for_lookup(name)
         namesakes = self._by_name.get(folded)
         if not folded:
             return
+        if name == entity.name and " " in folded and "'s " not in folded:
+            for part in strip_title(folded).split():
+                self._by_part.setdefault(part, []).append(entity)
         if namesakes and namesakes[0] is not BLOCKED:
             namesakes += [entity] if entity is not BLOCKED else []
             return
@@ -118,6 +111,10 @@ class Lexicon:
 
     def get_all(self, name: str) -> Sequence[EntityRef]:
         return self._by_name.get(fold_for_lookup(name), ())
+
+    def get_by_part(self, word: str) -> Sequence[EntityRef]:
+        """Return the entities with a name of several words, of which this is one."""
+        return self._by_part.get(fold_for_lookup(word), ())
 
     def has_first_word(self, word: str) -> bool:
         """Return whether a name begins with that word."""

@@ -4,6 +4,7 @@ import re
 from itertools import dropwhile
 
 from engine.text.analyzer import compose, fold, whole_words_pattern
+from engine.text.english import read_words
 
 _MIN_LENGTH = 3
 """Letters of a short form: shorter ones fit too many names."""
@@ -24,11 +25,7 @@ _NAME_ENDINGS = re.compile(r".{1,2}|[eiy]n[ae]|it[ae]|ett[ae]|ell[ae]|i?ann?[ae]
 _GREETINGS = "hey|hi|hello|dear|thanks|thank you|bye|wow|oh|yeah|yes|no|sure|sorry|congrats|good morning|good night"
 
 
-_TITLES = frozenset(
-    "dr doctor mr mister mrs ms miss mx prof professor sir madam lady lord rev father mother sister brother st saint "
-    "uncle aunt auntie grandma grandpa granny nurse coach captain officer sgt judge president chef the".split()
-)
-"""What stands before a name without being a part of it."""
+_TITLES = read_words("words.nicknames.titles")
 
 
 def find_first_name(name: str) -> str:
@@ -37,6 +34,11 @@ def find_first_name(name: str) -> str:
     words = name.split()
     rest = list(dropwhile(lambda word: fold(compose(word)).text.strip(".") in _TITLES, words))
     return rest[0] if rest and (len(rest) > 1 or len(rest) == len(words)) else ""
+
+
+def strip_title(name: str) -> str:
+    """Return "Byron" for "Dr. Byron", and a name without a form of address as it is."""
+    return re.sub(r"(?i)\A(?:(?:dr|doctor|mrs?|ms|mx|miss|prof|professor)\.? )+", "", name)
 
 
 def short_forms(name: str) -> set[str]:

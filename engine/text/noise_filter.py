@@ -12,6 +12,7 @@ from collections import Counter
 from enum import IntEnum
 
 from engine.text.analyzer import STOP_WORDS
+from engine.text.english import read_words
 
 
 class Noise(IntEnum):
@@ -38,33 +39,11 @@ MIN_ENTROPY = 2.5
 MIN_REPETITION_LENGTH = 12
 """Characters from which the entropy is tested: shorter texts can't have much more than that."""
 
-_GREETINGS = frozenset(
-    "hi hey hello heya hiya howdy yo greetings welcome morning afternoon evening night goodnight bye byebye goodbye "
-    "cheers thanks thank thx ty tysm cya later soon again care luck congrats congratulations sorry please "
-    "hallo moin servus tschüss danke bitte bonjour salut merci hola gracias adiós adios ciao grazie olá obrigado "
-    "obrigada привет спасибо пока".split()
-)
-"""Words of greeting and farewell. A name after one of them only says who is addressed."""
-_ASSENT = frozenset(
-    "ok okay okey k kk yes yeah yea yep yup yess no nope nah sure alright aight right exactly totally absolutely "
-    "definitely indeed agreed agree noted roger ack understood true same cool nice great good fine perfect awesome "
-    "amazing wonderful lovely fantastic excellent brilliant sweet super neat wow whoa ooh oh ah aha aw aww hm hmm hmmm "
-    "mm mhm uh um er erm eh huh lol lmao rofl haha hehe hihi yay woo woohoo hooray oops ouch ugh meh gosh omg np nvm "
-    "idk imo brb gg course problem worries worry welcome anytime pleasure glad happy "
-    "ja nein doch genau klar gut oui non d'accord bien sí si vale bueno bene va bom sim não да нет хорошо".split()
-)
-_YES_AND_NO = frozenset(
-    "yes yeah yep yup no nope nah sure ja nein doch oui non sí si sim não да нет 是 是的 对 はい いいえ 네".split()
-)
-_FILLERS = frozenset(
-    "got get gotcha go going gonna gotta see ya u ur em keep take let lets know think guess hope wait sounds sound "
-    "looks look feel thing things stuff much way well yet ever really actually still maybe perhaps anyway like love "
-    "day time long been lot bit kidding talk chat hear up out back done do did does dont cant im its thats isn wasn "
-    "aren weren doesn didn couldn wouldn shouldn won haven hasn hadn ain".split()
-)
-_NON_LATIN = frozenset(
-    "好 好的 是 是的 对 嗯 谢谢 你好 再见 はい いいえ ありがとう こんにちは 네 감사합니다 안녕".split()
-)
+_GREETINGS = read_words("words.noise_filter.greetings")
+_ASSENT = read_words("words.noise_filter.assent")
+_YES_AND_NO = read_words("words.noise_filter.yes_and_no")
+_FILLERS = read_words("words.noise_filter.fillers")
+_NON_LATIN = read_words("words.noise_filter.non_latin")
 UNINFORMATIVE_WORDS = frozenset(STOP_WORDS) | _GREETINGS | _ASSENT | _FILLERS | _NON_LATIN
 """Words that mean nothing by themselves."""
 _SOCIAL = _GREETINGS | _ASSENT | _NON_LATIN

@@ -7,6 +7,7 @@ sentences.
 import re
 from collections.abc import Iterable, Iterator
 
+from engine.text.english import read_words
 from engine.text.machine_text import blank_machine_text
 from engine.text.pasted_text import find_pasted
 
@@ -25,16 +26,7 @@ _LABEL = re.compile(
     r"(?P<name>[A-Z][\w.'’-]*(?: [A-Z][\w.'’-]*){0,2}|user|assistant|system|human|bot|agent|customer):[ \t]+\S"
 )
 """Who says a line of a conversation: "[10:02] Ada Byron: Hello"."""
-_OWN_LABELS = frozenset(
-    "update edit note notes ps p.s p.s. pps news fyi btw reminder info me myself answer a q question reply re also "
-    "summary status plan plans result results problem issue reason background context about intro introduction "
-    "hi hello hey dear thanks sorry today yesterday tomorrow now then later first second third finally monday tuesday "
-    "wednesday thursday friday saturday sunday january february march april may june july august september october "
-    "november december morning afternoon evening breakfast lunch dinner work job home family health school hobbies "
-    "pets travel food diet allergies location city country name age good bad great big fun confession conclusion "
-    "important warning attention breaking seriously honestly anyway".split()
-)
-"""Words of a label that begins a line without saying who speaks."""
+_OWN_LABELS = read_words("words.own_words.own_labels")
 _REPORT = re.compile(
     r"(?<![\w’'])(?P<subject>[\w’']{1,40}) (?:just |always |also |then |once )?"
     r"(?:said|says|wrote|writes|replied|answered|texted|posted|asked|told (?:me|us|him|her|them))\b"

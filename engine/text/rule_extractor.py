@@ -22,7 +22,7 @@ _PRONOUN = re.compile(r"\b(?:he|she)\b", re.IGNORECASE)
 class RuleFactExtractor:
     """Implements `FactExtractor`. It is always available."""
 
-    method = "rules 7"
+    method = "rules 8"
     is_slow = False
 
     def extract(

@@ -4,22 +4,12 @@ clause without a familiar form has no tense."""
 import re
 from typing import Literal, TypeAlias
 
+from engine.text.english import read_words
+
 Tense: TypeAlias = Literal["past", "perfect", "present", "future"]
 
-IRREGULAR_PASTS = frozenset(
-    "was were did had went came saw met got gave took made said told found thought bought brought caught taught "
-    "fought felt left kept slept wept lost sent spent built lent bent meant heard held stood understood sold paid "
-    "laid led read ran began drank sang swam sank rang won wore tore swore bore broke spoke woke stole froze chose "
-    "drove wrote rode rose flew grew knew threw blew drew ate fell forgot hid bit lit sat shot stuck struck hung dug "
-    "hurt hit quit cost cut became overcame withdrew awoke dealt dreamt learnt burnt spilt fed bred fled bled sought "
-    "shook shrank sprang dove shone forgave".split()
-)
-PAST_PARTICIPLES = frozenset(
-    "been done gone seen come met got gotten given taken made said told found thought bought brought caught taught "
-    "felt left kept slept lost sent spent built heard held stood sold paid led read run begun drunk sung swum won "
-    "worn torn broken spoken stolen frozen chosen driven written ridden risen flown grown known thrown drawn eaten "
-    "fallen forgotten hidden hurt hit quit become had lived".split()
-)
+IRREGULAR_PASTS = read_words("words.tense.irregular_pasts")
+PAST_PARTICIPLES = read_words("words.tense.past_participles")
 _PERFECT = "|".join(sorted(PAST_PARTICIPLES, key=len, reverse=True))
 _ADVERB = (
     r"(?:\s+(?:not|just|already|always|never|also|finally|really|recently|only|even|still|probably|now|all|\w{2,}ly))?"

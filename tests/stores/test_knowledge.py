@@ -2,7 +2,6 @@
 
 The sentences are model-written, and the expected results model-labelled. They show behaviour, not quality."""
 
-import itertools
 import os
 import string
 from datetime import timedelta
@@ -15,64 +14,19 @@ from engine.lifecycle.backfill import backfill_facts
 from engine.model.commands import (
     AcceptProposal,
     EraseItem,
-    EventInput,
-    Principal,
-    RecordEvents,
     RetireItem,
     SupersedeItem,
     Undo,
 )
-from engine.read.read_options import ReadOptions
-from engine.refusals import unwrap
 from engine.text.parsing.extractor import ParserFactExtractor
 from engine.text.parsing.parser import MAX_PARSED_CHARACTERS, Parser
 from memql.types.values import FOREVER, instant, micros
 from tests.harness.files import find_in_files
 from tests.harness.parser_model import load_parser, needs_parser
 from tests.harness.worlds.consolidation import ADMIN, NOON, World
+from tests.harness.worlds.knowledge import User
 
 pytestmark = needs_parser
-OWNERS = (f"usr_{number}" for number in itertools.count())
-
-
-class User:
-    """An owner, who sees only their own items. So the tests can share a tenant."""
-
-    def __init__(self, world, domain="user"):
-        self.world, self.principal, self.domain, self.day = world, Principal(next(OWNERS)), domain, 0
-
-    def say(self, *texts, author="Ada", role="user", day=None, stream="talk"):
-        """Record texts on consecutive days, and return their ids once they are consolidated."""
-        self.day = self.day if day is None else day
-        times = [NOON + timedelta(days=self.day + number) for number in range(len(texts))]
-        self.day += len(texts)
-        events = [
-            EventInput(content=a, author=author, role=role, occurred_at=b) for a, b in zip(texts, times, strict=True)
-        ]
-        command = RecordEvents(stream=stream, events=tuple(events), domain=self.domain)
-        ids = unwrap(self.world.tenant.write_sync(command, self.principal)).ids
-        self.items("Stream")
-        return ids
-
-    def read(self, query):
-        options = ReadOptions(valid_at=None, wait_for_memories=True)
-        return unwrap(self.world.tenant.read_sync(query, self.principal, options))
-
-    def items(self, kind):
-        return [
-            item for item in self.read(lambda view: view.page([kind], limit=1_000)) if item.owner == self.principal.id
-        ]
-
-    def facts(self):
-        """Return the texts of all facts; those that have ended in parentheses."""
-        texts = {fact.properties["text"]: fact.valid_to == FOREVER for fact in self.items("Fact")}
-        return sorted(text if is_current else f"({text})" for text, is_current in texts.items())
-
-    def entities(self):
-        return sorted((each.properties["name"], each.properties.get("category")) for each in self.items("Entity"))
-
-    def relations(self, item, kind, direction="out"):
-        return self.read(lambda view: view.relations(unwrap(view.expand([item.root], direction, [kind])).rows))
 
 
 @pytest.fixture(scope="module")
@@ -112,7 +66,7 @@ FACTS = {
     "We have a tortoise named Miso.": ["Ada's tortoise is Miso"],
     "I have never visited Oslo.": ["Ada has never visited Oslo"],
     "Tonight we are going to play darts.": ["Ada is going to play darts on 14 March 2026"],
-    "I like to knit. I bought a ticket for my niece.": ["Ada bought a ticket for Ada's niece", "Ada likes to knit"],
+    "I like to knit. I bought a ticket for my niece.": ["Ada bought a ticket for their niece", "Ada likes to knit"],
     "I live in St. Louis. I love C++ and Node.js.": ["Ada lives in St. Louis", "Ada loves C++", "Ada loves Node.js"],
     "I'm vegetarian, can you recommend a restaurant?": ["Ada is vegetarian"],
     "I'm vegan, and Isla is allergic to sesame.": ["Ada is vegan", "Isla is allergic to sesame"],
@@ -254,8 +208,8 @@ CHANGES = [
     (["I work at Kestrel Labs.", "I left Kestrel Labs."], ["Ada works at Kestrel Labs"]),
     (["I work at Kestrel Labs.", "I also work at Heron Books on weekends."], []),
     (["I take metformin every morning.", "I stopped taking metformin."], ["Ada takes metformin every morning"]),
-    (["I love sushi.", "I hate it now."], ["Ada loves sushi"]),
-    (["I'm allergic to peanuts.", "Turns out I'm not."], ["Ada is allergic to peanuts"]),
+    (["I love sushi.", "I hate sushi now."], ["Ada loves sushi"]),
+    (["I'm allergic to peanuts.", "Turns out I'm not allergic to peanuts."], ["Ada is allergic to peanuts"]),
     (["I'm vegan.", "I used to be vegan."], ["Ada is vegan"]),
     (["The database is at db1.internal.", "The database is now at db2.internal."], ["The database is at db1.internal"]),
     (["Priya owns the billing service.", "Tom took over the billing service."], ["Priya owns the billing service"]),

@@ -16,6 +16,7 @@ from functools import cached_property
 from itertools import dropwhile
 from typing import TypeAlias
 
+from engine.text.english import read_words
 from engine.text.facts.antecedents import NOBODY, Antecedents
 from engine.text.facts.changes import adjust_changes, find_endings
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
@@ -23,9 +24,10 @@ from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.idioms import is_idiom, is_other_sense
 from engine.text.facts.objects import read_object, split_object
 from engine.text.facts.predicates import PHRASES, PredicatePhrases
-from engine.text.facts.sincerity import is_joke, is_sincere
+from engine.text.facts.sincerity import is_ironic, keep_sincere_words
 from engine.text.facts.statements import read_procedure, read_statements
 from engine.text.facts.subjects import Subject, read_name, read_relative
+from engine.text.facts.surroundings import account_for_words
 from engine.text.facts.tenses import add_validity, fact_tense, is_passing, read_perfect, start_tense
 from engine.text.own_words import keep_own_words
 from engine.text.time_expressions import TimeExpression, find_time_expressions
@@ -50,12 +52,12 @@ class Speech:
 
 def extract_facts(speech: Speech) -> list[Fact]:
     """Return the facts that a text tells, in order. What it says of "we" is a fact about the author."""
-    return [] if is_joke(speech.text) else _TextReader(speech).read()
+    return _TextReader(speech).read()
 
 
 def extract_procedures(speech: Speech) -> list[Fact]:
     """Return only those facts that say how something is done."""
-    return [] if is_joke(speech.text) else _TextReader(speech).read_procedures()
+    return _TextReader(speech).read_procedures()
 
 
 def find_antecedents(speech: Speech) -> Antecedents:
@@ -99,23 +101,15 @@ _AMUSED_CERTAINTY = 0.7
 _CERTAINTY = {1: 0.9, 2: 0.7, 3: 0.8}
 """How reliable a statement is, by the person of its subject."""
 _CONDITIONS = frozenset("if unless imagine suppose assuming pretend wish whenever maybe perhaps".split())
-_LINKS = frozenset(
-    "and but so because although though also plus cause 'cause well yeah yes yep no oh hey hi okay ok actually btw "
-    "anyway then honestly".split()
-)
-"""Words between clauses."""
-_CIRCUMSTANCES = frozenset(
-    "after again and as at because before but by during for from in last of on or over since so this to today too "
-    "tonight twice when while without yesterday young aged".split()
-)
-"""Words that may follow an event without an object: "got married in Rome"."""
+_LINKS = read_words("words.rules.links")
+_CIRCUMSTANCES = read_words("words.rules.circumstances")
 
 
 class _TextReader:
     """Reads the sentences of one text, as far as they are in the words of its author."""
 
     def __init__(self, speech: Speech) -> None:
-        speech = replace(speech, text=keep_own_words(speech.text, speech.author))
+        speech = replace(speech, text=keep_sincere_words(keep_own_words(speech.text, speech.author)))
         self.antecedents = speech.antecedents
         self._speech = speech
         self._names = {name.casefold() for name in speech.names}
@@ -149,7 +143,10 @@ class _TextReader:
         times = self._times[first:last]
         statements = (add_validity(fact, times) for fact in read_statements(text, words, author))
         facts = [*statements, *self._read_clauses(words, times)]
-        facts = adjust_changes(text, start, end, facts)
+        facts = [fact for fact in facts if not (fact.predicate.name == "likes" and is_ironic(text, start, end))]
+        facts = adjust_changes(
+            text, start, end, [*filter(None, (account_for_words(each, sentence, times) for each in facts))]
+        )
         facts.sort(key=lambda fact: (fact.object or fact.subject).start)
         return [self._add_sentence(fact, sentence) for fact in facts]
 
@@ -159,8 +156,7 @@ class _TextReader:
         return replace(fact, start=sentence[0].start, end=sentence[-1].end, confidence=confidence)
 
     def _tells_facts(self, sentence: Sequence[Word]) -> bool:
-        text, start, end = self._speech.text, sentence[0].start, sentence[-1].end
-        return sentence[-1].text != "?" and len(sentence) <= MAX_SENTENCE_WORDS and is_sincere(text, start, end)
+        return sentence[-1].text != "?" and len(sentence) <= MAX_SENTENCE_WORDS
 
     # Clauses
 

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
+from engine.text.english import read_words
 from engine.text.facts.clauses import Word
 from engine.text.facts.vocabulary import ROLE_PREDICATES
 
@@ -26,10 +27,7 @@ _ROLES: dict[_Pronoun, frozenset[str]] = {
     ),
 }
 """Roles and titles that tell which pronoun stands for a person."""
-_BEFORE_PERSON = frozenset(
-    "meet meets met marry married dating dated with tell told ask asked saw visited invited hired helped".split()
-)
-"""Words after which a name is that of a person, rather than of a place."""
+_BEFORE_PERSON = read_words("words.antecedents.before_person")
 
 
 @dataclass(frozen=True, slots=True)

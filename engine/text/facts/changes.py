@@ -10,16 +10,18 @@ from dataclasses import replace
 from functools import cache
 from importlib.resources import files
 
+from engine.text.english import read_words
 from engine.text.facts.fact import Fact
 from engine.text.facts.predicates import PredicatePhrases
-from memql.catalog.predicates import PREDICATES, Exclusivity
+from memql.catalog.predicates import OPPOSITES, PREDICATES, Exclusivity
 
 _HABITS = {"playing": "plays", "eating": "eats", "drinking": "drinks", "learning": "learns", "studying": "studies"}
 """What somebody no longer does who has stopped it, and its predicate."""
 _POSSESSOR = re.compile(r"\A(?:(?:my|our|his|her|their|your) |.*?'s )", re.IGNORECASE)
 _CIRCUMSTANCE = re.compile(r" (?:to|for|because|after|at|in|on|since|when)\b.*")
 _BACKGROUND = re.compile(
-    r"\b(?:when|while|once|originally|initially|temporarily|at first|as an? (?:kid|child|boy|girl|teenager"
+    r"\b(?:when \w+ (?:was|were)|while|once|briefly|originally|initially|temporarily|at first"
+    r"|as an? (?:kid|child|boy|girl|teenager"
     r"|student)|in my (?:\w+ )?(?:teens|twenties|thirties|forties|fifties)|back (?:then|in the day)"
     r"|for (?:a|an|the|one|two|three|four|five|six|\d+|some|several|a few) (?:\w+ )?"
     r"(?:while|days?|weeks?|months?|years?|summer|winter|semester|term)"
@@ -47,7 +49,6 @@ _ONE_AT_A_TIME = frozenset("drives weighs earns costs runs_on reports_to is_host
 """Open predicates that mostly have one object at a time."""
 HOLDING_PREDICATES = frozenset("owns leads manages maintains heads chairs is_responsible_for".split())
 """Open predicates whose object mostly has one subject at a time."""
-_OTHER_REGIONS = "england scotland wales britain uk us usa america europe asia africa korea russia holland"
 
 
 def find_endings(phrases: PredicatePhrases, object_text: str) -> tuple[str, ...]:
@@ -59,18 +60,18 @@ def find_endings(phrases: PredicatePhrases, object_text: str) -> tuple[str, ...]
     return tuple(f"{ended} {ending}".strip() for ended in phrases.ends)
 
 
-def adjust_changes(text: str, start: int, end: int, facts: Sequence[Fact]) -> list[Fact]:
-    """Return the facts of the sentence at these characters without the changes that say nothing about today, and with
-    those that follow from them."""
-    if _BACKGROUND.search(text, start, end):
+def adjust_changes(text: str, start: int, end: int, facts: Sequence[Fact], earlier: Sequence[Fact] = ()) -> list[Fact]:
+    """Return the facts at these characters without the changes that say nothing about today, and with those that
+    follow from them. `earlier` are the facts of the clauses before them in their sentence."""
+    if is_background(text[start:end]):
         return [replace(fact, ends=()) for fact in facts if not fact.is_start]
-    return [*facts, *_find_new_employers(text, facts)]
+    return [*facts, *_find_new_employers(text, facts, earlier)]
 
 
-def _find_new_employers(text: str, facts: Sequence[Fact]) -> list[Fact]:
+def _find_new_employers(text: str, facts: Sequence[Fact], earlier: Sequence[Fact]) -> list[Fact]:
     """Return where people work who have joined a company. Others join a gym: it is a company if they left another one
     in the same sentence, or joined it "as a designer"."""
-    has_left = any(ended.startswith("works_at") for fact in facts for ended in fact.ends)
+    has_left = any(ended.startswith("works_at") for fact in (*earlier, *facts) for ended in fact.ends)
     employers = []
     for fact in facts:
         name = fact.object_entity or fact.object
@@ -82,6 +83,11 @@ def _find_new_employers(text: str, facts: Sequence[Fact]) -> list[Fact]:
     return employers
 
 
+def is_background(clause: str) -> bool:
+    """Return whether a change is one of long ago, or one that didn't last."""
+    return _BACKGROUND.search(clause) is not None
+
+
 def tells_of_change(sentence: str) -> bool:
     """Return whether a sentence tells of a change, and not only of a state."""
     return _CHANGE.search(sentence) is not None
@@ -89,12 +95,17 @@ def tells_of_change(sentence: str) -> bool:
 
 def find_exclusivity(fact: Fact, sentence: str) -> Exclusivity | None:
     """Return how a fact relates to those with another object, if not as its predicate says."""
-    name, is_new = fact.predicate.name, (fact.is_start or tells_of_change(sentence)) and not fact.is_hedged
+    name, is_unsure = fact.predicate.name, fact.is_hedged or fact.is_limited
+    is_new = (fact.is_start or tells_of_change(sentence)) and not is_unsure
     object_text = fact.object.text if fact.object else ""
     if name == "born_in" and object_text[-1:].isdigit():  # Somebody is born in a year, and in a town.
         return "none"
-    if fact.is_negated or fact.tense != "present":
+    if fact.tense != "present":
         return None
+    if fact.is_negated or name in OPPOSITES:
+        return "uncertain" if fact.is_hedged else None
+    if fact.is_measure:
+        return "none" if _ALSO.search(sentence) else "uncertain" if fact.is_hedged else "single"
     if name in HOLDING_PREDICATES and name not in PREDICATES and fact.object_entity:
         return "new_holder" if is_new and not _ALSO.search(sentence) else "holder"
     if name in _ONE_AT_A_TIME or (name == "uses" and fact.qualifier):
@@ -107,8 +118,13 @@ def find_exclusivity(fact: Fact, sentence: str) -> Exclusivity | None:
     is_unnamed = name in ("lives_in", "works_at", "comes_from") and object_text == object_text.lower()
     if name == "lives_in" and (is_unnamed or re.search(r"\balso live", sentence, re.IGNORECASE)):
         return "none"
-    is_wider = is_unnamed or (name in ("lives_in", "comes_from") and object_text.lower() in _read_regions())
-    return "uncertain" if fact.is_hedged or (is_wider and not is_new) else None
+    is_wider = is_unnamed or (name == "lives_in" and is_region(object_text)) or name == "comes_from"
+    return "uncertain" if is_unsure or (is_wider and not is_new) else None
+
+
+def is_region(name: str) -> bool:
+    """Return whether a name is that of a country or a state, in which there are towns."""
+    return name.lower() in _read_regions()
 
 
 @cache
@@ -116,4 +132,4 @@ def _read_regions() -> frozenset[str]:
     """Return the names of countries, from the time zone database, and of some other regions, in lower case."""
     lines = files("tzdata").joinpath("zoneinfo", "iso3166.tab").read_text("utf-8").splitlines()
     countries = (line.partition("\t")[2].partition(" (")[0].lower() for line in lines if not line.startswith("#"))
-    return frozenset([*countries, *_OTHER_REGIONS.split()])
+    return frozenset([*countries, *read_words("words.places.regions")])

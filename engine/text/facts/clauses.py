@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
+from engine.text.english import read_words
 from engine.text.facts.vocabulary import Inflection, inflect
 
 Tense: TypeAlias = Literal["past", "present", "future"]
@@ -101,12 +102,7 @@ _AUXILIARIES = {
 """Each auxiliary verb, and what counts as one. "Would" stands for all words after which nothing is said to be true."""
 _PAST_AUXILIARIES = frozenset("was were had did".split())
 _THIRD_PERSON = frozenset("has does".split())
-_ADVERBS = frozenset(
-    "also always just still now really so too even ever already actually absolutely totally both all only finally "
-    "currently recently usually often sometimes quite pretty super very kinda honestly literally definitely "
-    "officially since then mostly mainly deeply severely highly slightly newly again soon longer genuinely "
-    "secretly once".split()
-)
+_ADVERBS = read_words("words.verb_groups.adverbs")
 
 
 @dataclass(frozen=True, slots=True)

@@ -41,7 +41,8 @@ class Fact:
 
     `confidence` is between 0 and 1. `start` and `end` are the characters of the sentence. `is_hedged`: the speaker
     isn't sure. `text` is the fact as a sentence, unless it is made of its parts, and `object_entity` what the object is
-    about: "PostgreSQL" for "PostgreSQL 16"."""
+    about: "PostgreSQL" for "PostgreSQL 16". `is_limited`: it is true only under some circumstance. `is_measure`: its
+    object has an amount of what the qualifier names."""
 
     subject: Mention
     predicate: Predicate
@@ -58,5 +59,7 @@ class Fact:
     is_start: bool = False
     ends: tuple[str, ...] = ()
     is_hedged: bool = False
+    is_limited: bool = False
+    is_measure: bool = False
     text: str | None = None
     object_entity: Mention | None = None

@@ -2,17 +2,14 @@
 
 from collections.abc import Sequence
 
+from engine.text.english import read_words
 from engine.text.facts.clauses import VerbGroup, Word
 from engine.text.facts.predicates import PredicatePhrases
 from engine.text.facts.vocabulary import FAMILIAR_THINGS
 
 _TASTES = frozenset("like love enjoy adore hate dislike prefer".split())
 _BEGINNINGS = frozenset("start begin stop".split())
-_INNER_VERBS = frozenset(
-    "think thinking realize realizing realise realising feel feeling see seeing wonder wondering notice noticing "
-    "worry worrying understand".split()
-)
-"""What begins without being an event: "I'm starting to think"."""
+_INNER_VERBS = read_words("words.idioms.inner_verbs")
 _POLITE_VERBS = frozenset("ask say admit bother interrupt break disagree disappoint nag believe imagine hear".split())
 """What people "hate to" do without disliking it."""
 _DETERMINERS = frozenset("a an some my your his her our their".split())

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
+from engine.text.english import read_words
 from engine.text.facts.clauses import Word
 from engine.text.facts.fact import Mention, quote_words
 from engine.text.facts.predicates import ObjectKind
@@ -16,11 +17,7 @@ MAX_WORDS = 12
 POSSESSIVES = frozenset("my our his her their".split())
 _DETERMINERS = frozenset("a an the some another".split())
 _SUBJECTS = frozenset("i you he she we they".split())
-_REFERENCES = frozenset(
-    "me him her us it them this that these those your his their its one ones any here there same myself "
-    "yourself something".split()
-)
-"""Words that refer to something outside of the sentence. An object with one of them means nothing by itself."""
+_REFERENCES = read_words("words.objects.references")
 _PRONOUNS = (
     _SUBJECTS
     | _REFERENCES
@@ -30,28 +27,14 @@ _PRONOUNS = (
     )
 )
 """Words that an object can't begin with."""
-_CLAUSE_WORDS = frozenset(
-    "because since when while where which who that if so but although though unless until till whenever after "
-    "before as cause 'cause plus then whereas once however thanks lol haha please btw someday".split()
-)
-"""Words that begin another clause."""
+_CLAUSE_WORDS = read_words("words.objects.clause_words")
 _AND = re.compile(r" and (?:an?|another) (?!bit\b|little\b|lot\b|few\b)")
 """What separates two objects."""
 _PREDICATES_AFTER_AND = frozenset("my had was is have will".split())
 _PREPOSITIONS = frozenset("with for from to at by about on in of near around without over under".split())
-_TRAILING = frozenset(
-    "too also again now anymore already though yet really together either instead myself lately recently today "
-    "away here there so much very well a lot most as more lol haha right these days all at the time of to for with in "
-    "on and or just honestly actually personally forever ever first finally btw sometimes once twice back somehow "
-    "nonstop professionally fluently somewhere elsewhere else".split()
-)
-"""Words at the end of a clause that don't belong to its object."""
+_TRAILING = read_words("words.objects.trailing")
 _ADVERBIALS = frozenset([("one", "day"), ("any", "more"), ("any", "longer")])
-_EMPTY_HEADS = frozenset(
-    "time times day days week weeks month months year years hour hours minute minutes way lot bit ton thing things "
-    "stuff fun blast idea feeling chance moment part point kind sort".split()
-)
-"""Nouns that are too vague to be an object."""
+_EMPTY_HEADS = read_words("words.objects.empty_heads")
 _PLACES = frozenset("bed work school church town college university prison jail hospital home court class".split())
 """Nouns without an article after "going to"."""
 

@@ -29,7 +29,8 @@ at most a circumstance follows. `end`: there is no object, and the clause ends."
 class PredicatePhrases:
     """The phrases that express a predicate. `is_start`: they tell how a state began, so that it is true after the verb
     has happened. `ends`: predicates of the facts that are no longer true then, about the same object if there is one;
-    `is single` names the object itself. `particle`: a word that follows the object, as in "gave my piano away"."""
+    `is single` names the object itself. `particle`: a word that follows the object, as in "gave my piano away".
+    `continuations`: if there are any, the phrase means something else before other words."""
 
     name: str
     phrases: tuple[str, ...]
@@ -37,6 +38,7 @@ class PredicatePhrases:
     is_start: bool = False
     ends: tuple[str, ...] = ()
     particle: str = ""
+    continuations: tuple[str, ...] = ()
 
     @property
     def predicate(self) -> Predicate:
@@ -44,6 +46,7 @@ class PredicatePhrases:
 
 
 _MOVES = ("move to", "relocate to", "move back to", "move from ~ to", "relocate from ~ to")
+_CAUSES = ("after", "because")
 _JOB = ("works_at", "works_as")
 
 PHRASES = (
@@ -61,7 +64,7 @@ PHRASES = (
     PredicatePhrases("born_in", ("be born in",), "name"),
     PredicatePhrases("grows_up_in", ("grow up in", "be raised in"), "name"),
     PredicatePhrases("birthday", ("be born on",), "name"),
-    PredicatePhrases("named", ("be called", "be named", "go by"), "name"),
+    PredicatePhrases("named", ("be called", "be named", "go by"), "name", continuations=_CAUSES),
     PredicatePhrases("is", ("be", "become"), "trait"),
     PredicatePhrases("works_at", ("work at|for", "be employed at|by", "have a job at"), "employer"),
     PredicatePhrases("works_at", (
@@ -90,7 +93,8 @@ PHRASES = (
     PredicatePhrases("starts", ("start", "begin", "take up", "sign up for", "enroll in")),
     PredicatePhrases("stops", ("stop", "quit", "give up")),
     PredicatePhrases("joins", ("join",)),
-    PredicatePhrases("leaves", ("leave", "drop out of", "resign from"), "place", ends=("works_at",)),
+    PredicatePhrases("leaves", ("leave", "drop out of", "resign from"), "place", ends=("works_at",),
+                     continuations=(*_CAUSES, "to", "for", "when")),
     PredicatePhrases("buys", ("buy", "order", "purchase", "get myself")),
     PredicatePhrases("sells", ("sell",), "own", ends=("has",)),
     PredicatePhrases("gives_away", ("give away", "donate", "get rid of", "trade in"), "own", ends=("has",)),
@@ -106,7 +110,8 @@ PHRASES = (
     PredicatePhrases("meets", ("meet", "run into"), "person"),
     PredicatePhrases("gets_married", ("get married", "tie the knot"), "none", ends=("is single",)),
     PredicatePhrases("gets_engaged", ("get engaged",), "none", ends=("is single",)),
-    PredicatePhrases("gets_divorced", ("get divorced",), "none", ends=("partner", "is married")),
+    PredicatePhrases("gets_divorced", ("get divorced", "divorce", "get a divorce"), "none",
+                     ends=("partner", "is married")),
     PredicatePhrases("gets_promoted", ("get promoted", "be promoted"), "none"),
     PredicatePhrases("loses_job", (
         "lose my|his|her|their job", "get fired", "get laid off", "get sacked", "be laid off", "be fired",
@@ -114,7 +119,7 @@ PHRASES = (
     PredicatePhrases("quits_job", ("quit my|his|her|their job",), "none", ends=_JOB),
     PredicatePhrases("graduates", ("graduate from", "graduate with")),
     PredicatePhrases("breaks_up_with", ("break up with", "split up with"), "name", ends=("partner",)),
-    PredicatePhrases("breaks_up", ("break up", "split up"), "end", ends=("partner",)),
+    PredicatePhrases("breaks_up", ("break up", "split up"), "end", ends=("partner",), continuations=_CAUSES),
     PredicatePhrases("breaks", ("break my",)),
     PredicatePhrases("decides", (
         "decide to|on", "choose to", "choose", "go with", "settle on", "agree to|on", "opt for",

@@ -1,29 +1,47 @@
-"""Tell what is meant as said from jokes, irony, hearsay and fiction."""
+"""Tell what is meant as said from jokes and role play. A doubt is about its own clause, not about the whole text."""
 
 import re
 
-_JOKE = re.compile(
-    r"\b(?:kidding|jk|joking|as if|yeah right|said no one|in my dreams|april fools?)\b|/s\b|🙄|🙃|\bnot!",
+from engine.text.english import read_pattern
+
+_RETRACTION = re.compile(
+    rf"(?:(?:\A|(?<=[^\w\s'’])|(?<=lol)|(?<=haha))\s{{0,3}}{read_pattern('scope.retractions').pattern}"
+    r"|\bjk\b|(?<!\S)/s\b)(?=\s*(?:[^\w\s]|lol|haha|\Z)| I\b)|(?<!was )(?<!not )\bjust (?:kidding|joking)\b",
     re.IGNORECASE,
 )
+_LAST_CLAUSE = re.compile(
+    r"(?:(?![.!?…;]\s|\n|, (?:and|but) ).)*?\w\W*(?:\b(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\W*){0,3}\Z", re.I
+)
+_MAX_CLAUSE_CHARACTERS = 400
+_MADE_UP = re.compile(
+    r"(?:\A|[^\w\s'’]\s{0,3}|\n|\b(?:please|pls|now|just|and|so|let['’]?s|you|u|you to) )"
+    r"(?:(?:pretend|imagine|suppose|assume)(?! (?:that|it)\W*(?:[.!]|\Z)| (?:my|our) (?:surprise|shock)| how)"
+    r"|role-?play|let['’]?s say|hypothetically|act (?:as if|as though|like I))\b"
+    r"|\b(?:write|draft|compose|create|make)\b[^.!?\n]{0,80}\b(?:on behalf of|in the voice of|first person"
+    r"|(?:perspective|point of view) of|as (?:if|my)"
+    r"|(?:profile|bio|cv|r[eé]sum[eé]|cover letter|introduction|statement|monologue) for (?:(?:my|our|an?) (?:\w+ )?"
+    rf"(?:{read_pattern('words.roles.family', 'words.roles.friend', 'words.roles.colleague').pattern}"
+    r"|wife|husband|partner|\w+friend|client|character)|him|her|someone|somebody))\b",
+    re.IGNORECASE,
+)
+"""After these words, "I" may be anybody."""
 _IRONY = re.compile(
-    r"\W*(?:(?:oh|ah|yay|wow|ugh)\W+)?(?:great|wonderful|fantastic|perfect|lovely|brilliant),", re.IGNORECASE
+    r"\A\W*(?:(?:oh|ah|yay|wow|ugh)\W+)?(?:great|wonderful|fantastic|perfect|lovely|brilliant),|🙄|🙃", re.I
 )
-_HEARSAY = re.compile(r"\b(?:apparently|supposedly|allegedly|reportedly)\b", re.IGNORECASE)
-_FICTION = re.compile(
-    r"\bin (?:my|the|a|an|this|our|his|her|another) (?:\w+ )?(?:novel|film|movie|play|musical|dream|story|game|script)"
-    r"\b(?! industry| business)|\bin (?:another|(?:a|my) (?:previous|past|former|next)) life\b"
-    r"|\bmarried to (?:(?:my|his|her) (?:job|work|phone)\b|(?!(?:an?|my|his|her|one|some\w+)\b)(?-i:[a-z]))",
-    re.IGNORECASE,
-)
-"""Words that make a sentence one about a work, a dream or another life."""
 
 
-def is_joke(text: str) -> bool:
-    """Return whether a text says somewhere that it isn't serious."""
-    return _JOKE.search(text) is not None
+def keep_sincere_words(text: str) -> str:
+    """Return the text with spaces instead of the clauses that it takes back, and of what follows the start of a role
+    play. Nothing else moves."""
+    made_up = _MADE_UP.search(text)
+    characters = list(text[: made_up.start() + (not made_up[0][0].isalpha())].ljust(len(text)) if made_up else text)
+    for retraction in _RETRACTION.finditer(text):
+        start, end = retraction.span()
+        if clause := _LAST_CLAUSE.search(text, max(0, start - _MAX_CLAUSE_CHARACTERS), start):
+            characters[clause.start() : end] = " " * (end - clause.start())
+    return "".join(characters)
 
 
-def is_sincere(text: str, start: int, end: int) -> bool:
-    """Return whether the sentence at these characters speaks for its author, and of the real world."""
-    return not (_IRONY.match(text, start) or _HEARSAY.search(text, start, end) or _FICTION.search(text, start, end))
+def is_ironic(text: str, start: int, end: int) -> bool:
+    """Return whether a liking in the sentence at these characters may mean the opposite."""
+    return _IRONY.search(text[start : end + 2]) is not None

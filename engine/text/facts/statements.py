@@ -6,7 +6,7 @@ from collections.abc import Iterator, Sequence
 from engine.text.facts.clauses import Word
 from engine.text.facts.fact import Fact, Mention, quote_words
 from engine.text.facts.subjects import read_name, read_relative
-from engine.text.facts.vocabulary import ATTRIBUTES, INSTRUCTIONS, ROLE_PREDICATES
+from engine.text.facts.vocabulary import ATTRIBUTES, INSTRUCTIONS, NUMBER_WORDS, ROLE_PREDICATES
 from memql.catalog.predicates import PREDICATES
 
 _BE = frozenset(["is", "'s", "are", "was"])
@@ -23,10 +23,6 @@ _AFTER_AGE = frozenset("years and now yesterday today last".split())
 _AFTER_VALUE = frozenset(["", ".", "!", ",", ";", ")", "(", "-", "–", "—", "…", "\n", ":"])
 """What may follow a number that stands alone, unlike "90%" and "6'2"."""
 _BIRTHDAYS = frozenset(["birthday", "birth date", "date of birth"])
-_NUMBERS = frozenset(
-    "one two three four five six seven eight nine ten eleven twelve thirteen fourteen fifteen sixteen seventeen "
-    "eighteen nineteen twenty thirty forty fifty sixty seventy eighty ninety".split()
-)
 
 
 def read_statements(text: str, words: Sequence[Word], author: str) -> Iterator[Fact]:
@@ -47,7 +43,7 @@ def _read_identity(text: str, words: Sequence[Word], subject: Mention) -> Iterat
     if len(words) < 2 or words[0].lower not in ("'m", "am", "turned"):
         return
     following = words[2].lower if len(words) > 2 else ""
-    is_number = (words[1].text.isdigit() and len(words[1].text) < 3) or words[1].lower in _NUMBERS
+    is_number = (words[1].text.isdigit() and len(words[1].text) < 3) or words[1].lower in NUMBER_WORDS
     if name := read_name(words, 1):
         if set(name[0].text.casefold().split()) & set(subject.text.casefold().split()):
             yield Fact(subject, PREDICATES["named"], name[0])

@@ -3,20 +3,14 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from engine.text.english import read_words
 from engine.text.facts.clauses import ABBREVIATIONS, Word
 from engine.text.facts.fact import Mention
 from engine.text.facts.vocabulary import ROLE_PREDICATES
 
 _MAX_NAME_WORDS = 3
-_NO_NAMES = frozenset(
-    "i monday tuesday wednesday thursday friday saturday sunday january february march april may june july august "
-    "september october november december christmas easter halloween thanksgiving english ok tv".split()
-)
-"""Words with a capital letter that are no names of persons."""
-_ROLE_ADJECTIVES = frozenset(
-    "older younger little big elder eldest oldest youngest twin best old dear new good close other first second "
-    "favorite beloved lovely sweet own".split()
-)
+_NO_NAMES = read_words("words.subjects.no_names")
+_ROLE_ADJECTIVES = read_words("words.subjects.role_adjectives")
 
 
 @dataclass(frozen=True, slots=True)

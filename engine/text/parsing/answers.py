@@ -1,4 +1,4 @@
-"""Complete sentences that only an earlier one explains: "Architect, for ten years", "Yes.", "Turns out I'm not"."""
+"""Complete sentences that only an earlier one explains: "Architect, for ten years", "Yes"."""
 
 import re
 from dataclasses import dataclass
@@ -32,10 +32,6 @@ _NO_ANSWERS = re.compile(
     r"|hi|hey|hello|thanks|ok|okay|sure|good|oh|well|um|uh|same|here|home|wow|depends|idk|never|pass|skip|private)\b",
     re.IGNORECASE,
 )
-_DENIAL = re.compile(
-    r"\b(?:turns out|actually|but|in fact),? (?:that )?I(?: am|'m| was) not(?: any ?more| after all)?(?=[.!,]|\Z)", re.I
-)
-_DESCRIPTION = re.compile(r"\bI(?: am|'m| was| might be) (?!not\b)(?P<words>[\w' -]{3,60}?)(?=[.,!;]| but | and |\Z)")
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,11 +62,3 @@ def complete_answer(question: str, answer: str) -> Completion | None:
             sentence = form.replace(" a {", " an {") if words[0] in "aeiou" else form
             return Completion(sentence.format(words, **match.groupdict()), fragment.start("words"), fragment.end())
     return None
-
-
-def complete_denial(text: str, earlier_text: str) -> Completion | None:
-    """Return what "turns out I'm not" denies: the last thing that the speaker said they were."""
-    text, earlier_text = text.replace("’", "'"), earlier_text.replace("’", "'")
-    denial = _DENIAL.search(text)
-    descriptions = _DESCRIPTION.findall(f"{earlier_text}. {text[: denial.start()]}") if denial else []
-    return Completion(f"I am not {descriptions[-1]}.", *denial.span()) if denial and descriptions else None

@@ -2,14 +2,21 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
+from itertools import groupby
 
+from engine.text.english import read_words
 from engine.text.facts.predicates import PHRASES, PredicatePhrases
+from engine.text.facts.scope import DROPPED_ADVERBS, KEPT_ADVERBS, LIMITING_ADVERBS
 from engine.text.facts.vocabulary import is_employer, is_job, is_place, is_possession, is_street, is_trait
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.referents import Referents
 from engine.text.parsing.tree import Sentence, Token, join_tokens
 
 _ANY_NAME = "~"
+_ADVERBS = (DROPPED_ADVERBS | KEPT_ADVERBS | {"back", "over", "remotely"}) - LIMITING_ADVERBS
+_NONE = frozenset("no not none nothing never nowhere zero".split())
+_PAIRS = frozenset(["fish chips", "mac cheese", "macaroni cheese", "rock roll", "gin tonic", "salt vinegar"])
+"""Words that name one thing with "and" between them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +47,7 @@ def match_phrases(
     """Return the rows of the longest phrase that fits a clause and its object. `complements` follow the verb."""
     verb, words = clause.verb.lemma, [*complements]
     if clause.is_passive or (clause.aspect == "ability" and clause.is_negated and verb in ("stand", "bear")):
-        helper = next(token for token in reversed(clause.auxiliaries) if token.dep in ("aux", "auxpass"))
+        helper = next(token for token in reversed(clause.middle) if token.is_verb)
         verb, words = "can't" if clause.aspect == "ability" else helper.lemma, [clause.verb, *words]
     elif clause.aspect == "wish":
         verb = "want"
@@ -53,6 +60,8 @@ def match_phrases(
         rest = words[count:]
         head = _find_head(sentence, rest) if rest else None
         first = rest[0].index if rest else 0
+        if head and not head.is_verb and any(token.lower in _NONE for token in words if token.index <= head.index):
+            return []
         matches = [PhraseMatch(row, head, first) for row in rows if _fits(row, head, rest, referents)]
         if matches:
             return matches
@@ -63,7 +72,7 @@ def _match_words(words: Sequence[Token], pattern: Sequence[frozenset[str]], refe
     """Return how many words a pattern covers, or None if they differ."""
     count = 0
     for alternatives in pattern:
-        while count < len(words) and words[count].pos == "ADV" and words[count].lower not in alternatives:
+        while count < len(words) and words[count].lower in _ADVERBS - alternatives:
             count += 1
         if count == len(words):
             return None
@@ -106,9 +115,13 @@ def _fits(row: PredicatePhrases, head: Token | None, rest: Sequence[Token], refe
             is_other = name is not None and (name.category in ("product", "work", "event") or not is_place(name.text))
             return (name is not None or _is_uncapitalized_name(head, rest)) and not is_other
         case "person":
-            return entity is not None and entity.category == "person"
+            return entity is not None and (entity.category == "person" or head.entity_type == "PERSON")
         case "employer":
-            return name is not None or is_employer(phrase, head.lower) or _is_uncapitalized_name(head, rest)
+            return (
+                (name is not None and not head.child("poss"))
+                or is_employer(phrase, head.lower)
+                or _is_uncapitalized_name(head, rest)
+            )
         case "street":
             return is_street(head.lower)
         case "job":
@@ -128,20 +141,36 @@ def _is_uncapitalized_name(head: Token, tokens: Sequence[Token]) -> bool:
     """Return whether a word is a name from somebody who writes no capitals: "i live in leeds"."""
     is_bare = tokens[0] is head or tokens[0].dep == "compound"
     is_written_small = all(token.text == token.lower for token in tokens)
-    is_proper = head.pos == "PROPN" or bool(head.entity_type) or head.tag == "NNS"
+    is_proper = (
+        head.pos == "PROPN" or head.entity_type in ("GPE", "ORG", "PERSON", "LANGUAGE", "NORP") or not head.is_common
+    )
     return is_bare and is_written_small and is_proper and head.lower not in _ORDINARY_PLACES and head.text.isalpha()
 
 
-_ORDINARY_PLACES = frozenset(
-    "home work school town nights weekends weekdays sales apartments dorms classes movies games bars hours days weeks "
-    "months years times mornings evenings things people friends kids children clients events concerts parties places "
-    "meetings restaurants museums parks shops".split()
-)
+_ORDINARY_PLACES = read_words("words.catalog_phrases.ordinary_places")
 
 
-def find_conjuncts(head: Token, tokens: Sequence[Token]) -> Iterator[Token]:
-    """Yield the members of a list such as "tea, coffee and milk"."""
-    yield head
-    for child in head.find_children("conj"):
-        if child in tokens:
-            yield from find_conjuncts(child, tokens)
+def split_list(clause: Clause, match: PhraseMatch, tokens: Sequence[Token]) -> Iterator[tuple[Token, Sequence[Token]]]:
+    """Yield each member of an object such as "tea, coffee and milk", with the clause's tokens without the others. A
+    list stays whole unless each member is true alone, and no word may belong to several."""
+    assert match.object
+    heads = [match.object]
+    while (conjunct := heads[-1].child("conj")) and conjunct in tokens:
+        heads.append(conjunct)
+    listed = [token for token in tokens if match.first <= token.index <= heads[-1].last]
+    is_link = {token: token.dep in ("cc", "preconj") or token.text == "," for token in listed}
+    members = [[*group] for key, group in groupby(listed, is_link.get) if not key]
+    links = {token.lower for token in listed if token.dep == "cc"}
+    is_plain = links == {"or" if clause.is_negated else "and"} and heads == [member[-1] for member in members]
+    is_separate = all(len(member) == 1 or member[0].pos in ("DET", "NUM", "PROPN") for member in members)
+    is_separate |= is_plain and all(head.tag == "NNS" for head in heads) and len(members[0]) == 1
+    is_one = (
+        match.row.object_kind == "action"
+        or match.row.predicate.is_functional
+        or " ".join(head.lower for head in heads) in _PAIRS
+    )
+    if is_one or not (is_plain and is_separate) or any(head.is_verb for head in heads):
+        yield match.object, tokens
+        return
+    for member in members:
+        yield member[-1], [token for token in tokens if token in member or token not in listed]

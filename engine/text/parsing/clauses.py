@@ -1,217 +1,221 @@
 """Find the clauses of a sentence that assert something, with their subjects and tenses. Questions, conditions, wishes
 and what others say assert nothing."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
-from engine.text.parsing.tree import Sentence, Token
+from engine.text.facts import scope
+from engine.text.parsing.boundaries import Boundaries, Lead
+from engine.text.parsing.tree import SUBJECTS, Sentence, Token
+from engine.text.parsing.vocabulary import HUMAN_VERBS, LIGHT_VERBS, REQUEST_VERBS, SOLITARY_VERBS, TASTE_VERBS
 
 Aspect: TypeAlias = Literal[
     "present", "progressive", "perfect", "perfect progressive", "past", "used to", "future", "ability", "wish"
 ]
 
-SUBJECTS = ("nsubj", "nsubjpass", "csubj")
 _WITHOUT_SUBJECT = ("past", "perfect", "perfect progressive")
 """Tenses in which people leave out "I": "Been working on my thesis"."""
-_FINITE = ("VBD", "VBP", "VBZ", "MD")
-_CONDITIONS = frozenset("if unless whether whenever assuming suppose supposing provided".split())
-_REASONS = frozenset("because since as although though while so cause 'cause cuz after".split())
-"""Conjunctions after which a clause is asserted too."""
-_DOUBTS = frozenset("maybe perhaps hopefully possibly ideally almost nearly apparently supposedly allegedly".split())
-_FACTIVE = frozenset("turn know realize realise remember mention note forget find learn announce confirm admit".split())
-"""Verbs that assert the clause after them, as "glad" and the like do."""
-_ANNOUNCING = frozenset("tell say share glad".split())
-_HEDGES = frozenset("think guess believe reckon suppose".split())
-_REQUESTS = frozenset("hear see know ask chat talk discuss understand get have add make use check explore".split())
-"""What people "would like to" do in this conversation."""
-_QUESTION_TAGS = ("WP", "WRB", "WDT", "WP$")
+_FREQUENT_VERBS = HUMAN_VERBS | LIGHT_VERBS | SOLITARY_VERBS | {"avoid", "drive", "follow", "refuse"}
+_OUTER_VERBS: dict[tuple[str, Aspect], Aspect] = {
+    ("used", "past"): "used to",
+    ("going", "progressive"): "future",
+    ("gon", "progressive"): "future",
+}
 
 
 @dataclass(frozen=True, slots=True)
 class Clause:
-    """A verb with its subject, which is None in "Bought a kayak!". `auxiliaries` are the words between them that make
-    its tense and negate it. `is_hedged`: the speaker isn't sure."""
+    """A verb with its subject, which is None in "Bought a kayak!". `middle` are the words between them that a fact
+    keeps, and `tail` those after the verb. `end` is the position after the clause."""
 
     verb: Token
     subject: Token | None
-    auxiliaries: tuple[Token, ...]
+    middle: tuple[Token, ...]
+    tail: tuple[Token, ...]
     aspect: Aspect
-    is_hedged: bool = False
-    outer_verb: Token | None = None
-    """The "going" or "used" on which the verb depends."""
+    lead: Lead
+    end: int
 
     @property
     def is_negated(self) -> bool:
-        return any(token.lower in ("not", "n't", "nt", "never", "no") for token in self.auxiliaries)
+        return any(token.lower in scope.NEGATIONS for token in self.middle)
 
     @property
     def is_passive(self) -> bool:
-        return self.verb.tag == "VBN" and any(token.dep == "auxpass" for token in self.auxiliaries)
+        return self.verb.tag == "VBN" and any(token.dep == "auxpass" for token in self.middle)
 
-    @property
-    def dependents(self) -> list[Token]:
-        """What depends on the verb, or on its outer verb."""
-        outer = [child for child in self.outer_verb.children if child is not self.verb] if self.outer_verb else []
-        return [*outer, *self.verb.children]
+    def has_adverb(self, *words: str) -> bool:
+        return any(token.lower in words for token in (*self.middle, *self.lead.circumstances[:1], *self.tail[-1:]))
 
 
-def find_clauses(sentence: Sentence) -> Iterator[Clause]:
-    """Yield the asserted clauses of a sentence, in the order of their verbs."""
-    clauses = [*_read_clause(sentence, sentence.root, None), *_read_relative_clauses(sentence)]
-    yield from sorted(clauses, key=lambda clause: clause.verb.index)
-
-
-def _read_clause(
-    sentence: Sentence, verb: Token, previous: Clause | None, *, is_hedged: bool = False
-) -> Iterator[Clause]:
-    """Yield the clause of a verb if it is asserted, and those that depend on it. `previous` is the clause that it
-    continues after "and"."""
-    is_conditional = _is_conditional(sentence, verb)
-    clause = None
-    if verb.pos in ("VERB", "AUX") and not is_conditional and not _is_question(sentence, verb):
-        clause = _create_clause(sentence, verb, previous, is_hedged=is_hedged)
-    if clause:
-        yield clause
-    inner_children = clause.verb.children if clause and clause.outer_verb else ()
-    for child in (*verb.children, *inner_children):
-        has_subject = child.child(*SUBJECTS) is not None
-        if child.dep == "conj" and not is_conditional and (clause or has_subject):
-            yield from _read_clause(sentence, child, clause, is_hedged=is_hedged)
-        elif child.dep in ("ccomp", "parataxis", "advcl", "dep", "relcl", "acl") and has_subject:
-            certainty = _find_certainty(sentence, verb, child, clause)
-            if certainty and not (is_conditional and child.index > verb.index):
-                yield from _read_clause(sentence, child, None, is_hedged=is_hedged or certainty == "hedged")
-        elif child.dep in ("xcomp", "acomp") and clause and not clause.is_negated and child.lemma in _ANNOUNCING:
-            for inner in child.find_children("ccomp"):  # "I wanted to tell you that …"
-                yield from _read_clause(sentence, inner, None, is_hedged=is_hedged)
-
-
-def _find_certainty(
-    sentence: Sentence, verb: Token, child: Token, clause: Clause | None
-) -> Literal["asserted", "hedged"] | None:
-    """Return how a clause is asserted that depends on a verb; None if it isn't."""
-    opener = sentence.tokens[child.first]
-    if opener.tag in _QUESTION_TAGS or opener.lower in ("until", "once", "before", "like"):
-        return None
-    if child.dep == "advcl" and (mark := child.child("mark")):
-        is_purpose = sentence.word_at(mark.index + 1) in ("that", "if", "though", "long", "soon")
-        return "asserted" if mark.lower in _REASONS and not is_purpose else None
-    subject = verb.child(*SUBJECTS)
-    is_own = subject is None or subject.lower in ("i", "we", "it", "you")
-    is_separate = child.index < verb.index or sentence.word_at(child.first - 1) in ("-", "–", "—", ";", ",", "!")
-    if verb.lemma in ("say", "write", "claim", "tell", "pretend", "imagine", "dream", "wish", "hope", "hear", "ask"):
-        is_told = subject is not None and subject.lower == "i" and verb.lemma in ("say", "tell")
-        return "asserted" if is_told or (is_own and is_separate and verb.lemma in ("hope", "ask")) else None
-    if verb.lemma in _HEDGES and not (is_separate and len(verb.find_children("ccomp", "prep")) > 1):
-        is_present = clause is not None and clause.aspect == "present" and not clause.is_negated
-        return "hedged" if is_own and is_present else None
-    return "asserted" if is_separate or (verb.lemma in _FACTIVE and is_own and not verb.child("neg")) else None
-
-
-def _read_relative_clauses(sentence: Sentence) -> Iterator[Clause]:
-    """Yield the clauses about a person who is known by other words: "Anna, who lives in Graz"."""
+def find_clauses(sentence: Sentence, timed: Collection[int]) -> Iterator[Clause]:
+    """Yield the asserted clauses of a sentence, in order. `timed` are the positions of its time expressions."""
+    boundaries = Boundaries(sentence, timed)
+    previous: Clause | None = None
+    embedded: Token | None = None
     for verb in sentence.tokens:
-        subject = verb.child(*SUBJECTS)
-        if verb.dep == "relcl" and subject and subject.lower == "who" and not _is_conditional(sentence, sentence.root):
-            clause = _create_clause(sentence, verb, None, is_hedged=False)
-            if clause:
-                yield replace(clause, subject=sentence.head(verb))
+        if not verb.is_verb or verb.dep in ("aux", "auxpass", "amod", "xcomp", "pcomp", "csubj"):
+            continue
+        clause = _read_clause(sentence, boundaries, verb, previous)
+        if clause and not (embedded and _continues(sentence, clause, embedded)):
+            previous, embedded = clause, None
+            yield clause
+        elif verb.child(*SUBJECTS) and (clause or (verb.dep in ("ccomp", "acl") and verb.head < verb.index)):
+            embedded = verb
 
 
-def _is_conditional(sentence: Sentence, verb: Token) -> bool:
-    """Return whether a clause is a condition, depends on one, or is doubted."""
-    for child in verb.children:
-        if child.lower in _CONDITIONS or child.lower in _DOUBTS:
-            return True
-        if child.dep == "advcl" and any(each.lower in _CONDITIONS for each in child.children):
-            return True
-    return False
+def _continues(sentence: Sentence, clause: Clause, embedded: Token) -> bool:
+    """Return whether a clause may be under the same verb as an earlier one: "I hope you come and we eat"."""
+    start = (clause.subject or clause.verb).first
+    return sentence.word_at(start - 1) == "and" and (
+        sentence.word_at(start - 2) != "," or clause.verb.head == embedded.index
+    )
 
 
-def _is_question(sentence: Sentence, verb: Token) -> bool:
-    """Return whether a clause asks. A sentence may tell something first: "I'm vegetarian, where can I eat?"."""
-    if _is_inverted(sentence, verb):
-        return True
-    if sentence.tokens[-1].text[-1] != "?" and sentence.word_at(len(sentence.tokens) - 2) != "?":
-        return False
-    return not any(_is_inverted(sentence, token) for token in sentence.tokens[verb.index + 1 :] if token.children)
-
-
-def _is_inverted(sentence: Sentence, verb: Token) -> bool:
-    subject = verb.child(*SUBJECTS)
-    if verb.pos not in ("VERB", "AUX") or subject is None:
-        return False
-    finite = next((child for child in verb.children if child.dep in ("aux", "auxpass")), verb)
-    return finite.index < subject.index or (subject.tag == "WP" and verb.dep != "relcl")
-
-
-def _create_clause(sentence: Sentence, verb: Token, previous: Clause | None, *, is_hedged: bool) -> Clause | None:
-    subjects = [child for child in verb.find_children(*SUBJECTS) if child.index < verb.index]
-    subject = subjects[-1] if subjects else None
-    auxiliaries = _find_auxiliaries(sentence, verb)
-    if subject is None and previous:
-        subject = previous.subject
-        if verb.tag not in _FINITE and not any(token.dep != "neg" for token in auxiliaries):
-            if previous.outer_verb or (
-                verb.tag != previous.verb.tag and (verb.tag, previous.verb.tag) != ("VB", "VBP")
+def _read_clause(sentence: Sentence, boundaries: Boundaries, verb: Token, previous: Clause | None) -> Clause | None:
+    """Return the clause of a verb, if each word that governs or modifies it is accounted for."""
+    subject = next((child for child in verb.find_children(*SUBJECTS)[::-1] if child.index < verb.index), None)
+    start = verb.index
+    while start and (
+        subject.last < start - 1 or sentence.word_at(start - 1) in ("all", "both")
+        if subject
+        else _is_middle(sentence.tokens[start - 1])
+    ):
+        start -= 1
+    middle, lead = [token for token in sentence.tokens[start : verb.index] if token.text != ","], None
+    if subject and subject.lower == "who" and verb.dep == "relcl":
+        subject = sentence.head(verb)
+        lead = None if scope.is_governed([token.lower for token in sentence.tokens[:start]]) else Lead()
+    elif subject:
+        lead = boundaries.read_lead(subject.first)
+    elif previous and verb.dep == "conj" and boundaries.continues(previous.end, start):
+        if (
+            any(token.dep in SUBJECTS and token.lower != "i" for token in previous.tail)
+            and verb.head != previous.verb.index
+        ) or any(token.dep == "ccomp" for token in previous.tail):
+            return None  # It may have the subject of a clause in between.
+        subject, lead = previous.subject, previous.lead
+        if not any(token.is_verb for token in middle) and sentence.word_at(start - 1) != "but":
+            if verb.tag in ("VB", "VBP") and verb.lemma not in _FREQUENT_VERBS:
+                return None  # It may be a noun: "seafood and fish dishes".
+            is_parallel = verb.tag == previous.verb.tag or {verb.tag, previous.verb.tag} in (
+                {"VB", "VBP"},
+                {"VBD", "VBN"},
+            )
+            if (
+                previous.is_negated
+                or not is_parallel
+                or previous.aspect in ("wish", "used to", "future")
+                or previous.is_passive
             ):
                 return None
-            auxiliaries = previous.auxiliaries
-    finite = next((token for token in auxiliaries if token.dep != "neg"), verb)
-    if subject and subject.lower in ("i", "we") and (finite.tag == "VBZ" or finite.lower in ("d", "wanna")):
-        return None  # It is the verb of another subject, or of "Id buy".
-    if subject and subject.tag == "NNP" and finite.tag in ("VB", "VBP", "VBN") and not subject.child("conj"):
-        return None  # An order or a headline: "Tom take the keys", "Tom found safe".
-    aspect = _find_aspect(verb, auxiliaries)
-    if aspect is None or (subject is None and (verb.first < verb.index - 3 or aspect not in _WITHOUT_SUBJECT)):
+            middle[:0] = (
+                token
+                for token in previous.middle
+                if token.index < previous.verb.index and (token.is_verb or token.lower in scope.LIMITING_ADVERBS)
+            )
+    elif not any(token.dep in SUBJECTS for token in sentence.tokens[:start]) and not verb.child(*SUBJECTS):
+        lead = boundaries.read_lead(start) if verb.dep not in ("acl", "relcl") else None
+    aspect = _find_aspect(verb, middle)
+    if lead is None or aspect is None or not _agrees(subject, verb, middle, aspect):
         return None
-    is_hedged = is_hedged or any(child.lower == "probably" for child in verb.children)
     inner = verb.child("xcomp")
-    if aspect == "wish":
-        is_wish = verb.lemma in ("love", "like") and inner is not None and inner.lemma not in _REQUESTS
-        return Clause(verb, subject, auxiliaries, "wish") if is_wish and inner and not inner.child(*SUBJECTS) else None
-    if inner and inner.tag == "VB" and inner.index - verb.index <= 3:
-        if verb.lower == "used" and aspect == "past":
-            return Clause(inner, subject, auxiliaries, "used to", is_hedged, verb)
-        if verb.lower in ("going", "gon") and aspect == "progressive":
-            return Clause(inner, subject, auxiliaries, "future", is_hedged, verb)
-    return Clause(verb, subject, auxiliaries, aspect, is_hedged)
+    if aspect == "wish" and not (verb.lemma in ("love", "like") and inner and inner.lemma not in REQUEST_VERBS):
+        return None
+    if (
+        inner
+        and inner.tag == "VB"
+        and (outer_aspect := _OUTER_VERBS.get((verb.lower, aspect)))
+        and inner.index == verb.index + 2
+    ):
+        middle, verb, aspect = [*middle, *sentence.tokens[verb.index : inner.index]], inner, outer_aspect
+    return _complete_clause(sentence, boundaries, Clause(verb, subject, tuple(middle), (), aspect, lead, 0))
 
 
-def _find_auxiliaries(sentence: Sentence, verb: Token) -> tuple[Token, ...]:
-    tokens = [child for child in verb.children if child.dep in ("aux", "auxpass", "neg")]
-    for child in verb.children:
-        if child.lower == "longer" and sentence.word_at(child.index - 1) == "no":
-            tokens += sentence.tokens[child.index - 1 : child.index + 1]
-        elif child.lower == "never" and child.dep != "neg":
-            tokens.append(child)
-    if verb.lemma == "be" and (sentence.word_at(verb.index + 1), sentence.word_at(verb.index + 2)) == ("no", "longer"):
-        tokens += sentence.tokens[verb.index + 1 : verb.index + 3]
-    return tuple(sorted(set(tokens), key=lambda token: token.index))
+def _complete_clause(sentence: Sentence, boundaries: Boundaries, clause: Clause) -> Clause | None:
+    """Return a clause with the words after its verb, and without harmless ones."""
+    verb, middle, end = clause.verb, [*clause.middle], boundaries.find_end(clause.verb)
+    end = min(end, verb.last + 1) if verb.dep == "relcl" else end
+    tail, rest = [*sentence.tokens[verb.index + 1 : end]], Lead() if verb.dep == "relcl" else boundaries.read_rest(end)
+    reason = next((number for number, token in enumerate(tail) if token.lower == "because"), None)
+    if rest is None or scope.has_doubt([token.lower for token in tail[:reason]]):
+        return None
+    is_shared = sentence.word_at(end) == "and" and not any(
+        each.dep in (*SUBJECTS, "aux") for each in sentence.tokens[end : end + 4]
+    )
+    if is_shared and (
+        not tail or (clause.is_negated and sentence.tokens[end + 1 :][:1] and verb.lemma not in TASTE_VERBS | {"be"})
+    ):
+        return None  # "I don't drink and drive"
+    while verb.lemma == "be" and len(tail) > 1 and _is_middle(tail[0]) and not tail[0].is_verb and tail[1].text != "-":
+        middle.append(tail.pop(0))
+    if not scope.are_understood([token.lower for token in middle if not token.is_verb and token.tag != "TO"]):
+        return None
+    is_hedged = clause.lead.is_hedged or rest.is_hedged or any(token.lower == "probably" for token in middle)
+    middle = [
+        token for token in middle if token.index not in boundaries.fillers and token.lower not in scope.DROPPED_ADVERBS
+    ]
+    tail = [
+        token
+        for token in tail
+        if token.index not in boundaries.fillers
+        or (
+            sentence.head(token).pos in ("ADJ", "ADV")
+            and token.head == token.index + 1
+            and token.head not in boundaries.fillers
+        )
+    ]
+    return replace(
+        clause, middle=tuple(middle), tail=tuple(tail), lead=replace(clause.lead, is_hedged=is_hedged), end=end
+    )
 
 
-def _find_aspect(verb: Token, auxiliaries: tuple[Token, ...]) -> Aspect | None:
+def _is_middle(token: Token) -> bool:
+    return token.dep in ("aux", "auxpass", "neg") or token.pos == "ADV"
+
+
+def _agrees(subject: Token | None, verb: Token, middle: Sequence[Token], aspect: Aspect) -> bool:
+    """Return whether a verb has the form that its subject needs. Otherwise it is an order, a headline or misread."""
+    finite = next((token for token in middle if token.is_verb), verb)
+    if subject is None:
+        return (
+            aspect in _WITHOUT_SUBJECT
+            and not verb.child("auxpass")
+            and (finite.tag != "VBN" or finite.lower == "been" or bool(verb.child("dobj")))
+        )
+    if subject.lower in ("me", "us") and not subject.child("conj"):
+        return False
+    if subject.lower in ("i", "we"):
+        return finite.tag != "VBZ" and finite.lower not in ("d", "wanna")
+    return not (subject.tag in ("NN", "NNP") and finite.tag in ("VB", "VBP", "VBN") and not subject.child("conj"))
+
+
+def _find_aspect(verb: Token, middle: Sequence[Token]) -> Aspect | None:
     """Return the tense of a verb, or None if it is no statement: an infinitive, "would" or "should"."""
-    helpers = [token for token in auxiliaries if token.dep in ("aux", "auxpass")]
+    helpers = [token for token in middle if token.is_verb or token.tag == "TO"]
     if not helpers:
-        if verb.lower == "quit":  # Its past looks like its present.
+        if verb.lower == "been":
+            return "perfect"
+        if (
+            verb.lower in ("quit", "set", "put", "cut", "hurt", "split") and verb.tag != "VBP"
+        ) or verb.lower == "quit":  # Its past looks like its present.
             return "past"
         return "present" if verb.tag in ("VBP", "VBZ", "VB") else "past" if verb.tag in ("VBD", "VBN") else None
     first = helpers[0]
+    if first.tag == "VBG" or verb.tag == "VBZ" or (first.lemma in ("have", "be") and verb.tag in ("VB", "VBP")):
+        return None
     if first.lower in ("will", "'ll", "wo", "ll"):
         return "future"
     if first.lower in ("can", "ca"):
         return "ability"
     if first.lower in ("would", "'d") and verb.tag == "VB":
         return "wish"
-    if first.tag in ("MD", "TO") or first.lower == "'d":
+    if first.tag in ("MD", "TO") or first.lower == "'d" or any(each.dep not in ("aux", "auxpass") for each in helpers):
         return None
     if first.tag == "VBD":
         return "past"
-    if first.lower in ("have", "has", "'ve", "ve") or (
-        first.lower == "'s" and first.dep == "aux" and verb.tag == "VBN"
-    ):
+    if first.lower in ("have", "has", "'ve", "ve") or (first.lower == "'s" and first.lemma == "have"):
         if verb.lower == "got" and not verb.child("prt", "acomp", "xcomp"):  # "I've got a dog"
             return "present"
         return "perfect progressive" if verb.tag == "VBG" else "perfect"

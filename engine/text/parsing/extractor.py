@@ -11,7 +11,7 @@ from engine.text.event_text import read_content
 from engine.text.fact_conversion import convert_fact, create_speech
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
 from engine.text.facts import Antecedents, Fact, Speech, extract_procedures
-from engine.text.parsing.answers import Completion, complete_answer, complete_denial
+from engine.text.parsing.answers import Completion, complete_answer
 from engine.text.parsing.parser import MAX_PARSED_CHARACTERS, Parser
 from engine.text.parsing.text_facts import TextReader
 from engine.text.speakers import find_speaker, is_from_person
@@ -19,7 +19,6 @@ from memql.catalog.predicates import PREDICATES, Predicate
 from memql.errors import Problem, Refusal
 
 _PERSON_PRONOUN = re.compile(r"\b(?:he|she)\b", re.IGNORECASE)
-_THING_PRONOUN = re.compile(r"\b(?:it|them) (?:now|any ?more|these days)\b", re.IGNORECASE)
 
 
 class ParserFactExtractor:
@@ -32,7 +31,7 @@ class ParserFactExtractor:
 
     @property
     def method(self) -> str:
-        return ", ".join(filter(None, ["parser 1", self.parser.untested_model]))
+        return ", ".join(filter(None, ["parser 2", self.parser.untested_model]))
 
     def extract(
         self,
@@ -69,34 +68,25 @@ class ParserFactExtractor:
             # An assistant knows how things are done, but has no life, and invents or repeats those of others.
             yield from (fact for fact in extract_procedures(speech) if fact.predicate.name == "how_to")
             return
-        own = next((each for each in reversed(context) if find_speaker(each) == speech.author), None)
-        liked_thing = None
         if context and is_from_person(context[-1]) and _PERSON_PRONOUN.search(speech.text):
             speech = replace(speech, antecedents=self._find_antecedents(context[-1], speech))
-        if own and _THING_PRONOUN.search(speech.text):
-            liked_thing = self._read_earlier(own, names).liked_thing
-        yield from self._create_reader(speech, read_content(event), liked_thing).read()
-        question = read_content(context[-1]) if context and context[-1] is not own else ""
-        answer = complete_answer(question, speech.text)
-        for completion in (answer, complete_denial(speech.text, read_content(own) if own else "")):
-            yield from self._read_completion(completion, speech) if completion else ()
+        yield from self._create_reader(speech, read_content(event)).read()
+        question = read_content(context[-1]) if context and find_speaker(context[-1]) != speech.author else ""
+        if completion := complete_answer(question, speech.text):
+            yield from self._read_completion(completion, speech)
 
-    def _create_reader(self, speech: Speech, content: str, liked_thing: str | None = None) -> TextReader:
+    def _create_reader(self, speech: Speech, content: str) -> TextReader:
         (parsed,) = unwrap(self.parser.parse([content]))
-        return TextReader(replace(speech, text=speech.text[:MAX_PARSED_CHARACTERS]), parsed, liked_thing)
-
-    def _read_earlier(self, event: ItemState, names: Collection[str]) -> TextReader:
-        speech = create_speech(event, (), names)
-        assert speech, "a person always is somebody"
-        reader = self._create_reader(speech, read_content(event))
-        reader.read()
-        return reader
+        return TextReader(replace(speech, text=speech.text[:MAX_PARSED_CHARACTERS]), parsed)
 
     def _find_antecedents(self, previous: ItemState, speech: Speech) -> Antecedents:
         """Return whom "he" and "she" mean after an event. Those who take part in the conversation are "I" and "you"."""
-        antecedents = self._read_earlier(previous, speech.names).antecedents
+        earlier = create_speech(previous, (), speech.names)
+        assert earlier, "a person always is somebody"
+        reader = self._create_reader(earlier, read_content(previous))
+        reader.read()
         return Antecedents(
-            *(None if name in (speech.author, speech.addressee) else name for name in astuple(antecedents))
+            *(None if name in (speech.author, speech.addressee) else name for name in astuple(reader.antecedents))
         )
 
     def _read_completion(self, completion: Completion, speech: Speech) -> Iterator[Fact]:

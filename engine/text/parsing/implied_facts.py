@@ -1,12 +1,15 @@
 """Find the facts that a sentence implies: who has taken over a service owns it, and "my wife" says there is one."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import replace
 
+from engine.text.english import read_words
 from engine.text.facts.fact import Fact, Mention
+from engine.text.facts.scope import narrows
+from engine.text.facts.vocabulary import is_trait
 from engine.text.parsing.clause_facts import describe_subject
 from engine.text.parsing.clauses import Clause
-from engine.text.parsing.phrases import PhraseSelector, is_specific
+from engine.text.parsing.phrases import is_specific, stands_alone
 from engine.text.parsing.referents import Referents
 from engine.text.parsing.tree import Token
 from engine.text.parsing.vocabulary import singular_role
@@ -19,11 +22,13 @@ _OWNS, _USES, _VALUES = (
     Predicate("values", "preference"),
 )
 _SWITCH_VERBS = frozenset(["switch", "migrate", "move", "change", "upgrade"])
-_BENEFIT_VERBS = frozenset("help give bring keep make inspire motivate calm let allow teach relax".split())
-_PASSIONS = frozenset("passion hobby therapy escape favorite favourite outlet refuge sanctuary priority".split())
+_HELPING_VERBS = frozenset("help inspire motivate calm let allow teach relax fascinate".split())
+_GIVING_VERBS = frozenset("be give bring keep make mean".split())
+_BENEFITS = read_words("words.implied_facts.benefits")
+_MOMENTS = frozenset("see have know hear be get".split())
 _HOUSEHOLD = frozenset("wife husband girlfriend boyfriend fiancé fiancée son daughter kid child dog cat".split())
 _IMPLIED_CONFIDENCE = 0.7
-_MAX_WORDS = 16
+_MAX_WORDS = 8
 
 
 def find_consequences(clause: Clause, facts: Sequence[Fact], referents: Referents) -> list[Fact]:
@@ -33,7 +38,9 @@ def find_consequences(clause: Clause, facts: Sequence[Fact], referents: Referent
     event = facts[0]
     if employer := _find_employer(clause, event, referents):
         job = replace(event, predicate=PREDICATES["works_at"], object=employer, object_entity=employer, text=None)
-        return [event, replace(job, tense="present", is_start=event.tense == "past")]
+        rest = [token.lower for token in clause.tail if token.start >= employer.end]
+        is_start = event.tense == "past"
+        return [event, replace(job, tense="present", is_start=is_start, is_limited=not is_start and narrows(rest))]
     if event.tense != "past":
         return [event]
     state = replace(event, tense="present", is_start=True, ends=(), qualifier=None)
@@ -42,10 +49,10 @@ def find_consequences(clause: Clause, facts: Sequence[Fact], referents: Referent
         return [event, replace(state, predicate=_OWNS, object=thing, text=text)]
     if clause.verb.lemma not in _SWITCH_VERBS:
         return [event]
-    old, new = (_find_tool(clause.verb, word, referents) for word in ("from", "to"))
+    old, new = (_find_tool(clause, word, referents) for word in ("from", "to"))
     if new is None or event.predicate.name == "moves_to":
         return [event]
-    purposes = (token.child("pobj") for token in referents.tokens_after(clause.verb) if token.lower == "for")
+    purposes = (token.child("pobj") for token in clause.tail if token.lower == "for")
     purpose = next((token.lower for token in purposes if token and token.pos == "NOUN" and not token.children), None)
     text = f"{describe_subject(event.subject)} uses {new.text}{f' for {purpose}' if purpose else ''}"
     return [
@@ -57,55 +64,49 @@ def find_consequences(clause: Clause, facts: Sequence[Fact], referents: Referent
 def _find_employer(clause: Clause, fact: Fact, referents: Referents) -> Mention | None:
     """Return the name in "I'm a nurse at Norvik" and "I started a new job at Norvik"."""
     words = fact.object.text.split() if fact.object else []
-    is_job = fact.predicate.name in ("is", "works_as") and fact.tense == "present" and "student" not in words
+    is_job = fact.predicate.name == "works_as" or (
+        fact.predicate.name == "is" and bool(words) and is_trait(" ".join(words), words[-1])
+    )
+    is_job = (
+        is_job and fact.tense == "present" and {"student", "volunteer", "former", "retired", "ex"}.isdisjoint(words)
+    )
     if not (is_job or (fact.predicate.name == "starts" and fact.tense == "past" and "job" in words[:3])):
         return None
-    nouns = (token.child("pobj") for token in referents.tokens_after(clause.verb)[:8] if token.lower == "at")
+    nouns = (token.child("pobj") for token in clause.tail[:8] if token.lower == "at")
     employer = next((referents.resolve(noun) for noun in nouns if noun and referents.find_name(noun)), None)
     return employer and replace(employer, category="organization")
 
 
-def _find_tool(verb: Token, preposition: str, referents: Referents) -> Mention | None:
+def _find_tool(clause: Clause, preposition: str, referents: Referents) -> Mention | None:
     """Return the product that is named after "from" or "to"."""
-    for token in referents.tokens_after(verb):
+    for token in clause.tail:
         if token.lower == preposition and (noun := token.child("pobj")) and referents.find_name(noun):
             tool = referents.resolve(noun)
-            return tool if tool and (tool.category == "product" or verb.lemma in ("switch", "migrate")) else None
+            return tool if tool and (tool.category == "product" or clause.verb.lemma in ("switch", "migrate")) else None
     return None
 
 
 def read_benefit(
-    clause: Clause, complements: Sequence[Token], speaker: str, selector: PhraseSelector, wording: Wording
+    clause: Clause, complements: Sequence[Token], speaker: str, known: Collection[int], wording: Wording
 ) -> Fact | None:
     """Return what the speaker values, from "Painting helps me relax" and "Chess is my passion"."""
-    subject, verb = clause.subject, clause.verb
+    subject, verb, sentence = clause.subject, clause.verb, wording.sentence
     if subject is None or clause.is_negated or clause.aspect not in ("present", "perfect", "perfect progressive"):
         return None
-    action = verb.child("ccomp")
-    complements = [*complements, *((selector.select(action) or ()) if action and action.index > verb.index else ())]
-    is_passion = verb.lemma == "be" and any(token.lower in _PASSIONS and token.dep == "attr" for token in complements)
-    is_for_speaker = any(token.lower in ("me", "my") for token in complements) and len(complements) <= _MAX_WORDS
-    phrase = selector.select(subject) if is_for_speaker and (is_passion or verb.lemma in _BENEFIT_VERBS) else None
-    if not phrase or len(phrase) > _MAX_WORDS / 2 or any(token.dep == "det" for token in phrase[:1]):
+    phrase, words = sentence.phrase(subject), {token.lower for token in complements}
+    is_benefit = verb.lemma in _HELPING_VERBS or (verb.lemma in _GIVING_VERBS and not _BENEFITS.isdisjoint(words))
+    if not is_benefit or words.isdisjoint(("me", "my")) or len(phrase) > _MAX_WORDS or clause.lead.is_hedged:
         return None
     is_activity = subject.tag == "VBG" and not subject.children
-    if not (is_activity or is_specific(subject, phrase)) or subject.lemma in (
-        "see",
-        "have",
-        "know",
-        "hear",
-        "be",
-        "get",
-    ):
+    is_plain = phrase[0].pos != "DET" and stands_alone(sentence, phrase, known) and subject.lemma not in _MOMENTS
+    if not (is_plain and (is_activity or is_specific(subject, phrase))) or verb.dep == "relcl":
         return None
-    if any(token.pos in ("NUM", "SYM", "X") for token in complements):
-        return None  # A calculation gives somebody a result.
     thing = wording.write(phrase)
     thing = thing[0].lower() + thing[1:] if subject.pos != "PROPN" and phrase[0].lower not in ("my", "our") else thing
-    verbs = sorted((*clause.auxiliaries, verb), key=lambda token: token.index)
+    text = wording.write([*phrase, *sorted((*clause.middle, verb), key=lambda token: token.index), *complements])
     return Fact(
         Mention(speaker, subject.start, subject.end, "person"), _VALUES, Mention(thing, subject.start, subject.end),
-        confidence=_IMPLIED_CONFIDENCE, text=f"{thing[0].upper()}{thing[1:]} {wording.write([*verbs, *complements])}",
+        confidence=_IMPLIED_CONFIDENCE, text=text[0].upper() + text[1:],
     )  # fmt: skip
 
 
@@ -113,7 +114,7 @@ def find_household(clause: Clause, speaker: str, referents: Referents, wording: 
     """Yield whom the speaker lives with, from "my wife" and "my dogs" in a clause about the present."""
     if clause.aspect not in ("present", "progressive", "perfect progressive") or clause.is_negated:
         return
-    for noun in wording.sentence.phrase(clause.verb):
+    for noun in (*(wording.sentence.phrase(clause.subject) if clause.subject else ()), *clause.tail):
         role, before = singular_role(noun.lower), wording.sentence.word_at(noun.index - 1)
         is_named = any(relation.role_token is noun for relation in referents.relations)
         if (

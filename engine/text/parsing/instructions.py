@@ -2,7 +2,9 @@
 
 import re
 
+from engine.text.entity_patterns import can_be_name
 from engine.text.facts.fact import Fact, Mention
+from engine.text.facts.scope import OPENERS
 from engine.text.facts.vocabulary import INSTRUCTIONS
 from engine.text.parsing.clause_facts import describe_subject
 from engine.text.parsing.tree import Sentence, join_tokens
@@ -11,7 +13,7 @@ from engine.text.parsing.wording import Wording
 from memql.catalog.predicates import PREDICATES
 
 _OPENING = re.compile(
-    r"(?:(?:and|also|so|oh|ok|okay|btw)\W+)*(?:please\W+)?"
+    rf"(?:{OPENERS.pattern}\W+){{0,5}}"
     r"(?:i(?: want| need| would like|'d like) you to |you (?:must|should) )?"
     r"(?:(?P<lasting>from now on|going forward|in (?:the )?future)\W+(?:please\W+)?)?"
     r"(?:(?P<always>always|remember to always|make sure to always) "
@@ -21,6 +23,11 @@ _OPENING = re.compile(
 _CALL_ME = re.compile(
     r"(?:(?:please|just|you can) )*call me (?P<name>[A-Z][\w-]+)\W*(?:from now on\W*)?\Z", re.IGNORECASE
 )
+_REPLACED = re.compile(
+    r"(?P<verb>\w+(?: (?:in|with))?) (?:(?!\b(?:in|for|when|on|if)\b).)+?"
+    r",? (?:not|instead of|rather than) (?:in |with )?(?P<old>.+)"
+)
+"""An instruction without a circumstance that names the one that it replaces."""
 _VERBS = INSTRUCTIONS | INSTRUCTION_VERBS | {"keep"}
 _VAGUE_OBJECTS = frozenset(["it", "them", "that", "this", "up", "your", "yourself", "going", "pushing", "in", "on"])
 _MAX_WORDS = 40
@@ -30,7 +37,13 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
     """Return the instruction that a sentence gives for all that follows, if it gives one."""
     tokens = [*sentence.tokens]
     author, text = Mention(speaker, sentence.start, sentence.start, "person"), join_tokens(tokens)
-    if (called := _CALL_ME.match(text)) and called["name"][0].isupper():
+    if (
+        (called := _CALL_ME.match(text))
+        and called["name"].istitle()
+        and can_be_name(called["name"])
+        and not wording.times
+        and not any(each.pos in ("ADV", "ADP") and each.text == called["name"] for each in tokens)
+    ):
         name = Mention(called["name"], sentence.start, sentence.end)
         return Fact(
             author, PREDICATES["named"], name, text=f"{describe_subject(author)} wants to be called {name.text}"
@@ -53,7 +66,9 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
     is_manner |= opening["style"] is not None
     if steps[1].lower in _VAGUE_OBJECTS and not is_manner:
         return None
-    words, is_negated = wording.write(steps), bool(opening["never"] or opening["not"])
+    words, is_negated = wording.write(steps, subject=speaker), bool(opening["never"] or opening["not"])
     text = f"{describe_subject(author)}'s standing instruction: {'never' if is_negated else 'always'} {words}"
     value = Mention(words, steps[0].start, steps[-1].end)
-    return Fact(author, PREDICATES["rule"], value, is_negated=is_negated, text=text)
+    replaced = None if is_negated else _REPLACED.fullmatch(words)
+    ends = (f"rule {replaced['verb']} {replaced['old']}",) if replaced else ()
+    return Fact(author, PREDICATES["rule"], value, is_negated=is_negated, text=text, ends=ends)

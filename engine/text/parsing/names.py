@@ -4,10 +4,13 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from engine.text.english import read_words
 from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_name, is_title
 from engine.text.facts.vocabulary import ROLE_PREDICATES, SOFTWARE, TRAITS
+from engine.text.nicknames import strip_title
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 from engine.text.parsing.tree import Sentence, Token, join_tokens
+from engine.text.parsing.vocabulary import HUMAN_VERBS
 
 _CATEGORIES = {
     "PERSON": "person", "GPE": "place", "LOC": "place", "FAC": "place", "ORG": "organization", "PRODUCT": "product",
@@ -22,11 +25,10 @@ _SLANG = frozenset("kinda ido woah y'all lemme wanna gonna looky ill iam ive im 
 _INTRODUCING_WORDS = frozenset("named called at in to from is joined left".split())
 """Words after which an ordinary word with a capital is a name."""
 _IMPERSONAL_VERBS = frozenset("be help make bring give keep mean let sound have".split())
-_BEFORE_PLACE = frozenset("in to from at near around across of and or , the visit visited visiting love toured".split())
-_BEFORE_ORGANIZATION = frozenset("at for joined join left by from".split())
-_BEFORE_THING = frozenset(
-    "use using used try in on like via install play playing played watch watched the a an".split()
-)
+_BEFORE_PLACE = frozenset("in near around across throughout".split())
+_BEFORE_ORGANIZATION = frozenset("at joined join left".split())
+_BEFORE_PERSON = frozenset("meet tell ask marry invite thank talk speak".split())
+_TRAVEL_VERBS = read_words("verbs.classes.travel")
 _GREETINGS = frozenset("hi hey hello dear thanks bye morning congrats sorry".split())
 _PRODUCT_SHAPE = re.compile(
     r"[a-z][A-Z](?<!Mc[A-Z])(?<!Mac[A-Z])(?<!Le[A-Z])|\w\.[a-z]{2}|\A\w[+#]|[A-Za-z]\d|\A[A-Z]{2,}[a-rt-z]"
@@ -35,15 +37,8 @@ _CODE_SHAPE = re.compile(
     r"[_!=(){}<>\[\]\\@:;*$%|~\"]|\A[a-z]{2,}[A-Z]|(?:Error|Exception|Warning)\Z|\A\W|\A\d+[A-Z]{1,2}\Z"
 )
 """Identifiers and amounts, which have capitals too."""
-_PLACE_WORDS = frozenset(
-    "airport avenue bar bay beach bistro bridge cafe café canyon castle center centre city coast garden gardens hall "
-    "hotel island islands lake mall market mountain mountains museum park restaurant river road square station street "
-    "theater theatre tower trail valley".split()
-)
-_ORGANIZATION_WORDS = frozenset(
-    "academy agency association bank club college company corp foundation gmbh group hospital inc institute labs llc "
-    "ltd school society studio studios team university".split()
-)
+_PLACE_WORDS = read_words("words.names.place_words")
+_ORGANIZATION_WORDS = read_words("words.names.organization_words")
 
 
 @dataclass(frozen=True, slots=True)
@@ -160,7 +155,7 @@ def _is_name(sentence: Sentence, run: Sequence[Token]) -> bool:
 
 
 def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
-    """Return the category of a name. Its shape and its neighbours are more reliable than the small model."""
+    """Return the category of a name. The small model's guess counts only if the sentence supports it."""
     head, before, after = run[-1], sentence.word_at(run[0].index - 1), sentence.word_at(run[-1].index + 1)
     if before in ('"', "“") and after in ('"', "”", ",", ".", "!"):
         return "work"
@@ -175,15 +170,36 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     is_greeted = before in _GREETINGS or (before == "," and after in ("", "!", ".", "?") and head.dep == "npadvmod")
     if (is_greeted and len(run) == 1) or before in ROLE_PREDICATES:
         return "animal" if ROLE_PREDICATES.get(before) == "pet" else "person"
-    category = next((_CATEGORIES[token.entity_type] for token in run if token.entity_type in _CATEGORIES), "thing")
-    match category:
-        case "person":
-            is_full_name = len(run) == 2 and not any(token.is_common for token in run[1:])
-            is_plausible = (before not in _BEFORE_THING or is_full_name) and head.dep != "compound" and len(run) <= 3
-        case "place":
-            is_plausible = (before in _BEFORE_PLACE or head.dep in _SUBJECTS) and head.dep != "compound"
-        case "organization":
-            is_plausible = before in _BEFORE_ORGANIZATION
-        case _:
-            is_plausible = True
-    return category if is_plausible else "thing"
+    guess = next((_CATEGORIES[token.entity_type] for token in run if token.entity_type in _CATEGORIES), "thing")
+    while head.dep == "conj" and not sentence.head(head).is_verb:
+        head = sentence.head(head)
+    governor = sentence.head(head)
+    verb = sentence.head(governor) if governor.lower in ("to", "from") else governor
+    is_subject = head.dep == "nsubj" or (
+        head.dep == "nsubjpass" and guess == "person" and governor.lemma not in HUMAN_VERBS
+    )
+    is_full_name = (
+        len(run) == 2 and not run[1].is_common and before not in ("the", "a", "in", "at") and head.dep != "compound"
+    )
+    if strip_title(join_tokens(run)) != join_tokens(run) or (
+        is_subject and governor.lemma in HUMAN_VERBS and len(run) <= 2
+    ):
+        return "person"  # The model takes many first names for those of firms or towns.
+    is_supported = {
+        "person": is_full_name
+        or (
+            is_subject
+            and governor.lemma not in ("be", "have")
+            and (not head.is_common or governor.tag not in ("VB", "VBZ"))
+        )
+        or verb.lemma in _BEFORE_PERSON
+        or (after == "and" and is_subject),
+        "place": not is_subject
+        and (
+            governor.lower in _BEFORE_PLACE
+            or verb.lemma in _TRAVEL_VERBS
+            or (verb.lemma == "be" and verb is not governor)
+        ),
+        "organization": before in _BEFORE_ORGANIZATION,
+    }
+    return guess if is_supported.get(guess) else "thing"

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 
 from engine.text.control_characters import blank_control_characters
+from engine.text.english import read_words
 from engine.text.machine_text import blank_machine_text
 from engine.text.markup import blank_markup
 from memql.text.secrets import MASK
@@ -19,17 +20,13 @@ _NO_PROSE = re.compile(
     re.MULTILINE,
 )
 """Marks of lists, rows of tables, descriptions in brackets, emphasis and emoji."""
+_ATTACHED_DASH = re.compile(r"(?<=[a-z]{2})-(?= (?!and |or |to ))")
+"""The tokenizer would take it for a part of its word."""
 MASK_AS_WORD = "secret_x"
 """As long as a mask, whose brackets the parser would take for the end of a phrase."""
 _WORD = re.compile(r"[^\W\d_]+")
 _ENGLISH = frozenset("the and i my we our is are was have has to of for with you it that this at on not".split())
-_FOREIGN = frozenset(
-    "ich wir sie und ist nicht ein eine einen der das den dem mit mein meine habe bin sind auf für ik het een niet van "
-    "mijn zijn je nous est et les une des du pas mon suis avec pour dans que qui le la el los las una por para con yo "
-    "mi soy tengo estoy pero muy es de eu não uma meu minha sou tenho em il che non sono ho di della och är jag jeg "
-    "og er ikke nie jest się ja ve bir".split()
-)
-"""Frequent words of other languages with Latin letters."""
+_FOREIGN = read_words("words.paragraphs.foreign")
 _MAX_WORDS_PER_FREQUENT_WORD = 80
 """In sentences, about every fourth word is a frequent one. A list of names has none, and is very slow to parse."""
 _APOSTROPHES = str.maketrans("’‘\n\r\t\xa0", "''    ")
@@ -39,6 +36,7 @@ def split_paragraphs(text: str) -> Iterator[tuple[int, str]]:
     """Yield the prose of a text, each paragraph with its first character. Its characters keep their positions."""
     prose = blank_machine_text(blank_markup(blank_control_characters(text)))
     prose = _NO_PROSE.sub(lambda match: MASK_AS_WORD if match[0] == MASK else " " * len(match[0]), prose)
+    prose = _ATTACHED_DASH.sub(";", prose)
     start = 0
     for end, next_start in [*(match.span() for match in _find_breaks(prose)), (len(prose), 0)]:
         while end - start > MAX_PARAGRAPH_CHARACTERS:

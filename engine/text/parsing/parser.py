@@ -3,13 +3,13 @@
 import threading
 import warnings
 from collections.abc import Sequence
-from itertools import pairwise
 from pathlib import Path
 from typing import TYPE_CHECKING
 from weakref import WeakValueDictionary
 
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
 from engine.text.parsing.paragraphs import MASK_AS_WORD, is_english, split_paragraphs
+from engine.text.parsing.repairs import repair_parse
 from engine.text.parsing.tree import ParsedText, Sentence, Token
 from engine.turns import TURN_CHARACTERS, InTurns, finish
 from memql.errors import Refusal, unavailable
@@ -17,7 +17,7 @@ from memql.text.secrets import MASK
 
 if TYPE_CHECKING:
     from spacy.language import Language
-    from spacy.tokens import Span
+    from spacy.tokens import Doc, Span
 
 MAX_PARSED_CHARACTERS = 50_000
 """Characters of one text that are parsed, in a few seconds. A longer text is a document rather than speech."""
@@ -106,8 +106,20 @@ class Parser:
         with self._lock, self._pipeline.memory_zone():
             documents = self._pipeline.pipe([paragraph for _, _, paragraph in paragraphs])
             for (text, start, _), document in zip(paragraphs, documents, strict=True):
-                sentences = (_convert_sentence(span, start, self._dictionary) for span in document.sents)
+                sentences = (_convert_sentence(span, start, self._dictionary) for span in _join_sentences(document))
                 results[text] += [sentence for sentence in sentences if sentence.tokens]
+
+
+def _join_sentences(document: "Doc") -> list["Span"]:
+    """Return the sentences. Where the parser has ended one that the writer hasn't, the rest may still restrict it."""
+    spans: list[Span] = []
+    for span in document.sents:
+        last = spans[-1][-1].text[-1] if spans else "."
+        if last == "," or (last.isalnum() and (span[0].text == "I" or not span[0].is_title)):
+            spans[-1] = document[spans[-1].start : span.end]
+        else:
+            spans.append(span)
+    return spans
 
 
 def _convert_sentence(span: "Span", offset: int, dictionary: frozenset[str]) -> Sentence:
@@ -124,22 +136,28 @@ def _convert_sentence(span: "Span", offset: int, dictionary: frozenset[str]) -> 
             tag=word.tag_,
             dep=word.dep_,
             entity_type=word.ent_type_,
-            is_common=not dictionary.isdisjoint((word.lower_, word.lower_.removesuffix("s"))),
+            is_common=not dictionary.isdisjoint(
+                (word.lower_, word.lower_.removesuffix("s"), word.lemma_ if word.pos_ in ("VERB", "AUX") else "")
+            ),
             start=offset + word.idx,
             end=offset + word.idx + len(word.text),
             index=index,
             head=indexes.get(word.head.i, index),
-            first=min(index, indexes.get(word.left_edge.i, indexes.get(word.left_edge.i + 1, index))),
-            last=max(index, indexes.get(word.right_edge.i, indexes.get(word.right_edge.i - 1, index))),
+            first=index,
+            last=index,
         )
         for index, word in enumerate(words)
     ]
+    repair_parse(tokens)
     for token in tokens:
-        if token.head != token.index:
+        ancestors = {token}
+        head = tokens[token.head]
+        while head not in ancestors:
+            head.first, head.last = min(head.first, token.index), max(head.last, token.index)
+            ancestors.add(head)
+            head = tokens[head.head]
+        if head is token:  # It is the root, or a repair has made a cycle.
+            token.head = token.index
+        else:
             tokens[token.head].children.append(token)
-    for verb, word in pairwise(tokens):
-        # The model takes some foods for adverbs or verbs: "I can't eat gluten".
-        is_misread = word.dep in ("advcl", "advmod") and word.tag in ("VB", "JJ") and word.first == word.last
-        if is_misread and word.head == verb.index and verb.lemma in ("eat", "drink", "stand") and verb.child("neg"):
-            word.dep, word.pos, word.tag = "dobj", "NOUN", "NN"
     return Sentence(tokens)

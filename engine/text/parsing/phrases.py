@@ -2,151 +2,135 @@
 
 from collections.abc import Collection, Sequence
 
-from engine.text.parsing.clauses import SUBJECTS, Clause
-from engine.text.parsing.tree import Sentence, Token
-from engine.text.parsing.vocabulary import ALWAYS_VAGUE_NOUNS, FILLERS, QUANTITIES, UNCLEAR_WORDS, VAGUE_NOUNS
+from engine.text.english import read_words
+from engine.text.facts.scope import NEGATIONS
+from engine.text.facts.vocabulary import FAMILIAR_THINGS, is_possession
+from engine.text.parsing.boundaries import REASONS
+from engine.text.parsing.clauses import Clause
+from engine.text.parsing.tree import SUBJECTS, Sentence, Token
+from engine.text.parsing.vocabulary import (
+    ALWAYS_VAGUE_NOUNS,
+    QUANTITIES,
+    SOLITARY_VERBS,
+    TASTE_VERBS,
+    UNCLEAR_WORDS,
+    VAGUE_NOUNS,
+    WORK_NOUNS,
+)
 
 OBJECTS = ("dobj", "attr", "acomp", "oprd", "xcomp")
-_ADJUNCTS = ("prep", "agent", "advmod", "npadvmod", "prt", "dative", "advcl")
-_OPTIONAL = frozenset("prep relcl acl advcl appos conj npadvmod advmod agent ccomp".split())
-"""What a phrase can do without, if it can't be understood alone."""
-_NEVER = frozenset("intj parataxis dep meta".split())
-_BREAKS = frozenset("- – — -- ; : ( ... … ! ?".split())
-_CLAUSE_OPENERS = frozenset("because when after before while to since".split())
-_MAX_OPTIONAL_TOKENS = 16
-"""Tokens of a subordinate clause that stays in a fact. Longer ones are rarely parsed right."""
+_MAX_WORDS = 32
+"""Words after the verb. The parser rarely gets more of them right."""
+_MAX_MEASURE_CHARACTERS = 100
+_CAUSATIVE_VERBS = read_words("verbs.classes.causative")
+_EXAMPLES = frozenset("especially including like particularly specifically such".split())
+_THING_PRONOUNS = {"it": "NN", "its": "NN", "they": "NNS", "them": "NNS", "their": "NNS"}
+"""With the tag of a noun that they can refer to."""
 
 
-class PhraseSelector:
-    """Selects tokens of one sentence. `resolved` are the positions of the pronouns whose meaning is known, `timed`
-    those of tokens in time expressions."""
+def select_complements(sentence: Sentence, clause: Clause, known: Collection[int]) -> list[Token] | None:
+    """Return what follows the verb in a fact, with what stood before the subject at the end; None if that can't be
+    understood alone. `known` are the positions of names, times, and pronouns whose meaning is known.
 
-    def __init__(self, sentence: Sentence, resolved: Collection[int], timed: Collection[int]) -> None:
-        self._sentence, self._resolved, self._timed = sentence, resolved, timed
+    Words are only left out at the end, where the clause stays true without them."""
+    tail, circumstances = clause.tail, clause.lead.circumstances
+    is_event = clause.aspect in ("past", "perfect", "progressive", "perfect progressive") and not clause.is_negated
+    is_event = (
+        is_event
+        and clause.verb.lemma not in ("stop", "quit", "give", "be")
+        and NEGATIONS.isdisjoint(each.lower for each in tail)
+    )
+    if not stands_alone(sentence, circumstances, known):
+        return None
+    for end in range(len(tail), -1, -1):
+        if end <= _MAX_WORDS and (end == len(tail) or _is_optional(sentence, clause, end, is_event=is_event)):
+            tokens = [*tail[:end]]
+            while tokens and tokens[-1].text == ",":
+                tokens.pop()
+            if stands_alone(sentence, tokens, known) and _is_one_clause(sentence, clause, tokens):
+                return [*tokens, *circumstances]
+    return None
 
-    def select_complements(self, clause: Clause) -> list[Token] | None:
-        """Return what follows the verb in a fact, with what stood before the subject at the end. Return None if an
-        object can't be understood alone."""
-        after: list[Token] = []
-        before: list[Token] = []
-        end = self._find_break(clause.verb.index)
-        for child in clause.dependents:
-            if child.dep not in (*OBJECTS, *_ADJUNCTS) or child in clause.auxiliaries or child.index >= end:
-                continue
-            is_fronted = child.index < clause.verb.index
-            if (is_fronted and not self._is_circumstance(child)) or self._is_aside(child):
-                continue
-            tokens = self.select(child, end)
-            is_needed = child.dep in (*OBJECTS, "dative") or (child.dep in ("prep", "agent") and not after)
-            # Without a part, a denial says more than was said: "I never had cheese on it".
-            is_needed |= clause.is_negated and child.dep == "prep"
-            if tokens is None and is_needed and not is_fronted:
-                return None
-            (before if is_fronted else after).extend(token for token in tokens or () if token not in clause.auxiliaries)
-        return [*_trim(sorted(after, key=lambda token: token.index)), *_trim(before)]
 
-    def select(self, head: Token, end: int | None = None) -> list[Token] | None:
-        """Return the phrase of a token without what can't be understood alone, up to the position `end`. Return None if
-        the token itself can't be."""
-        end = self._find_break(head.index) if end is None else end
-        if self._is_unclear(head):
-            return None
-        tokens = [head]
-        for child in head.children:
-            if child.index >= end or child.dep in _NEVER or self._is_aside(child):
-                continue
-            phrase = self.select(child, end)
-            is_needed = child.dep not in _OPTIONAL or child.tag == "WRB" or (child.dep, head.pos) == ("ccomp", "VERB")
-            if phrase is None and is_needed:
-                return None
-            tokens += phrase or ()
-        if head.pos == "ADP" and head.dep != "prt" and len(tokens) == 1 and head.index not in self._timed:
-            return None
-        return _remove_loose_marks(sorted(tokens, key=lambda token: token.index)) if head.children else tokens
-
-    def _is_unclear(self, token: Token) -> bool:
-        if token.index in self._resolved or token.index in self._timed:
-            return False
-        verb = self._sentence.head(token)
-        if token.dep in SUBJECTS and verb.dep == "relcl":
-            return token.lower in ("you", "u")
-        if token.lower in ("it", "its", "they", "them") and self._is_reason(verb):
-            return False  # A reason is about the object: "chose Go because it is fast".
-        if token.tag == "WRB":
-            return verb.dep != "relcl" and self._sentence.word_at(token.index + 1) != "to"
-        if token.lower in ("this", "that", "these") and token.dep != "mark":
-            is_dated = bool(self._timed)  # "I painted that lake last year" says enough.
-            return verb.dep != "relcl" if token.dep != "det" else token.lower == "that" and not is_dated
-        return token.lower in UNCLEAR_WORDS and token.dep != "expl"
-
-    def _is_reason(self, verb: Token) -> bool:
-        return verb.dep == "advcl" and self._sentence.word_at(verb.first) in ("because", "since")
-
-    def _is_aside(self, token: Token) -> bool:
-        """Return whether a phrase is a filler, addresses somebody, or is a clause that says something else."""
-        if token.index in self._timed or self._sentence.word_at(token.index + 1) == "-":
-            return False
-        before, size = self._sentence.word_at(token.first - 1), token.last - token.first + 1
-        if token.lower == "myself" and token.dep in ("npadvmod", "appos"):
-            return True
-        if token.lower == "by" and (noun := token.child("pobj")) and noun.lower == "way":
-            return True
-        match token.dep:
-            case "advmod":
-                return token.lower in FILLERS and not token.child("npadvmod")
-            case "npadvmod":
-                return token.pos in ("PROPN", "INTJ") or before == ","
-            case "advcl":
-                opener = self._sentence.word_at(token.first)
-                is_fronted = token.index < token.head
-                return opener not in _CLAUSE_OPENERS or size > _MAX_OPTIONAL_TOKENS or (is_fronted and opener == "to")
-            case "relcl" | "acl" | "ccomp":
-                is_opinion = token.lemma == "be" and token.dep == "relcl" and token.child("acomp") is not None
-                return before in (",", "-") or size > _MAX_OPTIONAL_TOKENS or is_opinion
-            case "conj":
-                return token.pos in ("VERB", "AUX") and (token.child(*SUBJECTS) is not None or token.tag[:3] == "VBD")
+def _is_optional(sentence: Sentence, clause: Clause, start: int, *, is_event: bool) -> bool:
+    """Return whether the tail from `start` on is a reason, an example, or a detail of something that happens."""
+    first, previous = clause.tail[start], clause.tail[start - 1]
+    if start and first.lower in ("that", "which", "where") and first.tag[0] == "W" and is_event and start <= 6:
+        return clause.tail[0].lower in ("a", "an", "this")
+    if not start or previous.lower in ("not", "just", "only"):
         return False
+    if (first.lower in REASONS and first.dep == "mark" and previous.pos != "ADV") or (
+        previous.text == "," and first.lower in _EXAMPLES
+    ):
+        return True
+    phrases = [each for each in clause.tail[start:] if each.first == first.index and each.dep in ("prep", "advcl")]
+    is_detail = any(each.head == clause.verb.index for each in phrases) and first.lower not in ("of", "as", "into")
+    return is_event and (is_detail or previous.text == ",") and previous.pos in ("NOUN", "PROPN", "PUNCT", "NUM")
 
-    def _is_circumstance(self, token: Token) -> bool:
-        """Return whether what stands before the verb says when or where, unlike "by the way"."""
-        phrase = self._sentence.phrase(token)
-        if self._sentence.word_at(token.last + 1) == ":":  # a label
+
+def _is_one_clause(sentence: Sentence, clause: Clause, tokens: Sequence[Token]) -> bool:
+    """Return whether the words after a verb are complete, and have no statement that runs on."""
+    last = tokens[-1] if tokens else clause.verb
+    is_stranded = last.tag in ("TO", "IN") and not any(token.dep in (*SUBJECTS, "relcl") for token in tokens)
+    is_loose = last.dep in ("intj", "dep") or (
+        last.dep in ("npadvmod", "appos") and not last.is_common and not last.entity_type
+    )
+    if is_stranded or is_loose or last.pos in ("CCONJ", "DET", "SCONJ") or last.tag == "PRP$" or last.text in "|/=":
+        return False
+    if sum(token.text in '"“”' for token in tokens) % 2 or sum(token.text in "()" for token in tokens) % 2:
+        return False
+    quoted = sentence.find_quoted()
+    for verb in (
+        token
+        for token in tokens
+        if token.is_verb and token.dep not in ("aux", "auxpass", "amod") and token.index not in quoted
+    ):
+        head, opener = sentence.head(verb), sentence.tokens[verb.first]
+        is_finite = (verb.child("aux", "auxpass") or verb).tag in ("VBD", "VBP", "VBZ", "MD")
+        is_marked = (
+            verb.dep == "relcl"
+            or opener.dep == "mark"
+            or opener.tag[0] == "W"
+            or (verb.dep == "conj" and head in tokens)
+        )
+        if verb.dep == "relcl" and opener.tag == "PRP" and verb.child("dobj", "attr", "acomp"):
+            return False  # A relative clause would lack its object.
+        is_caused = verb.dep == "ccomp" and head.lemma in _CAUSATIVE_VERBS
+        if not clause.verb.covers(verb) or (is_finite and not (is_marked or is_caused)):
             return False
-        if token.dep == "advcl":
-            return phrase[0].lower in ("when", "after", "while")
-        is_specific = any(each.index in self._timed or each.pos in ("PROPN", "NUM") for each in phrase)
-        return (is_specific and token.dep in ("prep", "npadvmod", "advmod")) or phrase[0].lower in ("every", "each")
-
-    def _find_break(self, index: int) -> int:
-        """Return the position of the first mark after a token at which another thought begins."""
-        tokens = self._sentence.tokens
-        for token in tokens[index + 1 :]:
-            is_last = token is tokens[-1]
-            is_in_word = not is_last and tokens[token.index - 1].end == token.start == tokens[token.index + 1].start - 1
-            if (token.text in _BREAKS and not is_in_word and token.index not in self._timed) or (
-                is_last and token.text == "."
-            ):
-                return token.index
-        return len(tokens)
+        if (verb.dep, head) == ("ccomp", clause.verb) and not is_caused and verb.child(*SUBJECTS) and is_finite:
+            return False
+    return True
 
 
-def _remove_loose_marks(tokens: Sequence[Token]) -> list[Token]:
-    """Return the tokens without the commas and conjunctions that led to something that was left out."""
-    kept: list[Token] = []
-    for token in reversed(tokens):
-        is_link = token.dep == "cc" or token.text == ","
-        if not is_link or (kept and kept[-1].index == token.index + 1):
-            kept.append(token)
-    return kept[::-1]
-
-
-def _trim(tokens: Sequence[Token]) -> list[Token]:
-    """Return the tokens without marks at their end, and without quotation marks that have no partner."""
-    kept = list(tokens)
-    while kept and kept[-1].text in ",.;:!?-":
-        kept.pop()
-    quotes = [token for token in kept if token.text in '"“”']
-    return [token for token in kept if token not in quotes] if len(quotes) % 2 else kept
+def stands_alone(sentence: Sentence, tokens: Sequence[Token], known: Collection[int]) -> bool:
+    """Return whether no word refers to something outside of these."""
+    for number, token in enumerate(tokens):
+        head, tags = (
+            sentence.head(token),
+            {each.tag.replace("NNP", "NN") for each in tokens[:number] if each.dep != "compound"},
+        )
+        if token.index in known or (token.dep in ("expl", "mark") and head.is_verb) or token.tag == "WDT":
+            continue
+        if token.lower == "its" and (head.pos != "NOUN" or token.dep != "poss"):
+            return False  # It stands for "it's".
+        if token.lower in _THING_PRONOUNS:
+            is_clear = _THING_PRONOUNS[token.lower] in tags and (
+                token.dep != "pobj"
+                or (head.lower in ("on", "in") and any(each.lower == "with" for each in tokens[:number]))
+            )
+        elif token.lower in ("this", "these"):  # "I found this great café" introduces it.
+            is_object = head.dep == "dobj" or sentence.head(head).lower in ("to", "at")
+            is_clear = (
+                token.dep == "det" and is_object and number < 3 and (len(head.children) > 1 or head is not tokens[-1])
+            )
+        elif token.lower in ("one", "ones"):
+            is_clear = token.dep == "nummod" or bool(token.child("prep")) or not tags.isdisjoint(("NN", "NNS"))
+        else:
+            is_clear = token.lower not in UNCLEAR_WORDS or (token.lower == "mine" and bool(token.child("det")))
+        if not is_clear:
+            return False
+    return True
 
 
 def find_meant_noun(head: Token) -> Token:
@@ -158,20 +142,51 @@ def find_meant_noun(head: Token) -> Token:
         head = child
 
 
-def is_specific(head: Token, tokens: Collection[Token]) -> bool:
+def is_specific(head: Token, tokens: Collection[Token], *, is_generic: bool = False) -> bool:
     """Return whether a phrase names something that is worth knowing, unlike "a great time" or "my best". Only `tokens`
-    count."""
+    count. `is_generic`: "the" may stand before a kind of thing, as in "I play the oboe"."""
     noun = find_meant_noun(head)
     if noun not in tokens:
         return False
     if noun.pos in ("VERB", "AUX"):
         objects = [child for child in noun.find_children(*OBJECTS, "prep") if child in tokens]
-        return is_specific(objects[0], tokens) if objects else False
+        return is_specific(objects[0], tokens) if objects else noun.tag == "VBG" and noun.lemma in SOLITARY_VERBS
     if noun.pos in ("PRON", "DET", "ADJ", "ADV", "INTJ", "PART", "SCONJ") or noun.lower in ALWAYS_VAGUE_NOUNS:
         return noun.pos in ("ADJ", "ADV") and noun.text != noun.lower
     shortened = noun.lower.rstrip(noun.lower[-1]) + noun.lower[-1]  # "himmm"
     if shortened != noun.lower and (shortened in VAGUE_NOUNS or shortened in UNCLEAR_WORDS):
         return False
+    is_known = (
+        noun.lemma in WORK_NOUNS
+        or noun.lower in FAMILIAR_THINGS
+        or is_possession(noun.lower)
+        or noun.text != noun.lower
+    )
+    is_last = all(token.index <= noun.index for token in tokens)
+    if [child.lower for child in noun.children] == ["the"] and is_last and not is_known and not is_generic:
+        return False  # "I finished the game" doesn't say which.
     if noun.lower not in VAGUE_NOUNS or noun.text != noun.lower:
         return noun.pos != "NUM" or (noun.lower != "one" and bool(noun.children))
-    return any(child.dep in ("compound", "nummod") and is_specific(child, tokens) for child in noun.children)
+    return any(is_specific(child, tokens) for child in noun.find_children("compound", "nummod", "acl", "relcl"))
+
+
+def find_measure(clause: Clause, words: Sequence[Token]) -> str | None:
+    """Return what a clause gives an amount of: "mg sertraline" for "I take 50 mg of sertraline". Another amount of the
+    same is a change. The number in "a 5-year-old son" and in "Fallout 4" is none."""
+    amounts = [
+        token for token in words
+        if token.lower in ("once", "twice")
+        or (token.pos == "NUM" and (token.head > token.index or token.child("nmod", "quantmod")))
+    ]  # fmt: skip
+    if not amounts or clause.verb.lemma in TASTE_VERBS or words[0].lower in ("a", "an", "the"):
+        return None
+    if any(token.lower in ("more", "another", "other", "extra", "new") for token in words):
+        return None
+    nouns = (
+        token for token in words if token not in amounts and token.pos in ("NOUN", "PROPN", "ADJ", "VERB", "SYM", "X")
+    )
+    lemmas = [token.lemma for token in nouns if token.lower != "times"]
+    return (
+        " ".join([lemma for lemma in lemmas if lemma not in ("day", "daily")] or lemmas)[:_MAX_MEASURE_CHARACTERS]
+        or None
+    )

@@ -1,5 +1,6 @@
 """Find out whom or what the phrases of a sentence mean: the speaker, a name, somebody's sister, or a thing."""
 
+import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
@@ -8,13 +9,23 @@ from engine.text.facts.fact import Mention
 from engine.text.facts.vocabulary import ROLE_PREDICATES, is_possession
 from engine.text.parsing.names import Name, find_names
 from engine.text.parsing.tree import Sentence, Token, join_tokens
-from engine.text.parsing.vocabulary import ANONYMOUS_ROLES, GROUP_ROLES, VAGUE_NOUNS, WORK_NOUNS, singular_role
+from engine.text.parsing.vocabulary import (
+    ANONYMOUS_ROLES,
+    GROUP_ROLES,
+    LASTING_ADJECTIVES,
+    VAGUE_NOUNS,
+    WORK_NOUNS,
+    singular_role,
+)
 
-SPEAKER_WORDS = frozenset("i me my mine we us our ours".split())
+SPEAKER_WORDS = frozenset("i me my we us our".split())
 _NAMING_WORDS = frozenset(["is", "'s", "name", "called", "named", ",", "are", "-"])
 """Words between a role and a name: "my sister's name is Ada"."""
 _FORMER = frozenset("ex former late future imaginary".split())
 _OWNING_VERBS = frozenset("have adopt get rescue own buy welcome".split())
+_PARTS = frozenset("poss compound amod nmod nummod conj punct case".split())
+_ENDEARMENTS = frozenset("amazing awesome beautiful beloved cute dear darling lovely own poor sweet wonderful".split())
+"""Adjectives that don't tell two people apart."""
 _MAX_NAMING_WORDS = 3
 
 
@@ -40,6 +51,14 @@ class Referents:
             for token in sentence.tokens
             if token.lower in known_names and token.text != token.lower and not self.find_name(token)
         ]
+        if all(token.text == token.lower for token in sentence.tokens):  # Some write without capitals.
+            self._names += [
+                Name(token.text.title(), "thing", token.index, token.index)
+                for token in sentence.tokens
+                if (token.tag, token.dep) == ("NNP", "nsubj")
+                and not token.children
+                and sentence.word_at(token.index + 2) in LASTING_ADJECTIVES
+            ]
         self.relations = list(self._find_relations())
         self.pronouns: dict[int, str] = {}
         """The names for which pronouns stand, by their positions."""
@@ -57,16 +76,25 @@ class Referents:
         """Return whether a mention is a name in the sentence, rather than a description."""
         return any(name.text == mention.text for name in self._names)
 
-    def tokens_after(self, token: Token) -> Sequence[Token]:
-        return self._sentence.tokens[token.index + 1 :]
-
-    def add_thing(self, pronoun: Token, words: str) -> None:
-        """Note what "it" or "them" means."""
-        self.pronouns[pronoun.index] = words
+    def is_plain_subject(self, head: Token) -> bool:
+        """Return whether its entity says all that a subject does, unlike "neither Tom nor I" and "my aunt in Rome"."""
+        is_named = any(self.find_name(each) for each in (head, *head.find_children("appos")))
+        for child in head.children:
+            is_aside = (
+                child.dep == "appos"
+                or self._sentence.word_at(child.first - 1) == ","
+                or (is_named and child.index > head.index and child.dep != "cc")
+            )
+            is_part = (
+                child.dep in _PARTS or self.find_name(child) or child.lower in ("the", "and", "both", "all", "for")
+            )
+            if not (is_aside or is_part) or (is_named and child.lower in _FORMER - {"ex", "former", "late"}):
+                return False
+        return True
 
     def resolve(self, head: Token) -> Mention | None:
         """Return the entity that the phrase of a token means, or None if it means no particular one."""
-        if head.index in self.pronouns and head.lower not in ("it", "them"):
+        if head.index in self.pronouns:
             words = self.pronouns[head.index]
             return Mention(words, head.start, head.end, "person", words if "'s " in words else None)
         for relation in self.relations:
@@ -101,7 +129,7 @@ class Referents:
             if role in ANONYMOUS_ROLES or any(child.lower in _FORMER for child in head.children):
                 return None
             category = "animal" if ROLE_PREDICATES.get(role) == "pet" else "person" if role == head.lower else "group"
-            name = f"{holder.text}'s {head.lower}"
+            name = f"{holder.text}'s {self._describe_role(head, head.lower)}"
             return Mention(name, start, head.end, "group" if head.lower in GROUP_ROLES else category, name)
         is_work = head.lemma in WORK_NOUNS or (possessor is None and any(each.pos == "NOUN" for each in compounds))
         purpose = next((each.child("pobj") for each in head.find_children("prep") if each.lower == "for"), None)
@@ -119,6 +147,11 @@ class Referents:
         is_definite = article.lower == "the" if article else bool(compounds) and is_system_subject
         return Mention(words, start, head.end, "thing") if is_definite else None
 
+    def _describe_role(self, head: Token, role: str) -> str:
+        """Return a role with the words that tell two people apart: "big sister"."""
+        words = [token for token in _find_compounds(self._sentence, head) if token.lower not in _ENDEARMENTS]
+        return join_tokens([*words, head]).lower().removesuffix(head.lower) + role
+
     # Relations
 
     def _find_relations(self) -> Iterator[Relation]:
@@ -130,7 +163,11 @@ class Referents:
                 names = self._find_names_after(token, is_plural=role != token.lower) or self._find_name_before(token)
                 category = "animal" if ROLE_PREDICATES[role] == "pet" else "person"
                 for name in names:
-                    person = replace(self._mention(name), category=category, relation=f"{holder.text}'s {role}")
+                    person = replace(
+                        self._mention(name),
+                        category=category,
+                        relation=f"{holder.text}'s {self._describe_role(token, role)}",
+                    )
                     yield Relation(holder, role, person, token)
 
     def _find_holder(self, role: Token) -> Mention | None:
@@ -188,8 +225,9 @@ class Referents:
 
     def _resolve_pronouns(self, antecedents: Antecedents) -> Antecedents:
         """Note whom each pronoun means. Return the antecedents after the sentence."""
+        quoted = self._sentence.find_quoted(parentheses=False)
         for token in self._sentence.tokens:
-            if token.lower in SPEAKER_WORDS and token.text != "US" and not _is_hyphenated(self._sentence, token):
+            if token.lower in SPEAKER_WORDS and token.index not in quoted and _is_pronoun(self._sentence, token):
                 self.pronouns[token.index] = self._speaker
             elif token.lower in ("he", "him", "his", "she", "her"):
                 if name := (antecedents.he if token.lower in ("he", "him", "his") else antecedents.she):
@@ -210,9 +248,20 @@ class Referents:
         return antecedents.after_stranger(noun.lower) if noun.lower in ROLE_PREDICATES else antecedents
 
 
-def _is_hyphenated(sentence: Sentence, token: Token) -> bool:
-    following = sentence.tokens[token.index + 1 : token.index + 3]
-    return len(following) == 2 and following[0].text == "-" and following[1].start == token.end + 1
+def _is_pronoun(sentence: Sentence, token: Token) -> bool:
+    """Return whether "I" or "my" means the speaker, and is no part of a name or a title."""
+    before, following = sentence.tokens[max(0, token.index - 1)], sentence.tokens[token.index + 1 : token.index + 3]
+    if len(following) == 2 and following[0].text == "-" and following[1].start == token.end + 1:
+        return False
+    if token.index == 0 or token.text == token.lower or before.pos in ("PUNCT", "INTJ") or sentence.root.text.isupper():
+        return token.text != "US"
+    is_subject = token.dep == "conj" or (
+        token.dep.startswith("nsubj")
+        and sentence.head(token).is_verb
+        and not re.search(r"[^asu]s\Z", sentence.head(token).lower)
+    )
+    is_title = bool(following) and following[0].text.istitle()
+    return token.text == "I" and is_subject and not is_title
 
 
 def _find_compounds(sentence: Sentence, head: Token) -> Sequence[Token]:

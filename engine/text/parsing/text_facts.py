@@ -4,11 +4,12 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
-from engine.text.facts import Speech, extract_facts
+from engine.text.facts import Speech, extract_procedures
 from engine.text.facts.antecedents import Antecedents
-from engine.text.facts.changes import adjust_changes, tells_of_change
+from engine.text.facts.changes import adjust_changes
 from engine.text.facts.fact import Fact, Mention
-from engine.text.facts.sincerity import is_joke, is_sincere
+from engine.text.facts.scope import has_doubt
+from engine.text.facts.sincerity import is_ironic, keep_sincere_words
 from engine.text.facts.tenses import add_validity
 from engine.text.facts.vocabulary import ROLE_PREDICATES, is_possession
 from engine.text.own_words import keep_own_words
@@ -16,10 +17,10 @@ from engine.text.parsing.clause_facts import ClauseReader, describe_subject
 from engine.text.parsing.clauses import Clause, find_clauses
 from engine.text.parsing.implied_facts import find_consequences, find_household, read_benefit
 from engine.text.parsing.instructions import read_instruction
-from engine.text.parsing.phrases import PhraseSelector
+from engine.text.parsing.phrases import select_complements
 from engine.text.parsing.referents import Referents, Relation
 from engine.text.parsing.tree import ParsedText, Sentence, Token
-from engine.text.parsing.value_facts import read_value_facts
+from engine.text.parsing.value_facts import read_value_fact
 from engine.text.parsing.vocabulary import TASTE_VERBS, WORK_VERBS
 from engine.text.parsing.wording import Wording
 from engine.text.time_expressions import TimeExpression, find_time_expressions
@@ -28,86 +29,76 @@ from memql.catalog.predicates import PREDICATES
 MAX_SENTENCE_TOKENS = 150
 """A longer sentence is a list or a table rather than speech."""
 _QUOTATION = re.compile(r'"[^"\n]{0,2000}"|“[^“”]{0,2000}”')
-_ROLE_PLAY = re.compile(r"\b(?:pretend|imagine|suppose|role-?play|let's say|hypothetically|act as)\b", re.IGNORECASE)
-_REQUEST = re.compile(r"\b(?:(?:can|could) you|help me|how (?:do|can|should) I|I need help|I'm trying to)\b|```", re.I)
 _BOOKING_VERBS = frozenset("sign register book enroll enrol apply reserve schedule".split())
 _DATE_WITHOUT_YEAR = re.compile(r"(?:in|on|for) (?!.*\d{4}).*")
-_HABITS = frozenset("eat drink play use".split())
 
 
 class TextReader:
-    """Reads one text. `liked_thing` is what the speaker last said they like or use: "it" in "I hate it now"."""
+    """Reads one text."""
 
-    def __init__(self, speech: Speech, parsed: ParsedText, liked_thing: str | None = None) -> None:
+    def __init__(self, speech: Speech, parsed: ParsedText) -> None:
         self.antecedents: Antecedents = speech.antecedents
-        self.liked_thing = liked_thing
         self._speech, self._parsed = speech, parsed
-        own_words = keep_own_words(speech.text, speech.author)
+        own_words = keep_sincere_words(keep_own_words(speech.text, speech.author))
         self._own_words = _QUOTATION.sub(lambda quotation: " " * len(quotation[0]), own_words)
         self._names = frozenset(name.lower() for name in speech.names)
-        self._times = find_time_expressions(own_words, speech.moment)
+        self._times = find_time_expressions(self._own_words, speech.moment)
 
     def read(self) -> list[Fact]:
         """Return the facts in the order of their sentences."""
-        facts: list[Fact] = []
-        for sentence in self._parsed.sentences:
-            if _ROLE_PLAY.search(self._own_words, sentence.start, sentence.tokens[:3][-1].end):
-                break
-            if len(sentence.tokens) <= MAX_SENTENCE_TOKENS:
-                facts += self._read_sentence(sentence)
-        found = {(fact.predicate.name, fact.start) for fact in facts}
-        found |= {("has", fact.start) for fact in facts}
-        by_rules = (fact for fact in extract_facts(self._speech) if _is_read_better_by_rules(fact, self._speech.author))
-        facts += (fact for fact in by_rules if (fact.predicate.name, fact.start) not in found)
-        facts = [fact for fact in facts if not (fact.object and fact.object.text == fact.subject.text)]
-        if _REQUEST.search(self._speech.text):  # What the speaker wants is the task at hand.
-            facts = [fact for fact in facts if fact.predicate.category != "plan" or fact.time]
-        return [] if is_joke(self._speech.text) else facts
+        sentences = (sentence for sentence in self._parsed.sentences if len(sentence.tokens) <= MAX_SENTENCE_TOKENS)
+        facts = [fact for sentence in sentences for fact in self._read_sentence(sentence)]
+        facts += (fact for fact in extract_procedures(self._speech) if fact.predicate.name == "how_to")
+        return [fact for fact in facts if not (fact.object and fact.object.text == fact.subject.text)]
 
     def _read_sentence(self, sentence: Sentence) -> list[Fact]:
         speech, start, end = self._speech, sentence.start, sentence.end
         referents = Referents(sentence, speech.author, self.antecedents, self._names)
         self.antecedents = referents.antecedents
-        if not is_sincere(speech.text, start, end):
-            return []
-        times = [time for time in self._times if start <= time.start < end and not _is_booked(sentence, time, speech)]
+        times = [time for time in self._times if start <= time.start < end]
+        times = [time for time in times if not (_is_booked(sentence, time, speech) or _is_undated(sentence, time))]
         wording = Wording(sentence, referents.pronouns, times, speech.moment)
-        facts = [_describe_relation(each) for each in referents.relations if self._is_own(each.role_token)]
-        if self._is_own(sentence.tokens[0]) and (instruction := read_instruction(sentence, speech.author, wording)):
-            facts.append(instruction)
-        else:
-            for clause in find_clauses(sentence):
-                if self._is_own(clause.verb):
-                    facts += self._read_clause(clause, referents, wording)
-                    facts += (
-                        each for each in find_household(clause, speech.author, referents, wording) if each not in facts
-                    )
-        facts = [add_validity(fact, [fact.time] if fact.time else []) for fact in facts]
-        return [replace(fact, start=start, end=end) for fact in adjust_changes(speech.text, start, end, facts)]
+        timed = {token.index for token in sentence.tokens if wording.find_time(token)}
+        instruction = read_instruction(sentence, speech.author, wording) if self._is_own(sentence.tokens[0]) else None
+        clauses = [clause for clause in find_clauses(sentence, timed) if self._is_own(clause.verb)]
+        facts = [_describe_relation(each) for each in referents.relations if self._is_told(sentence, each, clauses)]
+        facts += [instruction] if instruction else []
+        for clause in clauses:
+            first = min(token.start for token in (clause.verb, *clause.middle, *clause.lead.circumstances))
+            told = list(self._read_clause(clause, referents, wording, timed))
+            facts += adjust_changes(speech.text, first, sentence.tokens[clause.end - 1].end, told, facts)
+            facts += (each for each in find_household(clause, speech.author, referents, wording) if each not in facts)
+        facts = [fact for fact in facts if not (fact.predicate.name == "likes" and is_ironic(speech.text, start, end))]
+        return [replace(add_validity(fact, [fact.time] if fact.time else []), start=start, end=end) for fact in facts]
 
     def _is_own(self, token: Token) -> bool:
         return not self._own_words[token.start].isspace()
 
-    def _read_clause(self, clause: Clause, referents: Referents, wording: Wording) -> Iterator[Fact]:
-        sentence, thing = wording.sentence, clause.verb.child("dobj")
-        is_habit = clause.verb.lemma in TASTE_VERBS | _HABITS and thing is not None
-        is_pronoun = is_habit and thing is not None and thing.lower in ("it", "them")
-        words = self._speech.text[(clause.subject or clause.verb).start : sentence.end] if is_pronoun else ""
-        if thing and self.liked_thing and tells_of_change(words):
-            referents.add_thing(thing, self.liked_thing)
-        timed = {token.index for token in sentence.tokens if wording.find_time(token)}
-        selector = PhraseSelector(sentence, referents.pronouns, timed)
-        if is_habit and thing and thing.pos != "PRON" and (phrase := selector.select(thing)):
-            self.liked_thing = wording.write([token for token in phrase if token.dep != "det"])
-        complements = selector.select_complements(clause)
+    def _is_told(self, sentence: Sentence, relation: Relation, clauses: Sequence[Clause]) -> bool:
+        """Return whether a relation is true. "My sister Ada" is so in a question too, unlike "Ada is my sister"."""
+        role, person = relation.role_token, relation.person
+        start, end = min(relation.holder.start, person.start), max(role.end, person.end)
+        verbs = {each for each in sentence.tokens if start <= each.start < end and each.is_verb and each.dep != "amod"}
+        is_asserted = any(each.verb in verbs and each.aspect != "wish" and not each.is_negated for each in clauses)
+        is_presupposed = (
+            not verbs
+            and (person.start > role.start or sentence.word_at(role.first - 1) == ",")
+            and not has_doubt([token.lower for token in sentence.tokens[: role.index]])
+        )
+        return self._is_own(role) and (is_asserted or is_presupposed)
+
+    def _read_clause(self, clause: Clause, referents: Referents, wording: Wording, timed: set[int]) -> Iterator[Fact]:
+        sentence, speaker = wording.sentence, self._speech.author
+        named = (token.index for token in sentence.tokens if referents.find_name(token))
+        known = {*timed, *referents.pronouns, *named, *sentence.find_quoted()}
+        if len(clause.tail) > 1 and clause.tail[-1].text == self._speech.addressee and clause.tail[-2].pos == "NOUN":
+            clause = replace(clause, tail=clause.tail[:-1])
+        complements = select_complements(sentence, clause, known)
         if complements is None:
             return
-        values = read_value_facts(clause, complements, self._speech.author, referents, wording)
-        if values is not None:
-            yield from values
-            return
-        if benefit := read_benefit(clause, complements, self._speech.author, selector, wording):
-            yield benefit
+        fact = read_value_fact(clause, complements, referents, wording)
+        if fact := fact or read_benefit(clause, complements, speaker, known, wording):
+            yield fact
             return
         for subject in self._find_subjects(clause, referents):
             facts = ClauseReader(clause, subject, complements, referents, wording).read()
@@ -118,28 +109,47 @@ class TextReader:
         """Yield whom or what a clause is about: two of them for "Tom and I"."""
         head = clause.subject
         if head is None:  # "Bought a kayak yesterday!"
-            if clause.verb.dep in ("ROOT", "ccomp", "conj", "parataxis") and not clause.is_passive:
-                yield Mention(self._speech.author, clause.verb.start, clause.verb.start, "person")
+            yield Mention(self._speech.author, clause.verb.start, clause.verb.start, "person")
+            return
+        if head.lower == "we" and any(token.lower in ("together", "each") for token in clause.tail):
             return
         subjects = [head, *head.find_children("conj")]
         mentions = [mention for token in subjects if (mention := referents.resolve(token))]
+        if not referents.is_plain_subject(head):
+            return
         if any(map(referents.is_speaker, mentions)):
             mentions = [mention for mention in mentions if referents.is_speaker(mention) or referents.is_named(mention)]
         if not mentions and head.index == 0 == head.last and head.pos == "NOUN" and head.tag == "NN":
             is_system = clause.verb.lemma in WORK_VERBS and clause.verb.tag == "VBZ"
-            has_entity = any(map(referents.resolve, referents.tokens_after(clause.verb)))
+            has_entity = any(map(referents.resolve, clause.tail))
             mentions = [Mention(head.text, head.start, head.end, "thing")] if is_system and has_entity else []
-        for mention in mentions:
-            is_acting = referents.is_named(mention) and mention.category != "product" and _is_human(clause)
-            yield replace(mention, category="person") if is_acting else mention
+        yield from mentions
 
 
-def _is_read_better_by_rules(fact: Fact, speaker: str) -> bool:
-    """Return whether a fact is a procedure, or a trait of the speaker. The model misreads "I'm lactose intolerant"."""
-    is_trait = (
-        fact.predicate.name in ("is", "allergic_to", "has") and fact.subject.text == speaker and fact.tense == "present"
+def _is_undated(sentence: Sentence, time: TimeExpression) -> bool:
+    """Return whether a time is no date: "my May interview", "I ski in the winter". It stays in words then."""
+    tokens = [token for token in sentence.tokens if time.start <= token.start < time.end]
+    if not tokens:
+        return True
+    before, last = sentence.tokens[max(0, tokens[0].index - 1)], tokens[-1]
+    verb = last
+    while not verb.is_verb and verb.head != verb.index:
+        verb = sentence.head(verb)
+    is_habit = (
+        verb.tag in ("VBP", "VB")
+        and verb.lemma not in ("be", "have", "start")
+        and not any(each.tag in ("MD", "TO") for each in verb.children)
     )
-    return is_trait or fact.predicate.name == "how_to"
+    if tokens[0].lower in ("in", "during") and is_habit and not any(token.pos == "NUM" for token in tokens):
+        return True
+    if [token.lower for token in tokens[:-1]] == ["for", "the"]:
+        return True
+    is_modifier = last.head > last.index and last.dep in ("compound", "nmod", "nummod", "poss", "amod")
+    return (
+        is_modifier
+        or (before is not tokens[0] and before.dep in ("det", "poss", "amod"))
+        or (last.dep == "dobj" and sentence.head(last).lemma in ("spend", *TASTE_VERBS))
+    )
 
 
 def _is_booked(sentence: Sentence, time: TimeExpression, speech: Speech) -> bool:
@@ -148,16 +158,6 @@ def _is_booked(sentence: Sentence, time: TimeExpression, speech: Speech) -> bool
     is_booking = any(token.lemma in _BOOKING_VERBS and token.start < time.start for token in sentence.tokens)
     has_no_year = _DATE_WITHOUT_YEAR.fullmatch(speech.text, time.start, time.end) is not None
     return is_booking and has_no_year and time.time_span.end <= speech.moment.timestamp() * 1e6
-
-
-def _is_human(clause: Clause) -> bool:
-    """Return whether only people do what a verb says. The model takes many first names for those of firms or towns."""
-    return clause.verb.lemma in TASTE_VERBS or clause.verb.lemma in _HUMAN_VERBS
-
-
-_HUMAN_VERBS = frozenset(
-    "live work own lead manage study teach marry meet visit eat drink speak play decide join leave quit take".split()
-)
 
 
 def _describe_relation(relation: Relation) -> Fact:

@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 
+SUBJECTS = ("nsubj", "nsubjpass", "csubj", "expl")
+
 
 @dataclass(eq=False, slots=True)
 class Token:
@@ -28,6 +30,10 @@ class Token:
     @property
     def lower(self) -> str:
         return self.text.lower()
+
+    @property
+    def is_verb(self) -> bool:
+        return self.pos in ("VERB", "AUX")
 
     def child(self, *dependencies: str) -> "Token | None":
         """Return the first token that depends on this one in one of these ways."""
@@ -63,6 +69,15 @@ class Sentence:
     def phrase(self, token: Token) -> Sequence[Token]:
         """Return a token with all that depends on it."""
         return self.tokens[token.first : token.last + 1]
+
+    def find_quoted(self, *, parentheses: bool = True) -> set[int]:
+        """Return the positions of the tokens in quotation marks or parentheses, with these."""
+        positions: set[int] = set()
+        for kind in ('"“”', "'", "()" * parentheses):
+            marks = [token.index for token in self.tokens if token.text in kind]
+            for start, end in zip(marks[::2], marks[1::2], strict=False):
+                positions.update(range(start, end + 1))
+        return positions
 
     def word_at(self, index: int) -> str:
         """Return the token at a position in lower case; nothing outside the sentence."""

@@ -1,7 +1,8 @@
 """Write the words of a clause to be read alone: with names for "I" and "she", and dates for "yesterday"."""
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass
+import re
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
 from engine.text.facts.vocabulary import inflect
@@ -9,9 +10,10 @@ from engine.text.parsing.tree import Sentence, Token
 from engine.text.time_expressions import TimeExpression, to_datetime
 
 _FULL_FORMS = {"'m": "am", "m": "am", "'re": "are", "'ve": "have", "ve": "have", "'ll": "will", "'d": "would"}
-_NEGATED_FORMS = {"ca": "can", "wo": "will"}
+_OTHER_FORMS = {"nt": "n't", "myself": "themselves", "ourselves": "themselves"}
 _THIRD_PERSON = {"am": "is", "are": "is", "were": "was", "have": "has", "do": "does"}
-_POSSESSIVES = frozenset("my our his her".split())
+_PRONOUNS = {"i": "they", "we": "they", "me": "them", "us": "them", "my": "their", "our": "their"}
+"""For a speaker who has been named. A name doesn't tell whether to say "he" or "she"."""
 _RELATION_WORDS = {"from": "since", "until": "until", "by": "by", "before": "before", "after": "after"}
 _PRECISION_WORDS = {"month": "in", "year": "in", "week": "in", "season": "in", "quarter": "in", "decade": "in"}
 
@@ -26,68 +28,69 @@ class Wording:
     times: Sequence[TimeExpression]
     moment: datetime
 
-    def write(self, tokens: Sequence[Token], *, singular_verbs: Sequence[Token] = ()) -> str:
-        """Return tokens as text. `singular_verbs` get the third person, as those whose subject is "I" do."""
-        parts: list[str] = []
-        for previous, token, word in self._write_words(tokens, singular_verbs):
-            is_adjacent = previous is not None and previous.end == token.start
-            is_contraction = token.text[0] == "'" and word[0] != "'"
-            is_attached = (is_adjacent and not is_contraction) or word in (",", "'s", ")")
-            parts.append(word if is_attached or not parts else f" {word}")
-        return "".join(parts).strip(" ,")
+    def write(self, tokens: Sequence[Token], *, subject: str = "", singular_verb: Token | None = None) -> str:
+        """Return tokens as text. Pronouns for `subject` stay pronouns, and `singular_verb` gets the third person."""
+        text, named = "", {subject} - {""}
+        for number, token in enumerate(tokens):
+            previous, following = tokens[number - 1] if number else None, next(iter(tokens[number + 1 :]), None)
+            if time := self.find_time(token):
+                word = "" if previous and self.find_time(previous) is time else self._write_time(time, token, previous)
+            elif referent := self.referents.get(token.index):
+                is_repeated = named == {referent}
+                word = (
+                    _PRONOUNS.get(token.lower, token.lower) if is_repeated else referent + "'s" * (token.tag == "PRP$")
+                )
+                named.add(referent)
+            else:
+                is_they = bool(re.search(r"\bthey(?: \w+){0,2}\Z", text))
+                word = self._write_word(token, following, is_singular=token is singular_verb, is_they=is_they)
+            is_adjacent = previous is not None and previous.end == token.start and token.lower not in _FULL_FORMS
+            is_attached = (is_adjacent and (token.lower != "'s" or word == "'s")) or word in (",", "")
+            text += word if is_attached else f" {word}"
+        return text.replace(",,", ",").strip(" ,")
 
     def find_time(self, token: Token) -> TimeExpression | None:
         """Return the time expression of which a token is a part."""
         return next((time for time in self.times if time.start <= token.start < time.end), None)
 
-    def _write_words(
-        self, tokens: Sequence[Token], singular_verbs: Sequence[Token]
-    ) -> Iterator[tuple[Token | None, Token, str]]:
-        previous: Token | None = None
-        written_times: list[TimeExpression] = []
-        for number, token in enumerate(tokens):
-            if time := self.find_time(token):
-                if time not in written_times:
-                    written_times.append(time)
-                    is_value = previous is None or previous.dep == "prep" or previous.lemma == "be"
-                    is_value = is_value and (previous is None or token.lower not in ("on", "in"))
-                    is_target = token.lower in ("to", "for") and time.relation == "during"
-                    words = describe_time(time, self.moment, has_preposition=not (is_value or is_target))
-                    yield None, token, f"{token.lower} {words}" if is_target else words
-            else:
-                following = tokens[number + 1] if number + 1 < len(tokens) else None
-                if word := self._write_word(token, following, token in singular_verbs):
-                    yield previous, token, word
-            previous = token
+    def _write_time(self, time: TimeExpression, first: Token, previous: Token | None) -> str:
+        is_value = previous is None or (
+            ((previous.dep == "prep" and previous.lower != "at") or previous.lemma == "be")
+            and first.lower not in ("on", "in")
+        )
+        is_target = first.lower in ("to", "for", "from", "of") and time.relation == "during" and not is_value
+        words = describe_time(time, self.moment, has_preposition=not (is_value or is_target))
+        if is_target and first.lower == "for" and " to " in words:
+            is_over = time.time_span.start < self.moment.timestamp() * 1e6 and self.sentence.word_at(
+                first.index + 2
+            ) in ("past", "last")
+            return describe_time(replace(time, relation="from") if is_over else time, self.moment)
+        return f"{first.lower} {words}" if is_target else words
 
-    def _write_word(self, token: Token, following: Token | None, is_singular: bool) -> str:
-        if referent := self.referents.get(token.index):
-            is_possessive = token.lower in _POSSESSIVES and token.dep == "poss"
-            return f"{referent}'s" if is_possessive or token.lower in ("mine", "ours") else referent
-        if token.lower in ("myself", "ourselves"):
-            return "themselves"
-        if token.dep == "det" and token.lower in ("this", "that", "these") and token.index and following:
-            return "" if token.lower == "these" else "an" if following.lower[0] in "aeiou" else "a"
-        if token.lower in ("n't", "nt"):
-            return "n't"
-        if token.pos not in ("VERB", "AUX"):
-            return token.lower if token.index == 0 and token.pos not in ("PROPN", "NOUN") else token.text
-        word = _FULL_FORMS.get(token.lower, token.lower if token.index == 0 else token.text)
+    def _write_word(self, token: Token, following: Token | None, *, is_singular: bool, is_they: bool) -> str:
+        if token.dep == "det" and token.lower in ("this", "these") and token.text == token.lower and following:
+            return "some" if token.lower == "these" else "an" if following.lower[0] in "aeiou" else "a"
+        word = token.lower if token.index == 0 and token.pos not in ("PROPN", "NOUN") else token.text
+        if not token.is_verb:
+            return _OTHER_FORMS.get(word, word)
+        word = _FULL_FORMS.get(token.lower, word)
         if token.lower == "'s":
-            word = "has" if token.lemma == "have" or (following and following.lower in ("been", "got")) else "is"
-        if not (following and following.lower in ("n't", "nt")):
-            word = _NEGATED_FORMS.get(word, word)
-        if is_singular or self._follows_speaker(token):
+            word = "has" if token.lemma == "have" else "is"
+        is_speakers = self._follows_speaker(token)
+        if is_speakers and is_they and not is_singular:
+            return {"am": "are", "was": "were"}.get(word, word)
+        if is_singular or is_speakers:
             is_present = token.tag in ("VBP", "VB") and word != "quit"
-            return _THIRD_PERSON.get(word) or (third_person(token.lemma) if is_present else word)
+            return _THIRD_PERSON.get(word) or (third_person(word.lower()) if is_present else word)
         return word
 
     def _follows_speaker(self, token: Token) -> bool:
-        """Return whether a token is the finite verb of a subordinate clause about "I" or "we"."""
+        """Return whether a token is the finite verb of a clause about "I" or "we"."""
         verb = self.sentence.head(token) if token.dep in ("aux", "auxpass") else token
         subject = verb.child("nsubj", "nsubjpass")
         is_finite = (verb.child("aux", "auxpass") or verb) is token and token.tag != "MD"
-        return is_finite and subject is not None and subject.lower in ("i", "we") and not subject.child("conj")
+        is_speaker = subject is not None and subject.lower in ("i", "we") and subject.index in self.referents
+        return is_finite and is_speaker and subject is not None and not subject.child("conj")
 
 
 def third_person(verb: str) -> str:
@@ -116,6 +119,8 @@ def describe_time(time: TimeExpression, moment: datetime, *, has_preposition: bo
             words = first if first == final else f"{first} to {final}"
     if time.relation == "from" and " to " in words:
         words = f"about {words.partition(' to ')[0]}"
-    usual_word = "from" if " to " in words else _PRECISION_WORDS.get(time.precision, "on")
+    if " to " in words and has_preposition and time.relation == "during":
+        return f"between {words.replace(' to ', ' and ')}"
+    usual_word = _PRECISION_WORDS.get(time.precision, "on")
     preposition = _RELATION_WORDS.get(time.relation, usual_word if has_preposition else "")
     return f"{preposition} {words}".lstrip()

@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
+from engine.text.english import read_words
 from engine.text.tense import split_sentence
 from engine.text.time_expressions.periods import DAY_PARTS, HOLIDAYS, MONTHS, SEASONS, WEEKDAYS
 
@@ -108,14 +109,7 @@ _MAX_BEFORE_CUE = 28
 """Characters of a phrase before its first cue: "for at least a couple of " is the longest."""
 _WORD_START = re.compile(r"(?<![\w$€£#/.@-])[\w'’]")
 
-_FOLLOWERS = frozenset(
-    "i we you he she it they my our your his her their the a an and or but so because when while where who that if "
-    "to for with at in on from by as after before until since then than though although is was are were will would "
-    "can could had have has did does do didn't wasn't not just also only too again ago already both all everyone "
-    "everybody there this these those me us him them i'm i've i'll i'd we're we've we'll it's he's she's they're "
-    "please maybe".split()
-)
-"""Words in small letters that may come after a time that looks like an adjective. Others are nouns: "2019 dollars"."""
+_FOLLOWERS = read_words("words.phrases.followers")
 _NEXT_WORD = re.compile(r"[ \t]+([a-z][\w'’]*)|-\w")
 _EDGES = frozenset("since starting until till by before after from for".split())
 _RANGED = frozenset("from to between and through".split())
@@ -211,11 +205,7 @@ def is_adjective(text: str, end: int) -> bool:
     return following is not None and (following[1] or "").replace("’", "'") not in _FOLLOWERS
 
 
-_NO_DATE_AFTER = frozenset(
-    "is it's its was be love like hate prefer enjoy happy black good nice great lovely wonderful fantastic super "
-    "blessed another a an the my our your his her their of called named or than not about with thank".split()
-)
-"""Words after which a weekday without a preposition isn't a date: "Happy Friday!"."""
+_NO_DATE_AFTER = read_words("words.phrases.no_date_after")
 _NAMED = re.compile(r"\s+(?:is|was|has|had|says?|said)\b|\s*['’]|-")
 
 

@@ -11,6 +11,7 @@ from typing import TypeAlias
 from engine.model.events import ItemRecorded
 from engine.model.item_names import NameQuery, fact_claim, fact_holders, fact_topic, normalize_name
 from engine.model.state import ItemState
+from engine.text.facts.changes import is_region
 from engine.write.decide.decision import DecisionView
 from memql.catalog.predicates import HOLDER_EXCLUSIVITIES, OPPOSITES
 from memql.types.values import Value
@@ -75,16 +76,34 @@ def ends(view: DecisionView, later: Claim, earlier: Claim) -> bool:
     """Return whether a fact ends an earlier one."""
     has_same_object = object_key(later) == object_key(earlier)
     has_same_topic = _are_equal(later, earlier, "subject", "predicate", "qualifier")
+    exclusivity = later.get("exclusivity")
+    if exclusivity == "uncertain" and (later.get("negated") or later.get("predicate") in OPPOSITES):
+        return False
     if later.get("negated") or earlier.get("negated"):
         return has_same_topic and has_same_object and not _are_equal(later, earlier, "negated")
-    exclusivity = later.get("exclusivity")
     if has_same_topic:
         is_exclusive = exclusivity == "single" or (exclusivity is None and _is_functional(view, later))
-        return is_exclusive and not has_same_object and earlier.get("exclusivity") != "none"
+        return (
+            is_exclusive
+            and not has_same_object
+            and not _is_within(later, earlier)
+            and earlier.get("exclusivity") != "none"
+        )
     if _are_equal(later, earlier, "subject", "qualifier"):
         return has_same_object and OPPOSITES.get(str(later.get("predicate"))) == earlier.get("predicate")
     is_handover = exclusivity == "new_holder" and earlier.get("exclusivity") in HOLDER_EXCLUSIVITIES
     return is_handover and has_same_object and _are_equal(later, earlier, "predicate")
+
+
+def _is_within(later: Claim, earlier: Claim) -> bool:
+    """Return whether a home may be in that of the other fact: Porto in Portugal, "Soho, London" in London."""
+    if later.get("predicate") != "lives_in":
+        return False
+    if earlier.get("exclusivity") == "uncertain" and is_region(object_key(earlier)):
+        return not is_region(object_key(later))
+    text = normalize_name(str(later.get("text", "")))
+    places = (f"{object_key(later)}{link} {object_key(earlier)}" for link in (",", " in", " near"))
+    return any(place in text for place in places)
 
 
 def object_key(claim: Claim) -> str:

@@ -163,4 +163,7 @@ def _is_meant(ending: str, claim: Claim) -> bool:
     predicate, _, words = ending.partition(" ")
     is_affirmed = claim.get("predicate") == predicate and not claim.get("negated")
     has_usual_qualifier = claim.get("qualifier") in (None, *_QUALIFIERS.get(predicate, ()))
+    is_measure = claim.get("exclusivity") == "single" and claim.get("predicate") != "uses"
+    if is_measure and words and f" {words} " in f" {claim.get('qualifier')} ":  # "metformin twice a day"
+        return is_affirmed
     return is_affirmed and (f" {object_key(claim)}".endswith(f" {words}") if words else has_usual_qualifier)

@@ -1,0 +1,199 @@
+"""The step of consolidation that finds the facts which a new sentence may have outdated, although it doesn't end them.
+
+The sentence must tell of a change or deny something, and be about the same subject and the same thing."""
+
+import re
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+
+from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.insights.groups import GroupKey, group_versions
+from engine.lifecycle.outdated_links import link_possibly_outdated
+from engine.model.state import ItemState
+from engine.projections.texts.terms import tokenize
+from engine.read.read_options import ReadOptions
+from engine.read.read_view import ReadView
+from engine.refusals import unwrap
+from engine.text.analyzer import STOP_WORDS
+from engine.text.english import read_pattern, read_table
+from engine.text.event_text import clean_content
+from engine.text.fact_extractor import ExtractedFact
+from engine.text.facts.changes import is_background
+from engine.text.facts.scope import OPENERS, has_doubt
+from engine.text.facts.sincerity import keep_sincere_words
+from engine.text.facts.vocabulary import OCCUPATIONS, ROLE_PREDICATES, TRAITS
+from engine.text.own_words import keep_own_words
+from engine.text.sentences import find_sentences
+from engine.text.speakers import find_speaker, is_from_person
+from memql.types.values import FOREVER
+
+MAX_COMPARED_FACTS = 1_000
+"""The newest facts of an owner, with which a sentence is compared."""
+_MAX_CHARACTERS = 8_000
+"""A longer text is a document rather than news."""
+_MAX_LINKS = 3
+"""Facts that one clause can put in doubt."""
+_MAX_ELLIPSIS_WORDS = 7
+_STATES = ("attribute", "preference", "relationship", "procedure")
+_ENDINGS, _DENIALS, _NEWS = (read_pattern(f"verbs.changes.{name}") for name in ("endings", "denials", "news"))
+_OUTDATING = {name: read_pattern(f"verbs.outdating.{name}") for name in read_table("verbs")["outdating"]}
+_INTENTIONS, _AMOUNT = read_pattern("verbs.changes.intentions"), re.compile(r"\b\d[\d.]* ?(?:mg|mcg|ml|units)\b")
+_CUMULATIVE = ("likes", "dislikes", "has", "is", "values", "allergic_to", "rule", "uses")
+"""Predicates of which a new object says nothing about the others."""
+_CUES = (_AMOUNT, _ENDINGS, _DENIALS, _NEWS, *_OUTDATING.values())
+_CLAUSE_BREAK = re.compile(
+    r"(?:,? (?:and|but|so|because)|[,;:]| [-–—]) (?=(?:I|i|we|my|it|s?he|they|you|can|what|how|[A-Z]\w+ \w+ed)\b)"
+)
+_FIRST_PERSON = re.compile(r"(?i)\b(?:i|im|ive|we|me|my|our)\b")
+_OTHER_SUBJECT = re.compile(
+    rf"(?i)\b(?:my|our) (?:\w+ )?(?:{'|'.join(ROLE_PREDICATES)}|parent)s?\b(?! and i\b| \w+ m[ey]\b)"
+    r"|\b(?:s?he|they|you)\b"
+)
+_ELLIPSIS = re.compile(r"(?i)(?:\b(?:it|them|not)|n't)(?: now| any ?more| after all| these days)?\W*\Z")
+"""The end of a clause that leaves out what it is about."""
+_PHRASE_END = re.compile(r"[,;(]|\A for ")
+_EMPTY_TERMS = frozenset(tokenize(" ".join([*STOP_WORDS, "mg daily day lot"])))
+
+
+@dataclass(frozen=True, slots=True)
+class _Clause:
+    """A clause with a word of change. `span` are the characters of its sentence, and `facts` what that tells."""
+
+    event: ItemState
+    text: str
+    terms: frozenset[str]
+    span: tuple[int, int]
+    facts: Sequence[ExtractedFact]
+
+
+def link_outdated_facts(context: StepContext, batch: Batch) -> None:
+    """Link the facts that are still valid to the new sentences that may have outdated them. A language model that
+    finds the facts decides this itself."""
+    groups: dict[GroupKey, list[_Clause]] = defaultdict(list)
+    for event in () if context.extractor.is_slow else filter(is_from_person, batch.events_with_memories):
+        for clause in _find_clauses(event, batch.facts.get(event.id, ())):
+            groups[GroupKey(event.owner, event.domain)].append(clause)  # type: ignore[arg-type]
+    for key, clauses in groups.items():
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            links = list(_find_links(view, key, clauses))
+        for fact, clause in links:
+            link_possibly_outdated(context, fact, clause.event, *clause.span)
+
+
+def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact]) -> Iterator[_Clause]:
+    content = clean_content(event)
+    text = content.text.replace("’", "'")
+    if len(text) > _MAX_CHARACTERS or not any(cue.search(text) for cue in _CUES):
+        return
+    text = keep_sincere_words(keep_own_words(text, find_speaker(event) or ""))
+    for start, end in find_sentences(text):
+        span = content.locate(start, end)
+        for clause in _CLAUSE_BREAK.split(text[start:end]):
+            if (
+                any(cue.search(clause) for cue in _CUES)
+                and "?" not in clause
+                and not _INTENTIONS.search(clause)
+                and not has_doubt(clause.lower().split())
+                and not has_doubt(text[start:end].lower().split()[:1])
+            ):
+                told = [fact for fact in facts if fact.start < span[1] and span[0] < fact.end]
+                yield _Clause(event, clause, _find_terms(clause), span, told)
+
+
+def _find_links(view: ReadView, key: GroupKey, clauses: Sequence[_Clause]) -> Iterator[tuple[ItemState, _Clause]]:
+    newest = view.items(group_versions(view, key, "Fact")[-MAX_COMPARED_FACTS:][::-1].tolist())
+    facts = [each for each in newest if each.valid_to == FOREVER and each.properties.get("category") in _STATES]
+    objects = [_find_terms(str(fact.properties.get("object", ""))) for fact in facts]
+    for clause in clauses:
+        related = [fact for fact, terms in zip(facts, objects, strict=True) if _is_same_thing(clause, fact, terms)]
+        if _is_ellipsis(clause.text):
+            earlier = [fact for fact in facts if fact.valid_from <= clause.event.valid_from]
+            related += (fact for fact in earlier[:1] if _was_just_told(view, fact, clause.event))
+        linked = (
+            each for each in related if _is_earlier(view, each, clause.event) and _has_subject(view, each, clause)
+        )
+        yield from ((fact, clause) for fact, _ in zip(linked, range(_MAX_LINKS), strict=False))
+
+
+def _find_terms(text: str) -> frozenset[str]:
+    return frozenset(term for term in tokenize(text) if not term[0].isdigit()) - _EMPTY_TERMS
+
+
+def _is_same_thing(clause: _Clause, fact: ItemState, object_terms: frozenset[str]) -> bool:
+    predicate, is_negated = str(fact.properties.get("predicate")), bool(fact.properties.get("negated"))
+    is_ending, is_denial, is_news = (bool(cue.search(clause.text)) for cue in (_ENDINGS, _DENIALS, _NEWS))
+    has_object = len(object_terms & clause.terms) * 2 > len(object_terms) - (predicate in ("rule", "has"))
+    is_job = predicate == "is" and str(fact.properties.get("object")).rpartition(" ")[2] in OCCUPATIONS - TRAITS
+    if (cue := _OUTDATING.get("works_as" if is_job else predicate)) and cue.search(clause.text):
+        is_other_sense = is_background(clause.text) or any(each.predicate == "uses" for each in clause.facts)
+        return not (is_negated or is_denial or is_other_sense) and (not has_object or predicate == "partner")
+    rivals = [each for each in clause.facts if (each.predicate, each.negated) == (predicate, is_negated)]
+    if rivals and (is_news or _AMOUNT.search(clause.text)) and not (is_denial or is_ending):
+        is_same_topic = any(each.qualifier == fact.properties.get("qualifier") for each in rivals)
+        is_instead = is_news and is_same_topic and predicate not in _CUMULATIVE
+        is_other_amount = bool(_AMOUNT.search(str(fact.properties.get("object")))) and object_terms <= clause.terms
+        return "also" not in clause.text and (
+            is_instead or is_other_amount or (is_news and has_object and predicate == "rule")
+        )
+    if object_terms and not has_object:
+        return False
+    verb_terms = _find_terms(predicate.replace("_", " ")) - {"rule"}
+    has_verb = verb_terms <= clause.terms and bool(verb_terms or object_terms)
+    if is_negated:
+        return has_verb and is_news and not is_denial
+    if predicate in ("allergic_to", "dislikes"):  # Who has stopped eating nuts is still allergic to them.
+        return (is_denial or is_ending) and (has_verb or any(term.startswith("allerg") for term in clause.terms))
+    cues = (_ENDINGS, _DENIALS) if has_verb and (object_terms <= clause.terms or predicate == "rule") else (_ENDINGS,)
+    return not (object_terms or verb_terms).isdisjoint(_find_terms_beside(clause.text, cues))
+
+
+def _find_terms_beside(text: str, cues: Sequence[re.Pattern[str]]) -> frozenset[str]:
+    """Return the terms that some words of change can be about: "my bike was stolen", "sold my old bike"."""
+    words: list[str] = []
+    for match in (match for cue in cues for match in cue.finditer(text)):
+        words += [*text[: match.start()].split()[-2:], match[0], *_PHRASE_END.split(text[match.end() :])[0].split()[:4]]
+    return _find_terms(" ".join(words))
+
+
+def _is_ellipsis(text: str) -> bool:
+    """Return whether a clause changes something without naming it: "I hate it now"."""
+    is_change = _NEWS.search(text) or _ENDINGS.search(text)
+    return bool(is_change and _ELLIPSIS.search(text)) and len(OPENERS.sub("", text).split()) <= _MAX_ELLIPSIS_WORDS
+
+
+def _read_sources(view: ReadView, fact: ItemState) -> list[ItemState]:
+    return view.last_known_items(unwrap(view.expand([fact.root], "out", ["DERIVED_FROM"])).ends.tolist())
+
+
+def _is_earlier(view: ReadView, fact: ItemState, event: ItemState) -> bool:
+    """Return whether a fact was only told before an event."""
+    return all(
+        (each.valid_from, each.root) < (event.valid_from, event.root) for each in _read_sources(view, fact) or [fact]
+    )
+
+
+def _was_just_told(view: ReadView, fact: ItemState, event: ItemState) -> bool:
+    """Return whether at most one reply stands between a source of the fact and an event."""
+    columns = view.scope.columns
+    versions = columns.by_stream.find([event.stream], view.scope.count)
+    events = versions[(columns.column("kind")[versions] == columns.codes["Event"]) & (versions < event.root)]
+    return not {each.root for each in _read_sources(view, fact)}.isdisjoint(sorted(events.tolist())[-2:])
+
+
+def _has_subject(view: ReadView, fact: ItemState, clause: _Clause) -> bool:
+    subject = view.index.item(str(fact.properties.get("subject")))
+    aliases = subject.properties.get("aliases") if subject else None
+    names = [
+        str(each)
+        for each in (subject and subject.properties.get("name"), *(aliases if isinstance(aliases, list) else ()))
+    ]
+    speaker = find_speaker(clause.event)
+    if speaker not in names:
+        words = (name.removeprefix(f"{speaker}'s ") for name in names)
+        return any(terms and terms <= clause.terms for terms in map(_find_terms, words))
+    own, other = _FIRST_PERSON.search(clause.text), _OTHER_SUBJECT.search(clause.text)
+    is_its_object = other is not None and str(fact.properties.get("object")) in other[0]  # "My dog died"
+    is_about_other = other is not None and not is_its_object and (own is None or other.start() <= own.start())
+    subjects = {each.subject for each in clause.facts}
+    return fact.properties.get("predicate") == "rule" or not (is_about_other or (subjects - {speaker} and own is None))
