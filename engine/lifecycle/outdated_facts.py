@@ -34,7 +34,8 @@ _MAX_CHARACTERS = 8_000
 """A longer text is a document rather than news."""
 _MAX_LINKS = 3
 """Facts that one clause can put in doubt."""
-_MAX_ELLIPSIS_WORDS = 7
+_MAX_PLAIN_WORDS = 9
+"""A longer clause tells a story, in which "now" and "it" may be about anything."""
 _STATES = ("attribute", "preference", "relationship", "procedure")
 _ENDINGS, _DENIALS, _NEWS = (read_pattern(f"verbs.changes.{name}") for name in ("endings", "denials", "news"))
 _OUTDATING = {name: read_pattern(f"verbs.outdating.{name}") for name in read_table("verbs")["outdating"]}
@@ -53,6 +54,7 @@ _OTHER_SUBJECT = re.compile(
 _ELLIPSIS = re.compile(r"(?i)(?:\b(?:it|them|not)|n't)(?: now| any ?more| after all| these days)?\W*\Z")
 """The end of a clause that leaves out what it is about."""
 _PHRASE_END = re.compile(r"[,;(]|\A for ")
+_FEELINGS = frozenset(tokenize("allergic allergy enjoy fan hate like love mind off stand"))
 _EMPTY_TERMS = frozenset(tokenize(" ".join([*STOP_WORDS, "mg daily day lot"])))
 
 
@@ -131,19 +133,21 @@ def _is_same_thing(clause: _Clause, fact: ItemState, object_terms: frozenset[str
     rivals = [each for each in clause.facts if (each.predicate, each.negated) == (predicate, is_negated)]
     if rivals and (is_news or _AMOUNT.search(clause.text)) and not (is_denial or is_ending):
         is_same_topic = any(each.qualifier == fact.properties.get("qualifier") for each in rivals)
-        is_instead = is_news and is_same_topic and predicate not in _CUMULATIVE
+        is_instead = (
+            len(clause.text.split()) <= _MAX_PLAIN_WORDS and is_news and is_same_topic and predicate not in _CUMULATIVE
+        )
         is_other_amount = bool(_AMOUNT.search(str(fact.properties.get("object")))) and object_terms <= clause.terms
         return "also" not in clause.text and (
             is_instead or is_other_amount or (is_news and has_object and predicate == "rule")
         )
-    if object_terms and not has_object:
+    if fact.properties.get("object") and not has_object:
         return False
     verb_terms = _find_terms(predicate.replace("_", " ")) - {"rule"}
     has_verb = verb_terms <= clause.terms and bool(verb_terms or object_terms)
     if is_negated:
         return has_verb and is_news and not is_denial
-    if predicate in ("allergic_to", "dislikes"):  # Who has stopped eating nuts is still allergic to them.
-        return (is_denial or is_ending) and (has_verb or any(term.startswith("allerg") for term in clause.terms))
+    if predicate in ("allergic_to", "likes", "dislikes"):  # Who has stopped eating nuts is still allergic to them.
+        return not _FEELINGS.isdisjoint(_find_terms_beside(clause.text, (_ENDINGS, _DENIALS)))
     cues = (_ENDINGS, _DENIALS) if has_verb and (object_terms <= clause.terms or predicate == "rule") else (_ENDINGS,)
     return not (object_terms or verb_terms).isdisjoint(_find_terms_beside(clause.text, cues))
 
@@ -159,7 +163,7 @@ def _find_terms_beside(text: str, cues: Sequence[re.Pattern[str]]) -> frozenset[
 def _is_ellipsis(text: str) -> bool:
     """Return whether a clause changes something without naming it: "I hate it now"."""
     is_change = _NEWS.search(text) or _ENDINGS.search(text)
-    return bool(is_change and _ELLIPSIS.search(text)) and len(OPENERS.sub("", text).split()) <= _MAX_ELLIPSIS_WORDS
+    return bool(is_change and _ELLIPSIS.search(text)) and len(OPENERS.sub("", text).split()) <= _MAX_PLAIN_WORDS
 
 
 def _read_sources(view: ReadView, fact: ItemState) -> list[ItemState]:
@@ -195,5 +199,7 @@ def _has_subject(view: ReadView, fact: ItemState, clause: _Clause) -> bool:
     own, other = _FIRST_PERSON.search(clause.text), _OTHER_SUBJECT.search(clause.text)
     is_its_object = other is not None and str(fact.properties.get("object")) in other[0]  # "My dog died"
     is_about_other = other is not None and not is_its_object and (own is None or other.start() <= own.start())
-    subjects = {each.subject for each in clause.facts}
-    return fact.properties.get("predicate") == "rule" or not (is_about_other or (subjects - {speaker} and own is None))
+    is_without_subject = any(cue.match(OPENERS.sub("", clause.text).lstrip(" ,")) for cue in _CUES)  # "Quit smoking."
+    return fact.properties.get("predicate") == "rule" or (
+        not is_about_other and (own is not None or is_without_subject)
+    )

@@ -86,7 +86,7 @@ class Boundaries:
                 and self._words[token.index - 1 : token.index + 1] != ["back", "then"]
                 and self._begins_statement(token, verb)
             ):
-                return token.index
+                return token.index - (self._words[token.index - 1] == "even")
             is_unmarked = token.lower in _PRONOUNS and self._tokens[token.index - 1].pos not in (
                 "SCONJ",
                 "ADP",
@@ -134,7 +134,10 @@ class Boundaries:
         """Return the first position from this one that has no mark, link or harmless word."""
         words = self._words
         while index < len(words) and (
-            index in self._openers or words[index] in _LINKS or self._is_mark(self._tokens[index])
+            index in self._openers
+            or words[index] in _LINKS
+            or words[index : index + 2] == ["even", "though"]
+            or self._is_mark(self._tokens[index])
         ):
             index += 1
         return index
@@ -200,14 +203,12 @@ class Boundaries:
             )
             if is_addressed or is_comment or is_question:
                 return True
+        if is_linked and first.lower in _TASTE_VERBS and verb.tag == "VBP":
+            return True
         phrases = [each for each in self._tokens[start:] if each.is_verb and link.index <= each.first <= start]
         other = self._subjects.get(start) or next((each for each in phrases if is_linked or each is first), None)
         if other is None:
-            return (
-                first.lower in _PRONOUNS - {"it"}
-                or (first.lower == "its" and first.dep != "poss")
-                or (is_linked and first.lower in _TASTE_VERBS and verb.tag == "VBP")
-            )
+            return first.lower in _PRONOUNS - {"it"} or (first.lower == "its" and first.dep != "poss")
         if other.child(*SUBJECTS):
             head = self._sentence.head(other)
             is_inner = other.dep == "conj" and head.index > verb.index and head.child(*SUBJECTS) is not None

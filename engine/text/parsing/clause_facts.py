@@ -27,7 +27,7 @@ from engine.text.parsing.vocabulary import (
 )
 from engine.text.parsing.wording import Wording, third_person
 from engine.text.parsing.worth import is_worth_knowing
-from engine.text.time_expressions import TimeExpression
+from engine.text.time_expressions import DAY, TimeExpression
 from memql.catalog.predicates import OPPOSITES, PARTNER_ROLES, PREDICATES, Predicate
 
 _NAMED_KINDS = ("name", "place", "person", "language", "employer", "street")
@@ -67,6 +67,8 @@ class ClauseReader:
         is_lasting = clause.aspect in ("present", "ability") or clause.has_adverb("never", "longer", "anymore")
         if clause.is_negated and not is_lasting:
             return []  # It says what somebody didn't do or isn't doing, rather than never does.
+        if clause.aspect in ("past", "perfect") and self._is_misdated():
+            return []
         if clause.aspect == "future" or self._is_arranged():
             return list(self._read_plan())
         words = self._tokens if clause.verb.lower == "born" else self._words
@@ -91,6 +93,16 @@ class ClauseReader:
                 return False
             token = head
         return True
+
+    def _is_misdated(self) -> bool:
+        """Return whether something that has happened has two dates, or one that is still to come."""
+        tokens = [
+            each
+            for each in self._tokens
+            if each.head == self._clause.verb.index and each.lower not in ("for", "to", "from")
+        ]
+        spans = {time.time_span for time in map(self._wording.find_time, tokens) if time and time.relation == "during"}
+        return len(spans) > 1 or any(span.start > self._wording.moment.timestamp() * 1e6 + DAY for span in spans)
 
     def _is_arranged(self) -> bool:
         """Return whether a verb in the present is about the future: "I'm flying to Oslo on Friday"."""

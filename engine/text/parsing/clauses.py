@@ -99,6 +99,8 @@ def _read_clause(sentence: Sentence, boundaries: Boundaries, verb: Token, previo
         if not any(token.is_verb for token in middle) and sentence.word_at(start - 1) != "but":
             if verb.tag in ("VB", "VBP") and verb.lemma not in _FREQUENT_VERBS:
                 return None  # It may be a noun: "seafood and fish dishes".
+            if verb.head != previous.verb.index and not verb.child("dobj", "xcomp"):
+                return None
             is_parallel = verb.tag == previous.verb.tag or {verb.tag, previous.verb.tag} in (
                 {"VB", "VBP"},
                 {"VBD", "VBN"},

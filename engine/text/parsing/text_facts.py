@@ -29,7 +29,7 @@ from memql.catalog.predicates import PREDICATES
 MAX_SENTENCE_TOKENS = 150
 """A longer sentence is a list or a table rather than speech."""
 _QUOTATION = re.compile(r'"[^"\n]{0,2000}"|“[^“”]{0,2000}”')
-_BOOKING_VERBS = frozenset("sign register book enroll enrol apply reserve schedule".split())
+_BOOKING_VERBS = frozenset("sign register book enroll enrol apply reserve schedule plan".split())
 _DATE_WITHOUT_YEAR = re.compile(r"(?:in|on|for) (?!.*\d{4}).*")
 
 
@@ -142,7 +142,8 @@ def _is_undated(sentence: Sentence, time: TimeExpression) -> bool:
     )
     if tokens[0].lower in ("in", "during") and is_habit and not any(token.pos == "NUM" for token in tokens):
         return True
-    if [token.lower for token in tokens[:-1]] == ["for", "the"]:
+    is_cut = sentence.word_at(last.index + 1) == "and" and sentence.word_at(last.index + 2).isdigit()
+    if is_cut or [token.lower for token in tokens[:-1]] == ["for", "the"]:
         return True
     is_modifier = last.head > last.index and last.dep in ("compound", "nmod", "nummod", "poss", "amod")
     return (

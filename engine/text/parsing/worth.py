@@ -14,6 +14,7 @@ from engine.text.parsing.vocabulary import (
     SOLITARY_VERBS,
     TALK_VERBS,
     VAGUE_NOUNS,
+    WORK_VERBS,
 )
 
 _OPINIONS = read_words("words.worth.opinions")
@@ -60,6 +61,10 @@ def _find_features(clause: Clause, head: Token | None, words: Sequence[Token]) -
         or any(each.lower in ("times", "hours") for each in words),
         "counted": find_measure(clause, words) is not None,
         "unsure": clause.lead.is_hedged or not (verb.is_common or verb.pos == "AUX" or verb.lemma in SOLITARY_VERBS),
+        "general": clause.aspect == "present"
+        and clause.subject is not None
+        and clause.subject.lower == "we"
+        and verb.lemma not in WORK_VERBS,
         "details": len(nouns) > 1,
         "notable": verb.lemma in SOLITARY_VERBS or any(is_possession(noun.lower) for noun in nouns),
     }

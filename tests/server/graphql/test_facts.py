@@ -45,7 +45,7 @@ async def test_a_fact_leads_to_its_run(open_server: Callable[..., Any]) -> None:
         for fact in (await caller.ask(FACTS))["entity"]["facts"]["nodes"]:
             assert fact["provenance"] == {
                 "actor": "memql:consolidation",
-                "run": {"method": "rules 7", "embedder": "none", "counts": counts},
+                "run": {"method": "rules 8", "embedder": "none", "counts": counts},
             }
         for dry_run, run_count in ((True, 1), (False, 2)):
             payload = (await caller.ask(CONSOLIDATE, dryRun=dry_run))["consolidate"]
