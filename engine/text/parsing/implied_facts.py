@@ -22,7 +22,7 @@ _OWNS, _USES, _VALUES = (
     Predicate("values", "preference"),
 )
 _SWITCH_VERBS = frozenset(["switch", "migrate", "move", "change", "upgrade"])
-_HELPING_VERBS = frozenset("help inspire motivate calm let allow teach relax fascinate".split())
+_HELPING_VERBS = frozenset("help inspire motivate calm let allow teach relax fascinate cheer empower".split())
 _GIVING_VERBS = frozenset("be give bring keep make mean".split())
 _BENEFITS = read_words("words.implied_facts.benefits")
 _MOMENTS = frozenset("see have know hear be get".split())

@@ -124,6 +124,8 @@ def stands_alone(sentence: Sentence, tokens: Sequence[Token], known: Collection[
             is_clear = (
                 token.dep == "det" and is_object and number < 3 and (len(head.children) > 1 or head is not tokens[-1])
             )
+        elif (token.lower, token.dep, number) == ("that", "det", 0):
+            is_clear = head.child("compound", "relcl") is not None
         elif token.lower in ("one", "ones"):
             is_clear = token.dep == "nummod" or bool(token.child("prep")) or not tags.isdisjoint(("NN", "NNS"))
         else:

@@ -68,8 +68,8 @@ class Wording:
         return f"{first.lower} {words}" if is_target else words
 
     def _write_word(self, token: Token, following: Token | None, *, is_singular: bool, is_they: bool) -> str:
-        if token.dep == "det" and token.lower in ("this", "these") and token.text == token.lower and following:
-            return "some" if token.lower == "these" else "an" if following.lower[0] in "aeiou" else "a"
+        if token.dep == "det" and token.text in ("this", "these", "that") and following:
+            return {"these": "some", "that": "the"}.get(token.text, "an" if following.lower[0] in "aeiou" else "a")
         word = token.lower if token.index == 0 and token.pos not in ("PROPN", "NOUN") else token.text
         if not token.is_verb:
             return _OTHER_FORMS.get(word, word)
