@@ -44,7 +44,7 @@ _CUMULATIVE = ("likes", "dislikes", "has", "is", "values", "allergic_to", "rule"
 """Predicates of which a new object says nothing about the others."""
 _CUES = (_AMOUNT, _ENDINGS, _DENIALS, _NEWS, *_OUTDATING.values())
 _CLAUSE_BREAK = re.compile(
-    r"(?:,? (?:and|but|so|because)|[,;:]| [-–—]) (?=(?:I|i|we|my|it|s?he|they|you|can|what|how|[A-Z]\w+ \w+ed)\b)"
+    r"(?:,? (?:and|but|so|because|cause)|[,;:]| [-–—]) (?=(?:I|i|we|my|it|s?he|they|you|can|what|how|[A-Z]\w+ \w+ed)\b)"
 )
 _FIRST_PERSON = re.compile(r"(?i)\b(?:i|im|ive|we|me|my|our)\b")
 _OTHER_SUBJECT = re.compile(
@@ -144,6 +144,8 @@ def _is_same_thing(clause: _Clause, fact: ItemState, object_terms: frozenset[str
         return False
     verb_terms = _find_terms(predicate.replace("_", " ")) - {"rule"}
     has_verb = verb_terms <= clause.terms and bool(verb_terms or object_terms)
+    if not object_terms and len(clause.text.split()) > _MAX_PLAIN_WORDS:
+        return False
     if is_negated:
         return has_verb and is_news and not is_denial
     if predicate in ("allergic_to", "likes", "dislikes"):  # Who has stopped eating nuts is still allergic to them.

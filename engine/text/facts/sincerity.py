@@ -6,7 +6,7 @@ from engine.text.english import read_pattern
 
 _RETRACTION = re.compile(
     rf"(?:(?:\A|(?<=[^\w\s'’])|(?<=lol)|(?<=haha))\s{{0,3}}{read_pattern('scope.retractions').pattern}"
-    r"|\bjk\b|(?<!\S)/s\b)(?=\s*(?:[^\w\s]|lol|haha|\Z))|(?<!was )(?<!not )\bjust (?:kidding|joking)\b",
+    r"|\bjk\b|(?<!\S)/s\b)(?=\s*(?:[^\w\s]|lol|haha|\Z)| if | only )|(?<!was )(?<!not )\bjust (?:kidding|joking)\b",
     re.IGNORECASE,
 )
 _LAST_CLAUSE = re.compile(

@@ -3,7 +3,7 @@ where a fact of the parser would keep more words."""
 
 from collections.abc import Sequence
 from dataclasses import replace
-from itertools import takewhile
+from itertools import pairwise, takewhile
 
 from engine.text.facts import scope
 from engine.text.facts.clauses import Word
@@ -43,6 +43,7 @@ def account_for_words(fact: Fact, sentence: Sequence[Word], times: Sequence[Time
     has_limit = not _LIMITS.isdisjoint(
         [*takewhile(lambda word: word not in _LINKS, before[::-1]), *rest, *after[len(rest) : len(rest) + 2]]
     )
+    has_limit |= any(word == "but" and following in _LIMITS for word, following in pairwise(after))
     if not scope.are_understood(adverbs) or (is_limited and fact.is_negated) or (is_state and has_limit):
         return None
     is_place = all(

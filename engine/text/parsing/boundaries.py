@@ -64,6 +64,10 @@ class Boundaries:
             elif phrase and not is_aside and (end == start or (self._is_adverbial(phrase) and link not in REASONS)):
                 return None
             elif phrase:
+                if any(
+                    each.lower == "that" and self._sentence.word_at(each.index + 1) in _CIRCUMSTANCES for each in phrase
+                ):
+                    return None  # "It states that in winter, I …"
                 break
             if link in REASONS and not {"not", "n't", "just", "as"}.isdisjoint(
                 self._words[max(0, first - 3) : first - 1]
@@ -205,6 +209,8 @@ class Boundaries:
                 return True
         if is_linked and first.lower in _TASTE_VERBS and verb.tag == "VBP":
             return True
+        if first.lower in ("only", "except"):
+            return False
         phrases = [each for each in self._tokens[start:] if each.is_verb and link.index <= each.first <= start]
         other = self._subjects.get(start) or next((each for each in phrases if is_linked or each is first), None)
         if other is None:

@@ -59,9 +59,9 @@ def _is_optional(sentence: Sentence, clause: Clause, start: int, *, is_event: bo
         return clause.tail[0].lower in ("a", "an", "this")
     if not start or previous.lower in ("not", "just", "only"):
         return False
-    if (first.lower in REASONS and first.dep == "mark" and previous.pos != "ADV") or (
-        previous.text == "," and first.lower in _EXAMPLES
-    ):
+    if (
+        first.lower in REASONS and first.dep == "mark" and "as" not in (each.lower for each in clause.tail[:start])
+    ) or (previous.text == "," and first.lower in _EXAMPLES):
         return True
     phrases = [each for each in clause.tail[start:] if each.first == first.index and each.dep in ("prep", "advcl")]
     is_detail = any(each.head == clause.verb.index for each in phrases) and first.lower not in ("of", "as", "into")

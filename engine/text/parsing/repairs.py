@@ -49,7 +49,7 @@ def _is_perfect(tokens: Sequence[Token], auxiliary: Token) -> bool:
     """Return whether "'s" stands for "has"."""
     verb = tokens[auxiliary.head]
     has_object = any(each.head == verb.index < each.index and each.dep in ("dobj", "ccomp") for each in tokens)
-    has_been = any(each.lower in ("been", "got") for each in tokens[auxiliary.index : verb.index + 1])
+    has_been = any(each.lower in ("been", "got", "had") for each in tokens[auxiliary.index : verb.index + 1])
     return auxiliary.dep in ("aux", "auxpass") and (
         has_been or (verb.tag == "VBN" and (has_object or auxiliary.dep == "aux"))
     )
