@@ -6,12 +6,12 @@ from dataclasses import dataclass
 from datetime import UTC
 
 from engine.export.change_format import FORMAT
+from server.importers.documents.front_matter import FRONT_MATTER
 from server.importers.jsonl import FIELD_ALIASES
 from server.importers.lines import EVENT_FIELDS, ITEM_TYPES, Record, RefusedInputError
 from server.importers.readers import claude, slack
 from server.importers.readers.chatgpt import read_chatgpt
 from server.importers.readers.coding_agents import read_claude_code, read_codex
-from server.importers.readers.front_matter import FRONT_MATTER
 from server.importers.readers.memory_stores import read_mcp_memory, read_mem0
 from server.importers.readers.messages import LIST_FIELDS, MESSAGE_FIELDS, read_messages
 from server.importers.readers.notes import read_note

@@ -10,8 +10,8 @@ from typing import Any
 from markdown_it import MarkdownIt
 
 from server.importers.conversations import Conversation
+from server.importers.documents.front_matter import FRONT_MATTER, parse_front_matter
 from server.importers.lines import Record, RefusedInputError, Skipped, create_limit_problem
-from server.importers.readers.front_matter import FRONT_MATTER, parse_front_matter
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import choose_date_order, format_written_time, parse_written_time
 

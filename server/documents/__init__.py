@@ -1,0 +1,1 @@
+"""Documents that stay current: files and texts as sections."""

@@ -1,0 +1,30 @@
+"""Read a file as one document, whatever its format."""
+
+from memql.errors import Problem
+from server.importers.documents.document import Document
+from server.importers.documents.markdown import read_markdown
+from server.importers.formats import FORMATS, recognize_format
+from server.importers.lines import RefusedInputError
+from server.importers.sources import ReadOptions, Source
+
+__all__ = ["Document", "is_document", "read_document"]
+
+_READERS = {"notes": read_markdown}
+
+
+def is_document(source: Source) -> bool:
+    """Return whether a file is a document, and not a chat, mail, or of an unknown format. Raise `RefusedInputError` if
+    it can't be opened."""
+    return recognize_format(source) in _READERS
+
+
+def read_document(source: Source, options: ReadOptions) -> Document:
+    """Return the title and the sections of a file. Raise `RefusedInputError` if it is no document or can't be read."""
+    format_ = options.format or recognize_format(source)
+    if format_ is None:
+        hint = "save it as Markdown, text, PDF, DOCX, HTML or XLSX"
+        raise RefusedInputError(Problem("UNKNOWN_FORMAT", "the format of this file is not known", "", hint))
+    if format_ not in _READERS:
+        message = f"this file is no document: its format is {FORMATS[format_].title}"
+        raise RefusedInputError(Problem("NOT_A_DOCUMENT", message, "", "give it to `memql import`, without --sync"))
+    return _READERS[format_](source, options)

@@ -1,0 +1,131 @@
+"""Read a file of Markdown or plain text, with its front matter and its links to other notes."""
+
+import re
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+from typing import Any
+
+from server.importers.documents.document import Document
+from server.importers.documents.front_matter import FRONT_MATTER, parse_front_matter
+from server.importers.documents.sections import split_sections
+from server.importers.lines import Notice, RefusedInputError, RefusedLine, create_limit_problem
+from server.importers.sources import ReadOptions, Source
+from server.importers.times import choose_date_order, format_written_time, parse_written_time
+
+WIKI_LINK = re.compile(r"(?<!!)\[\[(?:[^\[\]|\n]*\|)?([^\[\]|\n]+)\]\]")
+
+_CODE_DELIMITER = re.compile(r"(`+|~{3,})")
+_INDENTED_CODE = re.compile(r"(?m)^(?: {4}|\t)[ \t]*+(?![-+*] |\d+[.)] )")
+_PLACEHOLDER = re.compile(r"(?i)\{\{ ?(?:date|time|title)(?:[:+-][^{}\n]{0,80})? ?\}\}|<%[*_+-]? ?tp\.")
+_TEMPLATE_FOLDER = re.compile(r"(?i)(?:^|/)[\W\d_]*templates?(?:/|$)")
+_DAY_IN_NAME = re.compile(r"\d{4}-\d\d-\d\d")
+_TIME_PROPERTIES = ("date", "created", "created_at")
+
+
+@dataclass(frozen=True, slots=True)
+class Note:
+    """A text and what its front matter says. `text` has empty lines in the place of the front matter, and `errors` say
+    why that could not be read. A template is a form for new notes, with placeholders such as `{{date}}`."""
+
+    text: str
+    title: str
+    author: str
+    time: str | None
+    properties: Mapping[str, Any]
+    notices: Sequence[Notice]
+    errors: Sequence[RefusedLine]
+    is_template: bool
+
+    def describe_properties(self, title: str) -> str:
+        """Return the text of a note that has only properties, as those about a book or a person often do."""
+        return "\n".join([title, *_describe_properties(self.properties)]) if self.properties else ""
+
+
+def read_markdown(source: Source, options: ReadOptions) -> Document:
+    """Return a file as a document. Its title is that of the front matter, its only top heading, or its name."""
+    note = parse_note(source, options)
+    if note.is_template:
+        return Document(source.path.stem, [], notices=[Notice("it is a template for notes, and was left out")])
+    sections = split_sections(note.text) or split_sections(note.describe_properties(note.title or source.path.stem))
+    sections = [
+        replace(section, text=remove_links(section.text), headings=tuple(map(remove_links, section.headings)))
+        for section in sections
+    ]
+    top_headings = {section.headings[0] for section in sections if section.headings}
+    has_title = len(top_headings) == 1 and re.search(r"(?m)^(?:# |=+$)", note.text)
+    title = note.title or (top_headings.pop() if has_title else source.path.stem)
+    time = note.time
+    if time and (moment := datetime.fromisoformat(time)).tzinfo is None:
+        time = moment.replace(tzinfo=options.zone or UTC).isoformat()
+    notices = [*note.notices, *(Notice(f"line {each.location.line}: {each.problem.message}") for each in note.errors)]
+    return Document(title, sections, note.author, time, note.properties, notices)
+
+
+def parse_note(source: Source, options: ReadOptions) -> Note:
+    """Return the text of a file apart from its front matter. Raise `RefusedInputError`."""
+    text, notices = source.read_text(options)
+    if text.count("\n") > (max_lines := options.import_limits.note_lines):
+        message = f"the note has more than {max_lines:,} lines"
+        raise RefusedInputError(create_limit_problem(message, "imports.note_lines", "split it"))
+    is_template = bool(_TEMPLATE_FOLDER.search(str(source.path.parent)) and _PLACEHOLDER.search(text))
+    properties: dict[str, Any] = {}
+    errors: list[RefusedLine] = []
+    if match := FRONT_MATTER.match(text):
+        parsed: dict[str, Any] | None = {}
+        try:
+            parsed = parse_front_matter(match[1], options.import_limits)
+        except RefusedInputError as error:
+            errors = error.to_lines(source.locate(1))
+            is_template |= _PLACEHOLDER.search(match[1]) is not None
+        if parsed is not None:
+            properties = {name: value for name, value in parsed.items() if value}
+            text = "\n" * match[0].count("\n") + text[match.end() :]
+    title, author = _take_text(properties, "title"), _take_text(properties, "author")
+    return Note(text, title, author, _take_time(properties, source, options), properties, notices, errors, is_template)
+
+
+def remove_links(text: str) -> str:
+    """Replace links between notes, `[[Ben]]` and `[[Ben Okafor|Ben]]`, by their words. Code is kept as it is."""
+    if "[[" not in text:
+        return text
+    parts = _CODE_DELIMITER.split(text)
+    last_indexes = {parts[index]: index for index in range(1, len(parts), 2)}
+    delimiter = ""
+    for index, part in enumerate(parts):
+        if delimiter:
+            delimiter = "" if part == delimiter else delimiter
+        elif index % 2:
+            delimiter = part if last_indexes[part] > index else ""
+        else:
+            blocks = part.split("\n\n")
+            parts[index] = "\n\n".join(
+                each if _INDENTED_CODE.match(each) else WIKI_LINK.sub(r"\1", each) for each in blocks
+            )
+    return "".join(parts)
+
+
+def _take_text(properties: dict[str, Any], name: str) -> str:
+    """Remove a property and return it, if it is one text."""
+    match properties.get(name):
+        case str(text) | [str(text)]:
+            del properties[name]
+            return remove_links(text)
+    return ""
+
+
+def _take_time(properties: dict[str, Any], source: Source, options: ReadOptions) -> str | None:
+    """Return the time of a note: a property, which is removed, or the day in the name of a daily note."""
+    texts = {name: remove_links(text) for name in _TIME_PROPERTIES if isinstance(text := properties.get(name), str)}
+    if day := _DAY_IN_NAME.match(source.path.name):
+        texts[""] = day[0]
+    for name, text in texts.items():
+        if moment := parse_written_time(text, choose_date_order([(0, text)], options)):
+            properties.pop(name, None)
+            return format_written_time(moment)
+    return None
+
+
+def _describe_properties(properties: Mapping[str, Any]) -> Iterator[str]:
+    for name, value in properties.items():
+        yield remove_links(f"{name}: {', '.join(map(str, value)) if isinstance(value, list) else value}")
