@@ -6,8 +6,8 @@ Further parameters are `dryRun=true`, and `timeZone`, `dateOrder`, `encoding`, `
 as the options of `memql import`. The response has an entry for each format in the file:
 
     {"inputs": [{"name", "format", "summary", "records", "firstRecords": [{"kind", "stream", "time", "author", "text"}],
-                 "recorded", "known", "refused", "skipped": {reason: count}, "notices": [text],
-                 "problems": [{"location", "code", "message", "place", "hint", "option"}]}]}
+                 "recorded", "known", "refused", "skipped": {reason: count}, "skippedExamples": {reason: text},
+                 "notices": [text], "problems": [{"location", "code", "message", "place", "hint", "option"}]}]}
 
 `option` is the parameter that would solve a problem, or null. This endpoint only reads the file. Its records are
 written by ordinary GraphQL operations with the caller's own credentials, so permissions, quotas and the forwarding to
@@ -174,6 +174,7 @@ def _describe(upload: _Upload) -> dict[str, Any]:
         "known": counts.known_lines,
         "refused": len(upload.refused_lines),
         "skipped": input_file.skipped | Counter({EDITED_MESSAGES: counts.edited_lines}),
+        "skippedExamples": input_file.skipped.examples,
         "notices": list(input_file.notices),
         "problems": [_describe_problem(line) for line in upload.refused_lines[:MAX_PROBLEMS]],
     }

@@ -45,7 +45,7 @@ class Conversation:
         """Return the event of a message. Without an `id_`, its key is made from its content, its author and role,
         and `identity`. Without `consolidate`, it becomes no memory."""
         if not (content := content.strip()):
-            return Skipped("messages without text")
+            return Skipped("messages without text", location=location)
         author = clean_name(author)
         key = id_ or self.create_key(content, author, role, identity)
         if reply_to and reply_to not in self._ids:  # An export of a period lacks the messages before it.

@@ -5,7 +5,7 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import Any, TypeAlias
 
 from memql.errors import Problem
-from server.importers.lines import Location, Record, RefusedInputError
+from server.importers.lines import Location, Record, RefusedInputError, locate_skipped
 
 Data: TypeAlias = Mapping[str, Any]
 
@@ -65,7 +65,7 @@ def convert_each(
     for number, value in enumerate(values, 1):
         location = Location(parent.file, parent.line, part=", ".join(filter(None, (parent.part, f"{noun} {number}"))))
         try:
-            yield from convert(to_object(value), location)
+            yield from locate_skipped(convert(to_object(value), location), location)
         except RefusedInputError as error:
             yield from error.to_lines(location)
 

@@ -8,7 +8,7 @@ from datetime import UTC
 from engine.export.change_format import FORMAT
 from server.importers.documents.front_matter import FRONT_MATTER
 from server.importers.jsonl import FIELD_ALIASES
-from server.importers.lines import EVENT_FIELDS, ITEM_TYPES, Record, RefusedInputError
+from server.importers.lines import EVENT_FIELDS, ITEM_TYPES, Record, RefusedInputError, locate_skipped
 from server.importers.readers import claude, slack
 from server.importers.readers.chatgpt import read_chatgpt
 from server.importers.readers.coding_agents import read_claude_code, read_codex
@@ -18,6 +18,7 @@ from server.importers.readers.notes import read_note
 from server.importers.readers.subtitles import is_subtitles, read_subtitles
 from server.importers.readers.tables import find_header, read_table
 from server.importers.readers.telegram import read_telegram
+from server.importers.readers.transcripts import is_transcript, read_transcript
 from server.importers.readers.whatsapp import is_whatsapp, read_whatsapp
 from server.importers.sources import ReadOptions, Source
 
@@ -42,7 +43,7 @@ def _read_each(read: Callable[[Source, ReadOptions], Iterator[Record]]) -> Reade
     def read_all(sources: Sequence[Source], options: ReadOptions) -> Iterator[Record]:
         for source in sources:
             try:
-                yield from read(source, options)
+                yield from locate_skipped(read(source, options), source.locate())
             except RefusedInputError as error:
                 yield from error.to_lines(source.locate())
 
@@ -68,6 +69,7 @@ FORMATS: Mapping[str, Format] = {
     "whatsapp": Format("WhatsApp chat", _read_each(read_whatsapp), main_file=r"_chat\.txt"),
     "csv": Format("CSV or TSV", _read_each(read_table)),
     "notes": Format("Markdown or text", _read_each(read_note)),
+    "transcript": Format("conversation as text", _read_each(read_transcript)),
     "subtitles": Format("WebVTT or SRT", _read_each(read_subtitles)),
     "mem0": Format("mem0 records", _read_each(read_mem0)),
     "mcp-memory": Format("MCP memory server", _read_each(read_mcp_memory)),
@@ -99,7 +101,7 @@ def recognize_format(source: Source) -> str | None:
     if len(_BINARY.findall(head[:4_096])) > max(1, len(head[:4_096]) // 100):
         return None
     if suffix in (".md", ".markdown"):
-        return "notes"
+        return "transcript" if is_transcript(head) else "notes"
     if is_json:
         return None
     if is_subtitles(head):
@@ -110,6 +112,8 @@ def recognize_format(source: Source) -> str | None:
         return "csv"
     if (line := _OBJECT_LINE.search(head)) and (suffix in _JSONL_SUFFIXES or head.count("\n", 0, line.start()) < 2):
         return _recognize_json(head[line.start() :])  # The first line is damaged.
+    if (suffix in _NOTE_SUFFIXES or not suffix) and is_transcript(head):
+        return "transcript"
     return "notes" if suffix in _NOTE_SUFFIXES or (not suffix and FRONT_MATTER.match(head)) else None
 
 

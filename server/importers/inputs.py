@@ -1,7 +1,6 @@
 """Find what can be imported in a file, a .zip or a folder, and read it with the reader of its format."""
 
 import os
-from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field, replace
@@ -25,7 +24,9 @@ from server.importers.lines import (
     create_limit_problem,
 )
 from server.importers.members import is_hidden, remove_common_folder, select_members
+from server.importers.skip_counts import SkipCounts
 from server.importers.sources import HEAD_BYTES, ReadOptions, Source
+from server.importers.times import check_event_time
 
 KNOWN_FORMATS = "the known formats are " + ", ".join(f"{name} ({format_.title})" for name, format_ in FORMATS.items())
 
@@ -48,7 +49,7 @@ class InputFile:
     format: str | None = None
     sources: Sequence[Source] = ()
     problems: Sequence[Problem] = ()
-    skipped: Counter[str] = field(default_factory=Counter)
+    skipped: SkipCounts = field(default_factory=SkipCounts)
     notices: dict[str, None] = field(default_factory=dict)
     _finished_bytes: int = 0
     _file: BinaryIO | None = None
@@ -68,13 +69,15 @@ class InputFile:
         """Yield the lines, checked as the server would."""
         for record in self._read_records():
             match record:
-                case Skipped(reason, count):
-                    self.skipped[reason] += count
+                case Skipped():
+                    self.skipped.add(record)
                 case Notice(text):
                     self.notices[text] = None
                 case _:
                     zone = self.options.zone
-                    yield check_line(add_time_zone(record, zone) if zone else record, self.options.limits)
+                    line = check_line(add_time_zone(record, zone) if zone else record, self.options.limits)
+                    # These two state their dates on purpose, and may be about any age.
+                    yield line if self.format in ("events", "notes") else check_event_time(line)
 
     def _read_records(self) -> Iterator[Record]:
         yield from (RefusedLine(Location(self.name), problem) for problem in self.problems)
@@ -107,19 +110,27 @@ def open_file(source: Source, options: ReadOptions) -> Iterator[InputFile]:
 
 def open_folder(folder: Path, options: ReadOptions) -> Iterator[InputFile]:
     """Yield the inputs in a folder and in those below it, as `open_file` does for a .zip."""
+    sources, skipped, unreadable = list_folder(folder, options)
+    for line in unreadable:
+        yield InputFile(line.location.file, options, problems=[line.problem])
+    yield from _open_members(_to_text(folder), sources, options, None, skipped)
+
+
+def list_folder(folder: Path, options: ReadOptions) -> tuple[list[Source], SkipCounts, list[RefusedLine]]:
+    """Return the files in a folder and below it, the folders that are skipped, and those that can't be read. The list
+    ends early once it has more files than the limit allows."""
     sources: list[Source] = []
-    skipped, errors = Counter[str](), list[OSError]()
+    skipped, errors = SkipCounts(), list[OSError]()
     for directory, folders, names in os.walk(folder, onerror=errors.append):
         entered = sorted(name for name in folders if not is_hidden(name) and not Path(directory, name).is_symlink())
-        skipped["hidden or linked folders"] += len(folders) - len(entered)
+        for name in sorted({*folders} - {*entered}):
+            skipped.add(Skipped("hidden or linked folders", location=Location(_to_text(Path(directory, name)))))
         folders[:] = entered
         paths = [Path(directory, name) for name in sorted(names)]
         sources += [create_source(path, PurePosixPath(path.relative_to(folder))) for path in paths]
         if len(sources) > options.import_limits.files:
             break
-    for error in errors:
-        yield InputFile(_to_text(error.filename), options, problems=[_create_read_problem(error)])
-    yield from _open_members(_to_text(folder), sources, options, None, +skipped)
+    return sources, skipped, [RefusedLine(Location(_to_text(e.filename)), _create_read_problem(e)) for e in errors]
 
 
 def create_source(path: Path, relative_path: PurePosixPath | None = None) -> Source:
@@ -148,13 +159,13 @@ def create_source(path: Path, relative_path: PurePosixPath | None = None) -> Sou
 def _open_archive(source: Source, options: ReadOptions, archives: ArchiveReader) -> Iterator[InputFile]:
     try:
         with archives.open_members(source) as members:
-            yield from _open_members(source.name, remove_common_folder(members), options, archives, Counter())
+            yield from _open_members(source.name, remove_common_folder(members), options, archives, SkipCounts())
     except RefusedInputError as error:
         yield InputFile(source.name, options, problems=error.problems)
 
 
 def _open_members(
-    name: str, members: Sequence[Source], options: ReadOptions, archives: ArchiveReader | None, skipped: Counter[str]
+    name: str, members: Sequence[Source], options: ReadOptions, archives: ArchiveReader | None, skipped: SkipCounts
 ) -> Iterator[InputFile]:
     """Yield the inputs among the files of a folder or .zip. One of them also counts the files that are skipped."""
     if len(members) > options.import_limits.files:
@@ -163,7 +174,7 @@ def _open_members(
         yield InputFile(name, options, problems=[problem])
         return
     selection = select_members(members, options.format)
-    skipped += selection.skipped
+    selection.skipped.move_to(skipped)
     inputs = [InputFile(source.name, options, problems=error.problems) for source, error in selection.unreadable]
     for format_, sources in selection.groups:
         inputs.append(InputFile(sources[0].name if len(sources) == 1 else name, options, format_, sources))
@@ -172,13 +183,14 @@ def _open_members(
         input_file = None
         for input_file in _open_archive(source, options, archives or ArchiveReader(options)):
             if not inputs:
-                input_file.skipped, skipped = input_file.skipped + skipped, Counter()
+                skipped.move_to(input_file.skipped)
             yield input_file
         has_inputs |= input_file is not None
-        skipped[".zip files without a known format"] += input_file is None
-    if has_inputs and +skipped:
+        if input_file is None:
+            skipped.add(Skipped(".zip files without a known format", location=source.locate()))
+    if has_inputs and skipped:
         inputs = inputs or [InputFile(name, options)]
-        inputs[0].skipped += skipped
+        skipped.move_to(inputs[0].skipped)
     yield from inputs
 
 

@@ -3,7 +3,7 @@
 A line is an event or an item to record, whatever the format of its file. `recorder` sends lines to a server.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime, tzinfo
 from typing import Any, TypeAlias
@@ -135,10 +135,13 @@ class RefusedLine:
 
 @dataclass(frozen=True, slots=True)
 class Skipped:
-    """Something in a file that is not imported on purpose. `reason` names it in the plural, such as "tool calls"."""
+    """Something in a file that is not imported on purpose. `reason` names it in the plural, such as "tool calls".
+    `text` may be shown as an example, so it is left out where it could have secrets."""
 
     reason: str
     count: int = 1
+    location: Location | None = None
+    text: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -163,6 +166,12 @@ class RefusedInputError(Exception):
     def to_lines(self, location: Location) -> list[RefusedLine]:
         """Return the problems at `location`, or at the line of the error if it has one."""
         return [RefusedLine(replace(location, line=self.line or location.line), each) for each in self.problems]
+
+
+def locate_skipped(records: Iterable[Record], location: Location) -> Iterator[Record]:
+    """Yield records, and give `location` to what is skipped without a more exact one."""
+    for record in records:
+        yield replace(record, location=location) if isinstance(record, Skipped) and not record.location else record
 
 
 def create_limit_problem(message: str, setting: str, remedy: str) -> Problem:

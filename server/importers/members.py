@@ -1,13 +1,14 @@
 """Decide which files of a folder or .zip are imported, and in which format."""
 
 import re
-from collections import Counter, defaultdict
+from collections import defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import PurePosixPath
 
 from server.importers.formats import FORMATS, recognize_format
-from server.importers.lines import RefusedInputError
+from server.importers.lines import RefusedInputError, Skipped
+from server.importers.skip_counts import SkipCounts
 from server.importers.sources import Source
 
 _PORTAL_PREFIX = "conversations__"
@@ -21,16 +22,20 @@ class Selection:
     groups: list[tuple[str, list[Source]]] = field(default_factory=list)
     archives: list[Source] = field(default_factory=list)
     unreadable: list[tuple[Source, RefusedInputError]] = field(default_factory=list)
-    skipped: Counter[str] = field(default_factory=Counter)
+    skipped: SkipCounts = field(default_factory=SkipCounts)
+
+    def skip(self, reason: str, *members: Source) -> None:
+        if members:
+            self.skipped.add(Skipped(reason, len(members), members[0].locate()))
 
 
 def select_members(members: Sequence[Source], forced_format: str | None) -> Selection:
     """Sort files by what happens to them. `forced_format` replaces each recognized one; pictures are still skipped."""
     selection = Selection()
     visible = [member for member in members if _is_visible(member)]
-    selection.skipped["hidden files"] += len(members) - len(visible)
+    selection.skip("hidden files", *(member for member in members if not _is_visible(member)))
     if portal := [each for each in visible if _is_archive(each) and each.stem.lower().startswith(_PORTAL_PREFIX)]:
-        selection.skipped["other files of an export"] += len(visible) - len(portal)
+        selection.skip("other files of an export", *(member for member in visible if member not in portal))
         visible = portal
     recognized: list[tuple[Source, str | None]] = []
     for member in visible:
@@ -48,12 +53,12 @@ def select_members(members: Sequence[Source], forced_format: str | None) -> Sele
         elif root is None and _is_archive(member):
             selection.archives.append(member)
         elif root is None:
-            selection.skipped[f"files of unknown formats ({member.path.suffix[:12].lower() or 'no suffix'})"] += 1
+            selection.skip(f"files of unknown formats ({member.path.suffix[:12].lower() or 'no suffix'})", member)
         elif format_ == exports[root] or member.path.name in FORMATS[exports[root]].companions:
             # Scripts rely on a row of results for each file of ChatGPT.
             groups[exports[root], member.path if format_ == "chatgpt" else root].append(member)
         else:
-            selection.skipped["other files of an export"] += 1
+            selection.skip("other files of an export", member)
     selection.groups = [(format_, sources) for (format_, _), sources in groups.items()]
     return selection
 

@@ -14,7 +14,15 @@ from engine.limits import Limits
 from memql.errors import Problem
 from server.config.import_limits import ImportLimits
 from server.importers.json_objects import ObjectLine, read_json_objects
-from server.importers.lines import Location, Notice, Record, RefusedInputError, RefusedLine, create_limit_problem
+from server.importers.lines import (
+    Location,
+    Notice,
+    Record,
+    RefusedInputError,
+    RefusedLine,
+    create_limit_problem,
+    locate_skipped,
+)
 from server.text_files import decode_text, open_as_utf8
 
 HEAD_BYTES = 65_536
@@ -88,7 +96,7 @@ class Source:
         """Yield the records that `convert` makes of each object, or why it refuses one."""
         for line in self.read_objects(options):
             try:
-                yield from [line] if isinstance(line, RefusedLine) else convert(line)
+                yield from [line] if isinstance(line, RefusedLine) else locate_skipped(convert(line), line.location)
             except RefusedInputError as error:
                 yield from error.to_lines(line.location)
 

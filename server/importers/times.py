@@ -10,12 +10,18 @@ from zoneinfo import ZoneInfo
 from dateutil import parser
 
 from memql.errors import Problem
-from server.importers.lines import RefusedInputError
+from server.importers.lines import EventLine, Line, RefusedInputError, RefusedLine
 from server.importers.sources import DateOrder, ReadOptions
 
 NUMERIC_DATE = r"\d{1,4}[-/.] ?\d{1,2}[-/.] ?\d{1,4}"
 """The pattern of a date in digits, in any order."""
 
+_PLAUSIBLE_YEARS = range(1500, 2200)
+"""Other years belong to another calendar, such as 1405 in Iran and 2569 in Thailand, or stand for "unknown"."""
+_ZERO_DAYS = ("1969-12-31", "1970-01-01", "1899-12-30", "1601-01-01")
+"""What programs make of a time that is 0 or missing."""
+_UNCLEAR_YEARS = (1969, *range(2052, 2069))
+"""What two digits give that are more likely a Buddhist year, or one of the last century."""
 _MAX_SECONDS = 1e11
 """A time in the year 5138. Larger numbers count milliseconds, microseconds or nanoseconds."""
 _MAX_CHARACTERS = 100
@@ -64,6 +70,27 @@ def format_timestamp(value: object, place: str, zone: tzinfo | None) -> str | No
 def create_time_error(text: str, place: str) -> RefusedInputError:
     hint = "write it like 2026-03-14 09:26 or 2026-03-14T09:26:53+01:00"
     return RefusedInputError(Problem("INVALID_VALUE", f"`{text[:40]}` is not a date or a time", place, hint))
+
+
+def create_implausible_date_error(text: str) -> RefusedInputError:
+    message = f"`{text[:40]}` is no plausible date of a message: it may be of another calendar, or stand for none"
+    hint = "write it with the Gregorian year in four digits; MemQL's own JSONL takes any date"
+    return RefusedInputError(Problem("IMPLAUSIBLE_DATE", message, "", hint))
+
+
+def check_event_time(line: Line) -> Line:
+    """Return a line, or its refusal if no message can have been written on its day."""
+    day = str(line.event.get("occurredAt", ""))[:10] if isinstance(line, EventLine) else ""
+    if day[:4].isdecimal() and (int(day[:4]) not in _PLAUSIBLE_YEARS or day in _ZERO_DAYS):
+        return RefusedLine(line.location, create_implausible_date_error(day).problems[0])
+    return line
+
+
+def has_unclear_year(text: str, order: DateOrder) -> bool:
+    """Return whether a time begins with a date whose year of two digits would be read as an unlikely one."""
+    match = _LEADING_DATE.match(text.strip())
+    day = parse_date(match[1], order) if match and not re.search(r"\d{4}", match[1]) else None
+    return day is not None and day.year in _UNCLEAR_YEARS
 
 
 def parse_date(text: str, order: DateOrder) -> date | None:

@@ -178,6 +178,7 @@ SAMPLES = {
         "00:02.000 --> 00:04.000\n<v Ben>for the <i>shed</i>?</v>\n\n"
         "01:00:05.500 --> 01:00:08.000\nAda Brandt: Tin &amp; nails.\n"
     ),
+    "talk.txt": f"Ben: {QUESTION}\nZoë Roth (she/her): I sell tin.\n",
     "film.srt": "1\n00:00:01,000 --> 00:00:04,000\nBen: Tin?\n\n2\n00:00:05,000 --> 00:00:08,000\nThe plan is: tin.\n",
     "mem0.json": {"results": [{
         "id": "7", "memory": "Chose tin", "hash": "0f", "metadata": {"project": "shed"}, "categories": ["home"],

@@ -17,6 +17,7 @@ from server.importers.formats import FORMATS, TENANT_EXPORT, recognize_format
 from server.importers.inputs import KNOWN_FORMATS, InputFile, create_source, open_file, open_folder
 from server.importers.lines import EventLine, ItemLine, RefusedLine
 from server.importers.previews import Preview
+from server.importers.skip_counts import SkipCounts
 from server.importers.sources import HEAD_BYTES, ReadOptions, Source
 
 _COUNT_COLUMNS = {"events": "event", "entities": "entity", "goals": "goal", "tasks": "task"}
@@ -149,9 +150,15 @@ def print_remarks(input_file: InputFile) -> None:
     """Print to stderr how an input was read, and what was skipped."""
     for notice in input_file.notices:
         print_note(f"{input_file.name}: {notice}")
-    if input_file.skipped:
-        counts = "; ".join(f"{reason}: {count:,}" for reason, count in input_file.skipped.most_common())
-        print_note(f"{input_file.name}: skipped {counts}")
+    print_skipped(input_file.name, input_file.skipped)
+
+
+def print_skipped(name: str, skipped: SkipCounts) -> None:
+    """Print to stderr the count of each reason, and an example."""
+    if skipped:
+        print_note(f"{name}: skipped " + "; ".join(f"{reason}: {count:,}" for reason, count in skipped.most_common()))
+    for reason, example in skipped.examples.items():
+        print_note(f"  {reason}, such as {example}")
 
 
 def print_refused_line(line: RefusedLine) -> None:

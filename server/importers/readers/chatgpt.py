@@ -54,7 +54,7 @@ def _read_conversation(conversation: Mapping[str, Any], location: Location, zone
     branch = _current_branch(conversation["mapping"], conversation.get("current_node"))
     other_ids = conversation["mapping"].keys() - {node_id for node_id, _ in branch}
     if count := sum(bool(_get_message(conversation["mapping"][node_id])) for node_id in other_ids):
-        yield Skipped("messages of other branches", count)
+        yield Skipped("messages of other branches", count, location)
     for node_id, message in branch:
         key = replace_surrogates(str(node_id if isinstance(message, Problem) else message.get("id") or node_id))
         message_location = Location(location.file, part=f"{location.part}, message {key[:80]}")
@@ -71,7 +71,7 @@ def _read_conversation(conversation: Mapping[str, Any], location: Location, zone
         yield (
             replace(line, stream_name=title[:MAX_TITLE_CHARACTERS] or id_)
             if line
-            else Skipped("hidden or empty messages")
+            else Skipped("hidden or empty messages", location=message_location)
         )
 
 
@@ -131,6 +131,16 @@ def _read_time(value: object, zone: tzinfo) -> datetime | None:
     return moment and (moment if moment.tzinfo else moment.replace(tzinfo=zone))
 
 
+def _is_spoken(message: Mapping[str, Any], role: str) -> bool:
+    """Return whether the user said a message or was told it, unlike reasoning, tool calls and their results."""
+    return (
+        role not in ("tool", "system")
+        and message.get("recipient") in (None, "", "all")
+        and message.get("channel") != "analysis"
+        and _get_object(message, "content").get("content_type") not in ("thoughts", "reasoning_recap")
+    )
+
+
 def _to_event(
     message: Mapping[str, Any], key: str, sent_at: datetime | None, stream: str, location: Location
 ) -> EventLine | None:
@@ -152,6 +162,8 @@ def _to_event(
         event["occurredAt"] = sent_at.isoformat()
     if model := metadata.get("model_slug"):
         event["metadata"] = {"model": replace_surrogates(str(model))}
+    if not _is_spoken(message, role):
+        event["consolidate"] = False
     earlier_content = remove_control_characters(marked_text)
     size = len(marked_text.encode()) + 300
     return EventLine(location, stream, event, size, earlier_content="" if earlier_content == text else earlier_content)

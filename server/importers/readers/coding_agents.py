@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from memql.text.cleaning import clean_message
 from memql.text.injected import find_injected
 from server.importers.conversations import Conversation
-from server.importers.fields import get_object, get_text, require_text
+from server.importers.fields import Data, get_object, get_text, require_text
 from server.importers.json_objects import ObjectLine
 from server.importers.lines import Record, Skipped
 from server.importers.readers.content_parts import REASONING, join_content
@@ -28,7 +28,7 @@ def read_claude_code(source: Source, options: ReadOptions) -> Iterator[Record]:
     sessions: dict[str, Conversation] = {}
 
     def convert(line: ObjectLine) -> Iterator[Record]:
-        entry = line.data
+        entry = _unwrap_queued_prompt(line.data)
         if (role := require_text(entry, "type")) not in ("user", "assistant"):
             yield _BOOKKEEPING
             return
@@ -55,6 +55,15 @@ def read_claude_code(source: Source, options: ReadOptions) -> Iterator[Record]:
             )
 
     return source.convert_objects(options, convert)
+
+
+def _unwrap_queued_prompt(entry: Data) -> Data:
+    """Return a prompt that was typed while the agent worked as a message, and any other entry as it is."""
+    match entry:
+        case {"type": "attachment", "attachment": {"type": "queued_command", "prompt": prompt, **others}}:
+            is_added = others.get("commandMode", "prompt") != "prompt" or others.get("isMeta") or entry.get("isMeta")
+            return {**entry, "type": "user", "message": {"content": prompt}, "isMeta": is_added}
+    return entry
 
 
 def read_codex(source: Source, options: ReadOptions) -> Iterator[Record]:

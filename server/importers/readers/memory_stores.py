@@ -20,6 +20,7 @@ from server.importers.sources import ReadOptions, Source
 from server.importers.times import format_timestamp
 
 _MEM0_SCOPES = ("user_id", "agent_id", "app_id", "run_id")
+_MCP_FIELDS = {"entities", "relations", "name", "entityType", "observations", "from", "to", "relationType"}
 
 
 def read_mem0(source: Source, options: ReadOptions) -> Iterator[Record]:
@@ -81,6 +82,9 @@ def read_mcp_memory(source: Source, options: ReadOptions) -> Iterator[Record]:
                 yield create_sentence(name, observation.strip() and f"{name}: {observation}", location)
 
     def convert(line: ObjectLine) -> Iterator[Record]:
+        if not line.data.keys() & _MCP_FIELDS and line.data.get("type") not in ("entity", "relation"):
+            # Variants of the server mark their files, as with {"type": "_aim", "source": "mcp-knowledge-graph"}.
+            return iter([Skipped("entries that are no entities or relations", text=str(line.data.get("type", "")))])
         if "entities" not in line.data:
             return read_node(line.data, line.location)
         nodes = get_list(line.data, "entities") + get_list(line.data, "relations")  # the result of `read_graph`

@@ -53,7 +53,9 @@ def _read_message(
     message = line.data
     subtype = get_text(message, "subtype")
     if subtype.startswith(_SYSTEM_SUBTYPES + _EDIT_SUBTYPES):
-        yield Skipped("records of edits" if subtype in _EDIT_SUBTYPES else "system messages")
+        yield Skipped(
+            "records of edits" if subtype in _EDIT_SUBTYPES else "system messages", text=str(message.get("text", ""))
+        )
         return
     id_, user, thread = require_text(message, "ts"), get_text(message, "user"), get_text(message, "thread_ts")
     # Bots write into attachments. Those of people are previews of their links.

@@ -7,7 +7,9 @@ from dataclasses import dataclass
 
 from memql.errors import Problem
 from server.importers.conversations import Conversation
-from server.importers.lines import Record, RefusedLine, Skipped
+from server.importers.fields import clean_name
+from server.importers.lines import Notice, Record, RefusedLine, Skipped
+from server.importers.readers.speakers import UNNAMED_SPEAKER, read_speaker, to_author
 from server.importers.sources import ReadOptions, Source
 
 MAX_SENTENCE_CHARACTERS = 500
@@ -17,6 +19,8 @@ _TIME = r"(?:(\d{1,4}):)?(\d{1,2}):(\d{1,2})[.,](\d{1,3})"
 _TIMING = re.compile(rf"[ \t]*{_TIME}[ \t]*-->[ \t]*{_TIME}")
 _VOICE = re.compile(r"<v(?:\.[^ <>]*)? ([^<>]+)>")
 _SPEAKER = re.compile(r"(?:>> |- )?\[?(\w[\w.'’()-]{0,30}(?: [\w.'’()-]{1,30}){0,3})\]?: ")
+_LABEL = re.compile(r"(?:>> |- )?([^:：]{1,80})(?::(?: |$)|：)")
+"""What may be a name with additions, such as `Roth, Mia (she/her)`."""
 _TAG = re.compile(r"</?[A-Za-z0-9][^<>\n]*>|\{\\[^{}\n]*\}")
 _WORD_TIME = re.compile(r"<\d\d:\d\d:\d\d\.\d{3}><c")
 _SENTENCE_END = re.compile(r"[.!?。！？…♪\])][\"'”’»]?\Z")
@@ -48,7 +52,7 @@ def read_subtitles(source: Source, options: ReadOptions) -> Iterator[Record]:
         index = next((index for index, line in enumerate(lines[:2]) if _TIMING.match(line)), None)
         if index is None and lines[0].startswith(("WEBVTT", "NOTE", "STYLE", "REGION")):
             if lines[0].startswith("NOTE"):
-                yield Skipped("comments")
+                yield Skipped("comments", 1, source.locate(number), lines[0])
         elif index is None:
             hint = "its first or second line is like 00:00:01.000 --> 00:00:04.000"
             yield RefusedLine(source.locate(number), Problem("INVALID_CUE", "this cue has no valid times", "", hint))
@@ -57,15 +61,19 @@ def read_subtitles(source: Source, options: ReadOptions) -> Iterator[Record]:
             if is_rolling and spoken and spoken[0][1] == previous_line:  # YouTube shows each line in several cues.
                 spoken.pop(0)
             if not spoken:
-                yield Skipped("cues without new text")
+                yield Skipped("cues without new text", location=source.locate(number))
             for speaker, previous_line in spoken:
                 _add_turn(turns, _Turn(number, *_read_timing(lines[index]), speaker, previous_line))
     conversation = Conversation(options.stream or source.path_key)
+    has_speakers = any(turn.speaker for turn in turns)
+    if turns and not has_speakers:
+        yield Notice('it names no speakers, so "I" in it is taken for the owner of the import')
     for turn in turns:
+        author = to_author(turn.speaker) or (UNNAMED_SPEAKER if has_speakers else "")
+        # The key has the speaker as the file names them, as in release 0.2.0.
+        key = conversation.create_key(turn.text, clean_name(turn.speaker), "", str(turn.start))
         offsets = {"start": turn.start, "end": turn.end}
-        yield conversation.create_event(
-            source.locate(turn.line), turn.text, identity=str(turn.start), author=turn.speaker, metadata=offsets
-        )
+        yield conversation.create_event(source.locate(turn.line), turn.text, id_=key, author=author, metadata=offsets)
 
 
 def _split_blocks(text: str) -> Iterator[tuple[int, list[str]]]:
@@ -103,7 +111,14 @@ def _read_speakers(lines: list[str]) -> Iterator[tuple[str, str]]:
             speaker = html.unescape(voice[1][:200])
         elif (name := _SPEAKER.match(words)) and _is_name(name[1]):
             speaker, words = name[1], words[name.end() :]
+        elif (label := _LABEL.match(words)) and (other_name := read_speaker(label[1]) or _read_handle(label[1])):
+            speaker, words = other_name, words[label.end() :]
         yield speaker, words
+
+
+def _read_handle(label: str) -> str | None:
+    """Return a name that is an account or a telephone number, such as `mia.roth` or `+49 170 1234567`."""
+    return label if re.fullmatch(r"\w+(?:[.@_]\w+)+|\+?\d[\d *-]{6,}", label) else None
 
 
 def _is_name(text: str) -> bool:

@@ -16,7 +16,14 @@ from server.importers.json_objects import ObjectLine
 from server.importers.jsonl import read_line
 from server.importers.lines import Notice, Record, RefusedInputError, RefusedLine, Skipped
 from server.importers.sources import DateOrder, ReadOptions, Source
-from server.importers.times import choose_date_order, create_time_error, format_written_time, parse_written_time
+from server.importers.times import (
+    choose_date_order,
+    create_implausible_date_error,
+    create_time_error,
+    format_written_time,
+    has_unclear_year,
+    parse_written_time,
+)
 
 COLUMN_NAMES: Mapping[str, Sequence[str]] = {
     "content": "content text message body messagetext utterance comment note nachricht inhalt texte mensaje".split(),
@@ -72,17 +79,19 @@ def read_table(source: Source, options: ReadOptions) -> Iterator[Record]:
     if any(name and name != fields.get(index) for index, name in enumerate(header.names)):
         yield Notice(f"columns: {mapping[:1_000]}")
     if header.line:
-        yield Skipped("lines above the column names", header.line)
+        yield Skipped("lines above the column names", header.line, source.locate(1), text.partition("\n")[0])
     # A first pass finds what would make all rows wrong: a quote that never ends, or dates that may be read two ways.
     order = choose_date_order(((line, _get_time(row, header)) for line, row in _read_rows(text, header)), options)
     key_counts = Counter[bytes]()
     for line, row in _read_rows(text, header):
         if not any(cell.strip() for cell in row) or [cell.strip() for cell in row] == header.names:
-            yield Skipped("empty rows and repeated column names")
+            yield Skipped("empty rows and repeated column names", location=source.locate(line))
         elif any(cell.strip() for cell in row[len(header.names) :]):
             message = f"the row has {len(row):,} cells, but there are {len(header.names):,} columns"
             hint = f"put quotes around a text that contains {header.delimiter!r}"
             yield RefusedLine(source.locate(line), Problem("TOO_MANY_CELLS", message, "", hint))
+        elif has_unclear_year(time := _get_time(row, header), order):
+            yield from create_implausible_date_error(time).to_lines(source.locate(line))
         else:
             try:
                 event = ObjectLine(source.locate(line), _to_event(row, header, order), 2 * sum(map(len, row)) + 300)

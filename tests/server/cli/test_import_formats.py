@@ -25,8 +25,8 @@ def test_every_format_is_imported_once_and_can_be_erased(memql):
     for index, (name, content) in enumerate(SAMPLES.items()):
         write(memql, f"{index}/{name}", content)
     arguments = (memql.folder / "files", "--time-zone", "Europe/Lisbon")
-    assert add_counts(memql.import_files(*arguments)) == (32, 0, 0)
-    assert add_counts(memql.import_files(*arguments)) == (0, 32, 0)
+    assert add_counts(memql.import_files(*arguments)) == (34, 0, 0)
+    assert add_counts(memql.import_files(*arguments)) == (0, 34, 0)
     query = "MATCH (e:Event) WHERE e.author = 'Ben Okafor' RETURN e.valid_from AS time"
     assert memql.run("query", query, "--format", "csv").stdout == "time\n2026-05-14T08:00:00Z\n"
     assert memql.run("erase", "--import", *arguments, "--yes").exit_code == ExitCode.OK
@@ -44,6 +44,16 @@ def test_only_what_was_said_becomes_a_memory(memql):
     assert memql.run("import", *paths, "--wait").exit_code == ExitCode.OK
     texts = memql.run("query", "MATCH (m:Memory) RETURN m.text AS text", "--format", "csv").stdout.splitlines()
     assert texts == ["text", "What does tin cost?", "What does tin cost?"]
+
+
+def test_other_speakers_give_no_facts_about_the_importing_user(memql):
+    cues = ["Eva Lind (she/her): I am allergic to fish.", "I live in Oslo.", "Guest: I live in Rome."]
+    write(memql, "call.srt", "".join(f"00:00:0{n},000 --> 00:00:0{n},900\n{cue}\n\n" for n, cue in enumerate(cues)))
+    write(memql, "chat.md", "**User:** I live in Porto.\n\n**Assistant:** I work at Kestrel.\n")
+    assert memql.run("import", memql.folder / "files", "--wait").exit_code == ExitCode.OK
+    facts = memql.run("query", "MATCH (f:Fact) RETURN f.text", "--format", "csv").stdout.splitlines()
+    assert [fact for fact in facts if "user" in fact] == ["The user lives in Porto"]
+    assert "Eva Lind is allergic to fish" in facts
 
 
 def test_later_export_with_an_edited_message_adds_only_the_new_one(memql):
@@ -68,7 +78,8 @@ def test_dry_run_asks_for_what_is_missing_and_then_shows_the_first_records(memql
     assert result.stdout.splitlines()[:2] == [
         f"{path}: WhatsApp chat: 1 event in 1 stream", "  chat · 2026-05-04T09:00:00+02:00 · Ben · ␛[2J[bold]Tin?",
     ]  # fmt: skip
-    assert (result.exit_code, result.stderr) == (ExitCode.OK, f"{path}: skipped system messages: 1\n")
+    remarks = f"{path}: skipped system messages: 1\n  system messages, such as {path}:2: Ben left\n"
+    assert (result.exit_code, result.stderr) == (ExitCode.OK, remarks)
     assert not memql.data.exists()
 
 

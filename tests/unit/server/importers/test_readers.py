@@ -74,7 +74,8 @@ EXPECTED = {
         "subtitles", {"comments": 1},
         [f"meeting |  | Ben |  | {QUESTION}", "meeting |  | Ada Brandt |  | Tin & nails."],
     ),
-    "film.srt": ("subtitles", {}, ["film |  | Ben |  | Tin?", "film |  |  |  | The plan is: tin."]),
+    "talk.txt": ("transcript", {}, [f"talk |  | Ben |  | {QUESTION}", "talk |  | Zoë Roth |  | I sell tin."]),
+    "film.srt": ("subtitles", {}, ["film |  | Ben |  | Tin?", "film |  | Unnamed speaker |  | The plan is: tin."]),
     "mem0.json": (
         "mem0", {},
         [{"text": "Chose tin", "externalKey": "7", "owner": "ada", "author": "ada", "tags": ["home"],

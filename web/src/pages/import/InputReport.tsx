@@ -46,6 +46,11 @@ export function InputReport({ input }: { input: Input }) {
           </p>
         ),
       )}
+      {Object.entries(input.skippedExamples).map(([reason, example]) => (
+        <p key={reason} className={styles.meta}>
+          {text.example(reason, example)}
+        </p>
+      ))}
       {input.refused > 0 && (
         <ul className={styles.problems} aria-label={text.refused(input.refused)}>
           {input.problems.map(({ location, place, message, hint, option }, index) => (

@@ -37,6 +37,7 @@ export const text = {
   firstRecords: "First records",
   columns: ["Stream", "Time", "Author", "Text"],
   skipped: "Skipped",
+  example: (reason: string, example: string) => `${reason}, such as ${example}`,
   refused: (count: number) => `${count.toLocaleString()} ${count === 1 ? "error" : "errors"}`,
   moreProblems: (count: number) => `… and ${count.toLocaleString()} more`,
   start: (count: number, tenant: string) =>

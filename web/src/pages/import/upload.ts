@@ -24,6 +24,7 @@ export interface Input {
   known: number;
   refused: number;
   skipped: Record<string, number>;
+  skippedExamples: Record<string, string>;
   notices: string[];
   problems: ImportProblem[];
 }
