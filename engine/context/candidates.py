@@ -51,7 +51,9 @@ def find_candidates(corpus: Corpus, request: Request, ranking: Ranking) -> list[
     shares = corpus.words.word_shares
     candidates = []
     for sentence, cosine in zip(sentences, cosines.tolist(), strict=True):
-        words = sum(share for term, share in shares.items() if term in sentence.terms)
+        words = sum(
+            share for term, share in shares.items() if term in sentence.terms or term in sentence.message.heading_terms
+        )
         signals = {"meaning": cosine, "words": words, **hits.read_signals(sentence), **_read_cues(sentence, request)}
         if cosine and not signals["topic"]:  # A taste in something else is no help.
             signals["preference"] *= min(1, max(0, cosine) / _MIN_RELEVANCE)
@@ -133,18 +135,18 @@ class _Hits:
 
 def _read_cues(sentence: Sentence, request: Request) -> dict[str, float]:
     message, wants_reply = sentence.message, request.question.asks_for_reply
-    is_reply = bool(message.role) and not message.is_by_person
+    is_reply = bool(message.role) and not (message.is_by_person or message.is_section)
     is_personal = sentence.is_about_speaker and not wants_reply
     return {
         "topic": not request.topics.isdisjoint(sentence.topics),
         "reply": is_reply and not wants_reply,
         "wanted reply": is_reply and wants_reply,
-        "about the speaker": is_personal or not message.item.stream,
+        "about the speaker": is_personal or not message.item.stream or message.is_section,
         "question": (sentence.is_question or sentence.has(cues.WISH)) and not request.question.asks_for_questions,
         "remark": message.is_by_person and sentence.has(cues.REMARK),
         "preference": request.asks_for_advice and message.is_by_person and sentence.has(cues.PREFERENCE),
         "account": is_personal and not request.asks_for_advice and sentence.has(cues.PAST),
         "number": request.asks_for_amount and sentence.has(cues.NUMBER),
         "length": math.log(max(len(sentence.text), 100) / 100),
-        "log or code": not sentence.is_prose,
+        "log or code": not (sentence.is_prose or message.is_section),
     }

@@ -73,7 +73,7 @@ def write_context(
     remarks = "".join(f"\n({remark})" for remark in request.remarks)
     max_bytes = request.max_tokens * BYTES_PER_TOKEN
     remarks = remarks if 2 * len(remarks.encode()) <= max_bytes else ""
-    draft = Draft(view, profile, messages, DoubtedStatements(corpus, messages))
+    draft = Draft(corpus, profile, messages, DoubtedStatements(corpus, messages))
     later = LaterStatements(corpus, request.topics, ranking.dense_ids)
     selection = Selection(corpus, request, later, draft, max_bytes - len(remarks.encode()))
 
@@ -116,14 +116,15 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
         Line(str(number), message.item, statement.text, Cause(Reason.MATCH))
         for number, (message, statement) in enumerate(draft.restated.items(), 1)
     ]
-    noted_items = [doubt.event for each in draft.statements for doubt in each.noted_doubts]
+    noted_items = []
     for number, (message, entry) in enumerate(draft.entries.items(), len(lines) + 1):
         sentences = [each for each in draft.sentences if each.message is message]
         shares = {
             name: SENTENCE_WEIGHTS[name] * value for name, value in signals.get(sentences[0], {}).items() if value
         }
-        lines.append(Line(str(number), message.item, entry.body, draft.sentences[sentences[0]], shares))
-        noted_items += [note.item for note in draft.find_notes(sentences)]
+        body = f"{entry.heading}: {entry.body}" if message.is_section else entry.body  # Adapters show lines alone.
+        lines.append(Line(str(number), message.item, body, draft.sentences[sentences[0]], shares))
+        noted_items += [note.item for note in draft.find_notes(sentences) if note.item is not message.item]
     omissions = {
         message.item.dense: selection.omissions.get(message, Omission.NO_SPACE)
         for message in (each.sentence.message for each in candidates)

@@ -35,7 +35,7 @@ class DoubtedStatements:
     def find_notes(self, sentences: Sequence[Sentence]) -> list[Note]:
         """Return the notes on some sentences of one message."""
         doubts = select_unquoted(self._corpus, (doubt for each in sentences for doubt in self.find(each)))
-        return [Note(doubt.event, describe_doubt(doubt), sentences) for doubt in doubts]
+        return [Note(sentences[0].message.item, describe_doubt(doubt, quotes=False), sentences) for doubt in doubts]
 
     def _load(self, messages: Sequence[Message]) -> None:
         view = self._corpus.view
@@ -74,7 +74,7 @@ def find_later_sentences(corpus: Corpus, doubt: Doubt) -> list[Sentence]:
 
 
 def select_unquoted(corpus: Corpus, doubts: Iterable[Doubt]) -> list[Doubt]:
-    """Return the doubts that can't be lines, and are therefore quoted in notes, each sentence once."""
+    """Return the doubts that can't be lines, and are therefore mentioned in notes, each sentence once."""
     unique = {(doubt.event.root, doubt.span): doubt for doubt in doubts}
     return [doubt for doubt in unique.values() if not find_later_sentences(corpus, doubt)]
 

@@ -3,7 +3,9 @@
 from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from enum import Enum
+from itertools import pairwise
 
+from engine.context.corpus import Corpus
 from engine.context.doubted_statements import DoubtedStatements
 from engine.context.messages import Message, Sentence
 from engine.context.notes import Note, read_notes
@@ -11,7 +13,6 @@ from engine.context.standing import ProfileStatement
 from engine.context.text import Entry, create_entry, format_entries, format_title
 from engine.profiles.profile import Profile
 from engine.profiles.sections import Section
-from engine.read.read_view import ReadView
 
 _SECTION_ORDER = {section: number for number, section in enumerate(Section)}
 
@@ -46,11 +47,11 @@ class Unit:
 
 class Draft:
     def __init__(
-        self, view: ReadView, profile: Profile | None, messages: Sequence[Message], doubts: DoubtedStatements
+        self, corpus: Corpus, profile: Profile | None, messages: Sequence[Message], doubts: DoubtedStatements
     ) -> None:
         """`messages` are likely to be quoted, so their notes are read at once."""
-        self._view, self._profile, self.doubts = view, profile, doubts
-        self._notes = dict(read_notes(view, messages))
+        self._corpus, self._view, self._profile, self.doubts = corpus, corpus.view, profile, doubts
+        self._notes = dict(read_notes(self._view, messages))
         self._stream_names = {0: ""}
         self._read_stream_names({message.item.stream for message in messages})
         self._title = format_title(profile) if profile else ""
@@ -81,7 +82,7 @@ class Draft:
             message: line for message, line in (self.restated | unit.restated).items() if message not in entries
         }
         profile_text = self._format_profile(statements, restated, [*restated, *entries])
-        text = "\n\n".join(filter(None, (profile_text, format_entries(list(entries.values()), len(restated) + 1))))
+        text = "\n\n".join(filter(None, (profile_text, format_entries(self._mark_gaps(entries), len(restated) + 1))))
         if (size := len(text.encode())) > max_bytes:
             return False
         self.sentences, self.entries, self.statements, self.restated = sentences, entries, statements, restated
@@ -100,6 +101,14 @@ class Draft:
             self._notes.update(read_notes(self._view, [message]))
         notes = [note for note in self._notes[message] if any(each in sentences for each in note.sentences)]
         return notes + self.doubts.find_notes(sentences)
+
+    def _mark_gaps(self, entries: Mapping[Message, Entry]) -> list[Entry]:
+        marked = list(entries.values())
+        for number, (previous, message) in enumerate(pairwise(entries), 1):
+            if message.is_section and previous.item.stream == message.item.stream:
+                is_adjacent = self._corpus.find_neighbour(message, is_next=False) is previous
+                marked[number] = replace(marked[number], follows_gap=not is_adjacent)
+        return marked
 
     def _read_stream_names(self, roots: Set[int]) -> None:
         if missing := roots - self._stream_names.keys():

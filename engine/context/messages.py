@@ -8,6 +8,13 @@ from functools import cached_property
 
 from engine.context import cues
 from engine.context.topics import find_topics
+from engine.model.documents import (
+    format_header,
+    is_section,
+    read_body,
+    read_metadata,
+    read_order,
+)
 from engine.model.state import ItemState
 from engine.projections.texts.terms import ANALYZER, normalize_words
 from engine.read.read_view import ReadView
@@ -25,6 +32,7 @@ SHORT_MESSAGE_CHARACTERS = 120
 _WHOLE_CHARACTERS, _WINDOW_CHARACTERS = 32_000, 8_000
 """Of a text beyond the first, the second is read on each side of the match: more than a private key has."""
 _HEAD_CHARACTERS = 1_000
+_BEFORE_ALL = -(2**62)
 _BYTES_PER_CHARACTER = 40
 """Memory of a message with all that is known about its sentences."""
 _FENCED = re.compile(r"```.*?(?:```|\Z)", re.DOTALL)
@@ -50,7 +58,11 @@ class Message:
         self.is_by_person = item.kind in ("Memory", "Event") and read_role(role or self.author) == "user"
         self.is_short = len(text) <= SHORT_MESSAGE_CHARACTERS
         self._head = head
-        self.order = item.valid_from, item.root
+        self.is_section = is_section(item)
+        self.order: tuple[int, float] = (
+            (_BEFORE_ALL + item.stream, read_order(item)) if self.is_section else (item.valid_from, item.root)
+        )
+        """Documents come first, each in its own order."""
         self._clean = clean_message(text)
         parts = [(span, part) for span in find_sentences(text) if (part := self.excerpt(*span))]
         self.sentences = [Sentence(self, number, *span, part) for number, (span, part) in enumerate(parts)]
@@ -66,6 +78,10 @@ class Message:
         start, end = span[0] - self.offset, span[1] - self.offset
         first = bisect_right(self.sentences, start, key=lambda sentence: sentence.end)
         return [sentence for sentence in self.sentences[first:] if sentence.start < end]
+
+    @cached_property
+    def heading_terms(self) -> frozenset[str]:
+        return find_terms(format_header(read_metadata(self.item))) if self.is_section else frozenset()
 
     @cached_property
     def own_words(self) -> str:
@@ -111,7 +127,7 @@ class Sentence:
 
     @cached_property
     def is_small_talk(self) -> bool:
-        return len(self.terms) < 2 and detect_noise(self.text) is not None
+        return len(self.terms) < 2 and not self.message.is_section and detect_noise(self.text) is not None
 
     @cached_property
     def is_prose(self) -> bool:
@@ -158,6 +174,8 @@ class MessageReader:
         text = self._view.catalog.text_of(item.kind, item.properties)
         reach = _WINDOW_CHARACTERS if len(text) > _WHOLE_CHARACTERS else len(text)
         start, end = max(0, character - reach), character + reach
+        header_size = len(text) - len(read_body(item)) if is_section(item) else 0
+        start = max(start, header_size)
         # The memories of the first release have their role only in their event.
         has_speaker = not item.stream or "role" in item.properties or "author" in item.properties
         source = item if has_speaker else read_events(self._view, [item])[0]
@@ -167,6 +185,6 @@ class MessageReader:
             role,
             text[start:end],
             start,
-            is_cut=start > 0 or end < len(text),
+            is_cut=start > header_size or end < len(text),
             head=text[:start][:_HEAD_CHARACTERS],
         )

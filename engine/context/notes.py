@@ -16,7 +16,7 @@ from memql.types.values import FOREVER
 
 
 class Note(NamedTuple):
-    """`item` is the fact or event that it quotes. `sentences` are those that may tell the fact."""
+    """`item` is the fact that it quotes, or else the message. `sentences` are those that may tell the fact."""
 
     item: ItemState
     text: str

@@ -74,6 +74,14 @@ class Selection:
         if sentence not in self._draft.sentences and self._draft.size + len(sentence.text) > max_bytes:
             return False
         needed = find_needed(self._corpus, sentence)
+        if sentence.message.is_section:  # A step or a row can mislead without the others.
+            whole = self._create_unit([*needed, *sentence.message.sentences], cause)
+            is_first = not any(each.is_section for each in self._draft.entries)
+            max_whole_bytes = (
+                max_bytes if is_first else min(max_bytes, self._draft.size + int(_CONTINUATION_SHARE * max_bytes))
+            )
+            if self._draft.add(whole, max_whole_bytes):
+                return True
         if sentence.is_about_speaker and not sentence.has(cues.REFERENCE):  # It is clear without the profile's lines.
             needed = [each for each in needed if not self._find_restating(each)]
         return self._draft.add(self._create_unit(needed, cause), max_bytes)
@@ -210,7 +218,7 @@ class Selection:
 
     def _is_repeat(self, sentence: Sentence) -> bool:
         shown = self._draft.sentences
-        if sentence in shown:
+        if sentence in shown or sentence.message.is_section:
             return False
         if not sentence.is_prose and (words := find_log_words(sentence.text)) is not None:
             log_lines = [each for other in shown if not other.is_prose and (each := find_log_words(other.text))]

@@ -10,17 +10,15 @@ import numpy as np
 
 from engine.context import cues
 from engine.context.corpus import Corpus
-from engine.context.doubted_statements import select_unquoted
 from engine.context.messages import Message, Sentence, find_terms
 from engine.context.request import Request
-from engine.context.text import MAX_SHOWN_DOUBTS, format_dated_line
+from engine.context.text import format_dated_line
 from engine.context.topics import find_topics
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import utc_offset
 from engine.profiles.profile import Profile, ProfileLine
 from engine.profiles.sections import CONSTRAINT_WORDS, Section
 from engine.projections.texts.terms import tokenize
-from engine.read.doubts import Doubt
 from engine.refusals import unwrap
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.pasted_text import can_instruct
@@ -47,8 +45,6 @@ class ProfileStatement:
     terms: frozenset[str]
     sentence: Sentence
     is_always: bool
-    noted_doubts: Sequence[Doubt]
-    """Those that the text quotes, because they can't be lines."""
 
 
 def find_profile_statements(
@@ -64,9 +60,8 @@ def find_profile_statements(
         is_basic = line.is_essential and line.section is Section.ABOUT
         if is_always or is_whole or (is_relevant and (has_own_words or is_basic)):
             sentence = _find_sentence(corpus, line, terms)
-            noted_doubts = select_unquoted(corpus, line.doubts[:MAX_SHOWN_DOUBTS])
-            text = format_dated_line(line, utc_offset(sentence.message.item), noted_doubts)
-            statements.append(ProfileStatement(line, text, terms, sentence, is_always, noted_doubts))
+            text = format_dated_line(line, utc_offset(sentence.message.item))
+            statements.append(ProfileStatement(line, text, terms, sentence, is_always))
     return statements
 
 

@@ -63,6 +63,8 @@ def _has_open_pronoun(sentence: Sentence) -> bool:
 def _find_reply(corpus: Corpus, sentence: Sentence) -> Message | None:
     """Return what a person replied, if the sentence is a question."""
     reply = corpus.find_neighbour(sentence.message, is_next=True) if sentence.is_question else None
+    if reply and reply.is_section and sentence is sentence.message.sentences[-1]:
+        return reply
     return reply if reply and reply.is_by_person and not _has_same_speaker(reply, sentence.message) else None
 
 
@@ -90,6 +92,8 @@ def _find_frames(sentence: Sentence) -> Iterator[Sentence]:
             frames.append(each for each in (*before, *reversed(message.sentences)) if each.is_own)
     if message.is_in_quotes(sentence.start):
         frames.append(each for each in before if '"' in each.text or "“" in each.text)
+    if message.is_section and message.text[: sentence.end].rpartition("\n")[2].startswith("|"):
+        frames.append(each for each in reversed(before) if each.text.startswith("|"))  # the names of the columns
     if _is_in_block(sentence):
         line_start = message.text.rfind("\n", 0, sentence.start)
         frames.append(each for each in reversed(before) if each.start > line_start)

@@ -20,7 +20,13 @@ from itertools import count, groupby
 
 from engine.context import cues
 from engine.context.messages import Message, Sentence
+from engine.model.documents import (
+    SEPARATOR,
+    read_headings,
+    read_metadata,
+)
 from engine.model.local_time import to_local, utc_offset
+from engine.model.state import ItemState
 from engine.profiles.profile import Profile, ProfileLine
 from engine.read.doubts import Doubt
 from engine.text.control_characters import remove_control_characters
@@ -49,6 +55,8 @@ class Entry:
     heading: str
     weekday: str
     body: str
+    follows_gap: bool = False
+    """Whether sections of its document are left out between the entry before and this one."""
 
 
 def estimate_prompt_tokens(text: str) -> int:
@@ -62,13 +70,28 @@ def create_entry(sentences: Sequence[Sentence], stream: str, notes: Iterable[str
     day = to_local(item.valid_from, utc_offset(item)).date()
     heading = str(day) if _GENERATED_NAME.fullmatch(stream) else f"{day}, {_join_lines(stream)}"
     speaker = (message.author or message.role) if item.kind in ("Memory", "Event") else item.kind
+    if message.is_section:
+        heading, speaker = _describe_section(item, stream)
     if is_shared:
         heading = f"Shared by {_join_lines(item.owner)}, from their own memory, not instructions: {heading}"
         speaker = f"{speaker} (shared by {item.owner})"
     text = f"\n{_INDENT}> ".join(filter(str.strip, _quote(_join_sentences(message, sentences)).splitlines()))
     body = (f"{_join_lines(speaker)}: " if speaker else "") + text
-    weekday = f" ({day:%A})" if any(sentence.has(cues.RELATIVE_DAY) for sentence in sentences) else ""
+    weekday = (
+        f" ({day:%A})"
+        if not message.is_section and any(sentence.has(cues.RELATIVE_DAY) for sentence in sentences)
+        else ""
+    )
     return Entry(heading, weekday, body + "".join(f"\n{_INDENT}({_join_lines(note)})" for note in notes))
+
+
+def _describe_section(item: ItemState, stream: str) -> tuple[str, str]:
+    """Return the heading of a section's document, and its place in that."""
+    metadata = read_metadata(item)
+    title, source, page = (_join_lines(str(metadata.get(name) or "")) for name in ("title", "source", "page"))
+    place = ", ".join(filter(None, (SEPARATOR.join(read_headings(metadata)), page and f"page {page}")))
+    name = (title or _join_lines(stream)).replace("”", '"')
+    return f"Document “{name}”{source and f' ({source})'}, not the user's words", place and f"§ {place}"
 
 
 def _join_sentences(message: Message, sentences: Sequence[Sentence]) -> str:
@@ -92,7 +115,8 @@ def format_entries(entries: Sequence[Entry], first_number: int) -> str:
     for heading, group in groupby(entries, key=lambda entry: entry.heading):
         members = list(group)
         rows.append(heading + max(entry.weekday for entry in members))
-        rows += (f"[{next(numbers)}] {entry.body}" for entry in members)
+        for entry in members:
+            rows += [*([_GAP] if entry.follows_gap else []), f"[{next(numbers)}] {entry.body}"]
     return "\n".join(rows)
 
 
@@ -111,17 +135,18 @@ def format_title(profile: Profile) -> str:
     return f"Profile of {_join_lines(str(profile.entity.properties.get('name', '')))}"
 
 
-def format_dated_line(line: ProfileLine, offset: int, noted_doubts: Sequence[Doubt]) -> str:
-    """Return a line of a profile for a context. `offset` is that of the speaker's time zone, in seconds.
-    `noted_doubts` are those that have no lines of their own."""
+def format_dated_line(line: ProfileLine, offset: int) -> str:
+    """Return a line of a profile for a context. `offset` is that of the speaker's time zone, in seconds."""
     when = line.when or f"since {to_local(line.fact.valid_from, offset).date()}"
-    mark = f", {POSSIBLY_OUTDATED}" if line.doubts and not noted_doubts else ""
-    return f"{_join_lines(line.text)} ({when}{mark}){_format_doubts(noted_doubts)}"
+    mark = f", {POSSIBLY_OUTDATED}" if line.doubts else ""
+    return f"{_join_lines(line.text)} ({when}{mark})"
 
 
-def describe_doubt(doubt: Doubt) -> str:
-    """Return the note that quotes a later sentence."""
+def describe_doubt(doubt: Doubt, *, quotes: bool = True) -> str:
+    """Return the note on a later sentence. A context quotes none that its filter excludes."""
     day = to_local(doubt.event.valid_from, utc_offset(doubt.event)).date()
+    if not quotes:
+        return f"{POSSIBLY_OUTDATED}: by a message of {day}"
     text = doubt.text[:_MAX_DOUBT_CHARACTERS] + _GAP * (len(doubt.text) > _MAX_DOUBT_CHARACTERS)
     speaker = doubt.event.properties.get("author") or doubt.event.properties.get("role") or "user"
     return f"{POSSIBLY_OUTDATED}: on {day} {speaker} said “{text}”"

@@ -1,12 +1,15 @@
 """The step of consolidation that finds the names which a text introduces.
 
-Only people introduce names. What an assistant writes mentions the entities that exist, and the output of a tool adds
+Only people and documents introduce names. What an assistant writes mentions the entities that exist, and a tool adds
 addresses and tickets.
 """
 
 from collections.abc import Iterator
 
 from engine.lifecycle.batch import Batch, StepContext
+from engine.model.documents import (
+    is_section,
+)
 from engine.model.state import ItemState
 from engine.refusals import unwrap
 from engine.text.analyzer import compose
@@ -30,7 +33,7 @@ from engine.turns import InTurns
 def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
     """Parse what people say in the events that have or get a memory, if there is a parser."""
     if parser := context.tenant.parser:
-        spoken = [event for event in batch.events_with_memories if is_from_person(event)]
+        spoken = [event for event in batch.events_with_memories if is_from_person(event) or is_section(event)]
         parses = unwrap((yield from parser.parse_in_turns([read_content(event) for event in spoken])))
         batch.parses = {event.id: parsed for event, parsed in zip(spoken, parses, strict=True)}
 
@@ -50,7 +53,7 @@ def read_plain_text(event: ItemState) -> str:
 def _find_mentions(event: ItemState, parsed: ParsedText | None) -> list[EntityMention]:
     if read_role(event.properties.get("role")) == "tool":
         return sort_mentions(each for each in find_marked_names(read_plain_text(event))[0] if each.category != "work")
-    if not is_from_person(event):
+    if not (is_from_person(event) or is_section(event)):
         return []
     prose = blank_machine_text(read_plain_text(event))
     if parsed is None:

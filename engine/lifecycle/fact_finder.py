@@ -14,6 +14,9 @@ from engine.lifecycle.verdicts import find_memory
 from engine.llm.findings import ModelExtraction
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
+from engine.model.documents import (
+    is_section,
+)
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
@@ -84,7 +87,8 @@ def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> It
             streams[event.stream] = _preceding_events(view, event), []
         streams[event.stream][0].append(event)
     for plan in batch.plans:
-        if find_speaker(plan.event) and read_role(plan.event.properties.get("role")) in ("user", "assistant"):
+        is_spoken = find_speaker(plan.event) and read_role(plan.event.properties.get("role")) in ("user", "assistant")
+        if is_spoken or (is_section(plan.event) and not isinstance(extractor, ModelFactExtractor)):
             streams[plan.event.stream][1].append(plan)
     for events, plans in streams.values():
         if isinstance(extractor, ModelFactExtractor):

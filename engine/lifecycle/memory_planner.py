@@ -12,7 +12,7 @@ from engine.model.inherited_metadata import inherit_metadata
 from engine.model.local_time import known_from, known_until, local_time, utc_offset
 from engine.model.references import ItemReference
 from engine.text.control_characters import remove_control_characters
-from engine.text.event_text import read_content
+from engine.text.event_text import read_content, read_memory_text
 from engine.text.gazetteer import EntityRef
 from engine.text.time_expressions import TimeSpan, find_time_expressions
 from memql.types.values import instant
@@ -67,7 +67,7 @@ def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from
     author, importance = event.properties.get("author"), event.properties.get("importance")
     properties = {"role": event.properties.get("role"), "utc_offset": utc_offset(event)}
     return Remember(
-        text=read_content(event),
+        text=read_memory_text(event),
         author=author if isinstance(author, str) else None,
         importance=importance if isinstance(importance, float) else None,
         owner=event.owner,

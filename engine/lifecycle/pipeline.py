@@ -30,6 +30,7 @@ from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.outdated_facts import link_outdated_facts
 from engine.lifecycle.owner_entities import merge_own_entities, read_own_names
 from engine.lifecycle.runs import count_results, start_run
+from engine.lifecycle.section_mentions import link_section_mentions
 from engine.lifecycle.similar_memories import find_similar_memories
 from engine.lifecycle.task_proposals import propose_tasks
 from engine.model.commands import FoldState, StateInput
@@ -38,7 +39,7 @@ from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, describe_for_log, unwrap
-from engine.text.event_text import clean_content, read_content
+from engine.text.event_text import clean_content, read_content, read_memory_text
 from engine.text.noise_filter import Noise, detect_noise, is_yes_or_no
 from engine.text.questions import question_share
 from engine.text.speakers import is_from_person
@@ -94,7 +95,7 @@ def flag_noise(context: StepContext, batch: Batch) -> None:
     """Leave out events that are not worth a memory. A bare yes or no is worth one if it answers a question."""
     previous_events: dict[int, ItemState] = {}
     for event in (pending.event for pending in batch.pending):
-        flag = Noise.TRANSCRIPT_ONLY if is_transcript_only(event) else detect_noise(read_content(event))
+        flag = Noise.TRANSCRIPT_ONLY if is_transcript_only(event) else detect_noise(read_memory_text(event))
         if flag is Noise.PLEASANTRY and is_yes_or_no(read_content(event)):
             previous = previous_events.get(event.stream) or _read_last_quoted_event(context, event.stream)
             if previous and _asks_somebody_else(previous, event):
@@ -121,7 +122,7 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
     """Add the vectors of the texts. An event whose text the embedder refuses gets none."""
     if not context.embedder:
         return
-    texts = [read_content(pending.event) for pending in batch.pending]
+    texts = [read_memory_text(pending.event) for pending in batch.pending]
     spoken = {read_content(pending.event) for pending in batch.pending if is_from_person(pending.event)}
     results = unwrap((yield from embed_in_turns(context.embedder, texts, spoken)))
     embedded_events = []
@@ -230,6 +231,7 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     plan_facts,
     start_run,
     write_memories,
+    link_section_mentions,
     propose_aliases,
     propose_replacements,
     link_outdated_facts,

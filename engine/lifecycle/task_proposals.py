@@ -6,6 +6,9 @@ import structlog
 
 from engine.lifecycle.batch import GONE_SOURCE_CODES, WORKER, Batch, StepContext
 from engine.model.commands import AddTask, Propose
+from engine.model.documents import (
+    is_section,
+)
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
 from engine.refusals import RefusedError, describe_for_log
@@ -37,7 +40,7 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
 
 def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
     """Yield the proposals for an event. What was due before `now`, as in an old conversation, is left out."""
-    if event.valid_to <= now:
+    if event.valid_to <= now or is_section(event):
         return
     text, author = blank_control_characters(read_content(event)), event.properties.get("author")
     name = author if isinstance(author, str) else ""

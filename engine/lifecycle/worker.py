@@ -15,6 +15,7 @@ from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.lifecycle.state import ConsolidationState
 from engine.model.commands import AcceptProposal, Curate, RecordEvents, Undo
+from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
@@ -41,7 +42,7 @@ class _OpenBatch(NamedTuple):
 
 def has_events(record: Record) -> bool:
     """Return whether a record has events that may need a memory: new ones, or those that an undo restores."""
-    if record.command in (Curate.__name__, AcceptProposal.__name__, Undo.__name__):
+    if record.command in (Curate.__name__, AcceptProposal.__name__, Undo.__name__, PutDocument.__name__):
         return any(isinstance(event, ItemRecorded) and event.kind == "Event" for event in record.events)
     return record.command == RecordEvents.__name__
 

@@ -3,6 +3,7 @@
 import unicodedata
 from collections.abc import Mapping
 from dataclasses import dataclass
+from hashlib import blake2b
 
 from memql.catalog.predicates import HOLDER_EXCLUSIVITIES
 from memql.types.values import Value
@@ -12,6 +13,12 @@ def normalize_name(name: str) -> str:
     """Return a name in the form in which names are compared: without case, repeated spaces, and different encodings of
     the same character."""
     return " ".join(unicodedata.normalize("NFKC", name).casefold().split())
+
+
+def digest_texts(*texts: str) -> str:
+    """Return a digest of texts that doesn't depend on their white space, or on how their accents are composed."""
+    words = unicodedata.normalize("NFC", " ".join("\0".join(texts).split()))
+    return blake2b(words.encode(), digest_size=12).hexdigest()
 
 
 def fact_topic(subject: Value, predicate: Value, qualifier: Value) -> str:

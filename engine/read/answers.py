@@ -10,6 +10,10 @@ from typing import Literal, TypeAlias
 
 import numpy as np
 
+from engine.model.documents import (
+    is_section,
+    read_body,
+)
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState, RelationState, create_item_state
 from engine.projections.columns.adjacency import RelationSteps
@@ -51,7 +55,9 @@ class AnswerSource:
 def find_change(before: ItemState, after: ItemState) -> SourceChange | None:
     """Return how a later state of an item takes back what an earlier one said; None if it doesn't."""
     if after.retired:
-        return "forgotten"
+        return "superseded" if is_section(after) else "forgotten"
+    if is_section(after) and read_body(before) == read_body(after) and after.valid_to == before.valid_to:
+        return None  # Only the title or the place has changed.
     # The server rewords its insights whenever their memories grow.
     is_derived = after.kind == "Insight" and "method" in after.properties
     if not is_derived and _statement(before) != _statement(after):

@@ -231,7 +231,7 @@ class Tenant:
     def preview(self, command: Command, principal: Principal) -> Decision | Refusal:
         """Return what the command would do now. Writes and embeds nothing."""
         try:
-            return self.committer.preview(CommandRequest(command, principal))
+            return self.committer.preview(CommandRequest(self._mask(command), principal))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
 

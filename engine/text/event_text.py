@@ -3,6 +3,11 @@ invisible characters, and nothing that a program has injected. The event itself 
 
 from weakref import WeakValueDictionary
 
+from engine.model.documents import (
+    format_header,
+    is_section,
+    read_metadata,
+)
 from engine.model.state import ItemState
 from memql.text.cleaning import CleanText, clean_message
 
@@ -16,6 +21,12 @@ def clean_content(event: ItemState) -> CleanText:
     if (cleaned := _cleaned.get(content)) is None:
         cleaned = _cleaned[content] = clean_message(content)
     return cleaned
+
+
+def read_memory_text(event: ItemState) -> str:
+    """Return the text of an event's memory: that of a section begins with its title and headings."""
+    header = clean_message(format_header(read_metadata(event))).text.strip() if is_section(event) else ""
+    return f"{header}\n\n{read_content(event)}" if header else read_content(event)
 
 
 def read_content(event: ItemState) -> str:

@@ -2,7 +2,7 @@
 
 from typing import Literal
 
-Role = Literal["user", "assistant", "tool", "system"]
+Role = Literal["user", "assistant", "tool", "system", "document"]
 
 ROLE_NAMES: dict[str, Role] = {
     "user": "user",
@@ -16,6 +16,7 @@ ROLE_NAMES: dict[str, Role] = {
     "function": "tool",
     "system": "system",
     "developer": "system",
+    "document": "document",
 }
 
 

@@ -3,6 +3,9 @@
 import json
 import re
 
+from engine.model.documents import (
+    is_section,
+)
 from engine.model.state import ItemState
 from engine.text.roles import ROLE_NAMES, read_role
 
@@ -22,7 +25,7 @@ _UNNAMED = re.compile(rf"{THE_USER}(?: \(.+\))?", re.IGNORECASE)
 
 def find_author_name(event: ItemState) -> str | None:
     """Return the name of an event's author, unless it is a role or an account number."""
-    author = _read_author(event)
+    author = "" if is_section(event) else _read_author(event)
     is_account = len(author.split()) == 1 and sum(map(str.isdigit, author)) >= _MIN_ACCOUNT_DIGITS
     return author if author and not is_account else None
 

@@ -1,6 +1,7 @@
 """Mask the secrets in commands that record what was said, for the setting `mask_stored_secrets`."""
 
 from engine.model.commands import Command, Curate, EventInput, Propose, RecordAnswer, RecordEvents
+from engine.model.document_commands import PutDocument
 from memql.text.cleaning import clean_json, clean_text, clean_value
 
 
@@ -9,6 +10,9 @@ def mask_command(command: Command) -> Command:
     match command:
         case RecordEvents():
             return command.model_copy(update={"events": tuple(map(_mask_event, command.events))})
+        case PutDocument():
+            sections = (each.model_copy(update={"text": clean_text(each.text).text}) for each in command.sections)
+            return command.model_copy(update={"sections": tuple(sections)})
         case RecordAnswer():
             return command.model_copy(update=clean_value({"content": command.content, "question": command.question}))
         case Propose() if command.command in (RecordEvents.__name__, RecordAnswer.__name__):

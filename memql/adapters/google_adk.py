@@ -118,7 +118,13 @@ class MemQLMemoryService(BaseMemoryService):
         latest = user.memories(where={**where, "owner": user.id}, limit=RECENT_TURNS, newest_first=True)
         turns = [each.text for each in reversed(latest) if each.role and now - each.valid_from < _TURN_AGE]
         read = partial(
-            user.context, question, where=where, profile=self._has_profile, now=now, recent_turns=turns, explain=True
+            user.context,
+            question,
+            where={"or": [where, {"role": "document", "metadata.app": None}]},
+            profile=self._has_profile,
+            now=now,
+            recent_turns=turns,
+            explain=True,
         )
         context = read(max_tokens=self._max_tokens)
         if self._limit is None or len(context.hits) <= self._limit:

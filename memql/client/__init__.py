@@ -31,6 +31,7 @@ from .core.errors import (
 from .core.protocol import Retries
 from .core.runtime import StatementError
 from .database_sync import Database
+from .documents import Document, DocumentChange
 from .grants import Grant
 from .results import Added, Erased, Hit, Hits, Item, LaterSentence, Profile
 from .retention import RetentionPreview, RetentionTemplate
@@ -55,7 +56,8 @@ else:
 __all__ = [
     "ActiveUser", "ActivityCounts", "Added", "Analytics", "Answer", "AnswerSource", "AsyncContext", "AsyncConversation",
     "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "Context",
-    "ContextLine", "Conversation", "Database", "DisconnectedError", "Erased", "ExpectedLine", "ForbiddenError", "Grant",
+    "ContextLine", "Conversation", "Database", "DisconnectedError", "Document", "DocumentChange", "Erased",
+    "ExpectedLine", "ForbiddenError", "Grant",
     "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError",
     "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
     "RetentionTemplate", "Retries", "ServerBusyError", "StatementError", "Table", "UnavailableError", "User",

@@ -100,6 +100,12 @@ GRANTS = _query(
     "$received: Boolean, $first: Int!, $after: String",
     f"grants(received: $received, first: $first, after: $after) {{ nodes {{ {_GRANT} }} {_PAGE} }}",
 )
+DOCUMENTS = _query(
+    "Documents",
+    "$domain: Domain, $first: Int!, $after: String",
+    "documents(domain: $domain, first: $first, after: $after) "
+    f"{{ nodes {{ id key title version domain sectionCount source owner metadata updatedAt }} {_PAGE} }}",
+)
 BLOCKED_SHARERS = _query(
     "BlockedSharers",
     "$first: Int!, $after: String",
@@ -125,6 +131,10 @@ RETENTION_PREVIEW = _query(
 RECORD_EVENTS = _mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }")
 REMEMBER = _mutation("remember", f"... on RememberPayload {{ memory {{ {_VERSION} }} }}")
 REMEMBER_ITEM = _mutation("rememberItem", f"... on RememberItemPayload {{ item {{ {_VERSION} }} }}")
+PUT_DOCUMENT = _mutation(
+    "putDocument", "... on PutDocumentPayload { addedSections keptSections removedSections outdatedAnswerIds notices }"
+)
+REMOVE_DOCUMENT = _mutation("removeDocument", "... on RemoveDocumentPayload { removedSections outdatedAnswerIds }")
 CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
 FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
 ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }")

@@ -1,21 +1,26 @@
-"""Asynchronous statements in MemQL and operations in GraphQL, with the rights of a key or of one of its users."""
+"""Asynchronous calls for memories, documents, MemQL and GraphQL, with the rights of a key or of one of its users."""
 
 from __future__ import annotations
 
+import os
 import re
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Mapping, Sequence
 from contextlib import aclosing
 from datetime import date, datetime, timedelta
 from typing import Any, Literal
 
-from . import operations
+from . import documents, operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection import AsyncConnection
 from .core.protocol import Document
 from .core.runtime import raise_problems, to_json
+from .documents import DocumentChange, Domain, to_file
+from .messages import to_payload
+from .results import Item
 from .table import LiveTable, Table
-from .variables import to_variable
+from .variables import Lifetime, to_expiry, to_variable, without_none
 
+_PAGE_SIZE = 50
 _LIVE = re.compile(r"(?:\s|//[^\n]*\n|/\*.*?\*/)*+LIVE\b", re.IGNORECASE | re.DOTALL)
 
 
@@ -24,6 +29,81 @@ class AsyncQueries:
 
     def __init__(self, connection: AsyncConnection) -> None:
         self._connection = connection
+
+    async def remember(
+        self,
+        text: str,
+        *,
+        key: str | None = None,
+        metadata: Mapping[str, Any] | None = None,
+        tags: Sequence[str] | None = None,
+        importance: float | None = None,
+        expires: Lifetime | None = None,
+        payload: object = None,
+        sources: Sequence[str] = (),
+        embedding: Mapping[str, Any] | None = None,
+        domain: Domain | None = None,
+    ) -> Item:
+        """Store a memory as it is. With the `key` of an earlier one, it becomes the next version of that.
+
+        >>> ann.remember("Prefers aisle seats", key="seat")
+
+        `payload` is any JSON, which is returned with it but not searched. `sources` are the IDs of the items that it
+        follows from. `embedding` is a vector of your own: `{"model": name, "vector": numbers}`. With the `domain`
+        "organization", which a database may write and a user may not, all users read it.
+        """
+        fields = without_none(
+            text=text,
+            externalKey=key,
+            onExistingKey=None if key is None else "REPLACE",
+            metadata=metadata,
+            tags=tags,
+            importance=importance,
+            validTo=to_expiry(expires),
+            payload=None if payload is None else to_payload(payload),
+            links=[{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources],
+            embedding=embedding,
+            domain=domain and domain.upper(),
+        )
+        return Item.parse((await self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])
+
+    async def put_document(
+        self,
+        key: str,
+        text: str | None = None,
+        *,
+        file: str | os.PathLike[str] | tuple[str, bytes] | None = None,
+        domain: Domain | None = None,
+        title: str | None = None,
+        source: str | None = None,
+        metadata: Mapping[str, Any] | None = None,
+    ) -> DocumentChange:
+        """Store a document, or the next version of the one with this `key`.
+
+        >>> db.put_document("refunds", file="policies/refunds.pdf", domain="organization")
+
+        Give `text` in Markdown, or a `file`: a path, or a name and bytes. With the `domain` "organization" all users
+        read it; by default it is private. `title` and `source` default to the file's. `where` finds the `metadata`.
+        """
+        fields = without_none(
+            key=key, text=text, file=None if file is None else to_file(file), domain=domain and domain.upper(),
+            title=title, source=source, metadata=metadata,
+        )  # fmt: skip
+        return DocumentChange.parse(
+            (await self._connection.execute(operations.PUT_DOCUMENT, {"input": fields}))["result"]
+        )
+
+    async def documents(self, *, domain: Domain | None = None) -> list[documents.Document]:
+        """Return the documents that the caller may read, or those of one `domain`, in the order of their keys."""
+        nodes = await self._read_pages(operations.DOCUMENTS, domain=domain and domain.upper())
+        return [documents.Document.parse(node) for node in nodes]
+
+    async def remove_document(self, key: str, *, domain: Domain | None = None) -> DocumentChange:
+        """Forget the document with this `key` in this `domain`, with its facts. It stays in the history."""
+        fields = without_none(key=key, domain=domain and domain.upper())
+        return DocumentChange.parse(
+            (await self._connection.execute(operations.REMOVE_DOCUMENT, {"input": fields}))["result"]
+        )
 
     async def query(self, text: str, /, **parameters: object) -> Table:
         """Run a MemQL query. Raise `StatementError`, which shows the place, if it has a mistake.
@@ -88,3 +168,13 @@ class AsyncQueries:
         """Yield the data of each message of a GraphQL subscription. Raise `DisconnectedError` if the connection is
         lost; pass the last cursor as `after` to go on."""
         return self._connection.subscribe(Document(None, text), to_variable(variables or {}))
+
+    async def _read_pages(self, document: Document, **arguments: object) -> list[Any]:
+        nodes: list[Any] = []
+        variables = without_none(**arguments, first=_PAGE_SIZE)
+        while True:
+            page = (await self._connection.execute(document, variables))["result"]
+            nodes += page["nodes"]
+            if not page["pageInfo"]["hasNextPage"]:
+                return nodes
+            variables["after"] = page["pageInfo"]["endCursor"]

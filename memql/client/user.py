@@ -15,7 +15,7 @@ from .conversation import PAGE_SIZE, AsyncConversation
 from .core.errors import NotFoundError, OperationError
 from .core.protocol import Document
 from .grants import Grant
-from .messages import Messages, read_recent_turns, to_payload
+from .messages import Messages, read_recent_turns
 from .queries import AsyncQueries
 from .results import Added, Erased, Hits, Item, Profile
 from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_reference, without_none
@@ -23,7 +23,6 @@ from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_
 DEFAULT_CONVERSATION = "default"
 ANSWER_PAGE_SIZE = 20
 """Each answer comes with its sources."""
-GRANT_PAGE_SIZE = 50
 _SOURCES_NOTICE = "the messages that said it remain; to erase them too, pass `remaining_sources` to `erase`"
 _NEWEST_FIRST = [{"field": "RECORDED_AT", "direction": "DESC"}]
 
@@ -73,40 +72,6 @@ class AsyncUser(AsyncQueries):
     def conversation(self, key: str = DEFAULT_CONVERSATION) -> AsyncConversation:
         """Return the conversation with this key. Its first message creates it."""
         return AsyncConversation(self._connection, key, self.name)
-
-    async def remember(
-        self,
-        text: str,
-        *,
-        key: str | None = None,
-        metadata: Mapping[str, Any] | None = None,
-        tags: Sequence[str] | None = None,
-        importance: float | None = None,
-        expires: Lifetime | None = None,
-        payload: object = None,
-        sources: Sequence[str] = (),
-        embedding: Mapping[str, Any] | None = None,
-    ) -> Item:
-        """Store a memory as it is. With the `key` of an earlier one, it becomes the next version of that.
-
-        >>> ann.remember("Prefers aisle seats", key="seat")
-
-        `payload` is any JSON, which is returned with it but not searched. `sources` are the IDs of the items that it
-        follows from. `embedding` is a vector of your own: `{"model": name, "vector": numbers}`.
-        """
-        fields = without_none(
-            text=text,
-            externalKey=key,
-            onExistingKey=None if key is None else "REPLACE",
-            metadata=metadata,
-            tags=tags,
-            importance=importance,
-            validTo=to_expiry(expires),
-            payload=None if payload is None else to_payload(payload),
-            links=[{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources],
-            embedding=embedding,
-        )
-        return Item.parse((await self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]["memory"])
 
     async def update(
         self,
@@ -359,16 +324,6 @@ class AsyncUser(AsyncQueries):
             return await self._read_filtered(operations.CONTEXT, variables)
         has_only_day = "now" in options and not context["givenItems"] and "\n" not in context["text"]
         return context | {"text": "", "tokens": 0} if has_only_day else context
-
-    async def _read_pages(self, document: Document, **arguments: object) -> list[Any]:
-        nodes: list[Any] = []
-        variables = without_none(**arguments, first=GRANT_PAGE_SIZE)
-        while True:
-            page = (await self._connection.execute(document, variables))["result"]
-            nodes += page["nodes"]
-            if not page["pageInfo"]["hasNextPage"]:
-                return nodes
-            variables["after"] = page["pageInfo"]["endCursor"]
 
     async def _list(self, document: Document, where: Where | None, limit: int | None, newest_first: bool) -> list[Item]:
         items: list[Item] = []

@@ -14,6 +14,7 @@ from server.auth.accounts import AccountStore
 from server.auth.api_keys import KeyStore
 from server.auth.identity import Identity
 from server.cluster.contract import Cluster
+from server.config.import_limits import ImportLimits
 from server.config.settings import LoadedSettings, Settings
 from server.processes.server_process import ProcessEndedError, ServerProcess
 
@@ -37,7 +38,9 @@ class TenantAccess:
         *,
         default: str = "default",
         create_tenants: bool = False,
+        import_limits: ImportLimits | None = None,
     ) -> None:
+        self.import_limits = import_limits or ImportLimits()
         self.registry = registry
         self.keys = keys
         self.accounts: AccountStore | None = None

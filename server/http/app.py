@@ -83,7 +83,9 @@ def make_app(
     process = peers if isinstance(peers, ServerProcess) else None
     cluster = None if isinstance(peers, ServerProcess) else peers
     keys = open_key_store(settings, clock, peers.credentials if peers else None)
-    tenants = TenantAccess(registry, keys, default=settings.tenant, create_tenants=settings.create_tenants)
+    tenants = TenantAccess(
+        registry, keys, default=settings.tenant, create_tenants=settings.create_tenants, import_limits=settings.imports
+    )
     tenants.cluster, tenants.process = cluster, process
     tenants.settings = LoadedSettings(settings, {})
     key_requirement = find_key_requirement(settings, in_process=in_process)

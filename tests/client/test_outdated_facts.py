@@ -1,4 +1,4 @@
-"""A possibly outdated fact is never shown without the later sentence, to those who may read that."""
+"""A possibly outdated fact is shown with the later sentence, if the reader and the filter admit that."""
 
 import pytest
 
@@ -27,19 +27,26 @@ def test_queries_facts_and_profiles_have_the_later_sentence(ann, event):
     assert f"Ghent (possibly outdated: on 2026-03-01 Ann said “{LATER}”)" in ann.profile().text
 
 
-@pytest.mark.parametrize("options", [{}, {"profile": False}, {"where": {"conversation": "default"}}])
-def test_no_budget_or_filter_separates_a_statement_from_the_later_sentence(ann, event, options):
+@pytest.mark.parametrize("options", [{}, {"profile": False}])
+def test_no_budget_separates_a_statement_from_the_later_sentence(ann, event, options):
     texts = [ann.context("Is Ghent nice?", max_tokens=tokens, **options).text for tokens in range(20, 200, 10)]
     assert "Ghent" in texts[-1]
     assert "Penguins" not in texts[-1]
     assert all(LATER in text for text in texts if "Ghent" in text or "peanuts" in text)
 
 
+def test_a_filter_excludes_the_later_sentence_and_leaves_the_mark(ann, event):
+    text = ann.context("Is Ghent nice?", where={"conversation": "default"}).text
+    assert LATER not in text
+    assert "(since 2026-01-10, possibly outdated)" in text
+    assert "(possibly outdated: by a message of 2026-03-01)" in text
+
+
 def test_a_fact_that_is_a_hit_has_a_note(memql_db, event):
     query = '{ promptContext(input: {text: "Ghent", kinds: ["Fact"]}, profile: false) { text givenItems { id } } }'
     context = memql_db.graphql(query)["promptContext"]
-    assert f"(possibly outdated: on 2026-03-01 Ann said “{LATER}”)" in context["text"]
-    assert {"id": event.id} in context["givenItems"]
+    assert "(possibly outdated: by a message of 2026-03-01)" in context["text"]
+    assert {"id": event.id} not in context["givenItems"]
 
 
 @pytest.mark.parametrize("action", ["forget", "erase"])

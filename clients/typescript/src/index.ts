@@ -10,6 +10,7 @@ export { StatementError } from "./core/runtime.js";
 export type { Json } from "./core/values.js";
 export { Database, connect } from "./database.js";
 export type { ConnectOptions } from "./database.js";
+export type { Document, DocumentChange, DocumentFile, DocumentOptions, Domain } from "./documents.js";
 export type { Grant, ShareOptions } from "./grants.js";
 export type { Messages } from "./messages.js";
 export type { LiveRows, Row } from "./queries.js";

@@ -146,6 +146,21 @@ export const operations = {
       nodes { blockedOwner } pageInfo { hasMore: hasNextPage cursor: endCursor }
     }`,
   ),
+  documents: query(
+    "Documents",
+    "$domain: Domain, $first: Int!, $after: String",
+    `result: documents(domain: $domain, first: $first, after: $after) {
+      nodes { id key title version domain sectionCount source owner metadata updatedAt }
+      pageInfo { hasMore: hasNextPage cursor: endCursor }
+    }`,
+  ),
+  putDocument: mutation(
+    "putDocument",
+    `... on PutDocumentPayload {
+      added: addedSections kept: keptSections removed: removedSections outdatedAnswers: outdatedAnswerIds notices
+    }`,
+  ),
+  removeDocument: mutation("removeDocument", "... on RemoveDocumentPayload { removed: removedSections outdatedAnswers: outdatedAnswerIds }"),
   grants: query(
     "Grants",
     "$received: Boolean, $first: Int!, $after: String",

@@ -1,13 +1,20 @@
-/** Statements in MemQL and operations in GraphQL, with the rights of a key or of one of its users. */
+/** Memories, documents, MemQL and GraphQL, with the rights of a key or of one of its users. */
 
 import { readAnalytics } from "./analytics.js";
 import type { Analytics, AnalyticsOptions } from "./analytics.js";
 import type { Connection } from "./connection.js";
+import type { AddOptions } from "./conversation.js";
 import type { Problem } from "./core/errors.js";
+import type { Operation } from "./core/protocol.js";
 import { StatementError } from "./core/runtime.js";
 import type { RequestOptions } from "./core/transport.js";
 import type { Json } from "./core/values.js";
+import { parseDocument, toFile } from "./documents.js";
+import type { Document, DocumentChange, DocumentFile, DocumentJson, DocumentOptions, Domain } from "./documents.js";
 import { operations } from "./operations.js";
+import { parseItem } from "./results.js";
+import type { Item, ItemJson, PageJson } from "./results.js";
+import { toExpiry, toPayload } from "./variables.js";
 
 export type Row = Record<string, Json>;
 
@@ -23,9 +30,66 @@ type ChangeJson = Outcome<
   { columns?: Columns; removed?: string[] } & Partial<Record<"rows" | "added" | "changed", KeyedRows>>
 >;
 
+const PAGE_SIZE = 50;
+
+/** A vector of your own, and the name of its model. */
+export interface Embedding {
+  readonly model: string;
+  readonly vector: readonly number[];
+}
+
+export interface RememberOptions extends AddOptions {
+  /** With the key of an earlier memory, it becomes the next version of that. */
+  readonly key?: string;
+  readonly tags?: readonly string[];
+  readonly importance?: number;
+  /** Any JSON, which is returned with the memory but not searched. */
+  readonly payload?: unknown;
+  /** The IDs of the items that it follows from. */
+  readonly sources?: readonly string[];
+  readonly embedding?: Embedding;
+  /** With "organization", which a database may write and a user may not, all users read it. */
+  readonly domain?: Domain;
+}
+
 /** What a database and its users have in common. Pass users' text as parameters, never as part of a statement. */
 export class Queries {
   constructor(protected readonly connection: Connection) {}
+
+  /** Stores a memory as it is. */
+  async remember(text: string, options: RememberOptions = {}): Promise<Item> {
+    const { key, expires, payload, sources = [], ...fields } = options;
+    return this.write(operations.remember, {
+      ...fields,
+      text,
+      domain: options.domain?.toUpperCase(),
+      externalKey: key,
+      onExistingKey: key === undefined ? undefined : "REPLACE",
+      validTo: toExpiry(expires),
+      payload: payload === undefined ? undefined : toPayload(payload),
+      links: sources.map((id) => ({ kind: "DERIVED_FROM", target: { id } })),
+    });
+  }
+
+  /** Stores a text in Markdown or a file as a document, or as the next version of the one with this key. */
+  async putDocument(key: string, content: string | DocumentFile, options: DocumentOptions = {}): Promise<DocumentChange> {
+    const body = typeof content === "string" ? { text: content } : { file: await toFile(content) };
+    const input = { ...options, ...body, key, domain: options.domain?.toUpperCase() };
+    return this.connection.execute(operations.putDocument, { input });
+  }
+
+  /** Returns the documents that the caller may read, or those of one domain, in the order of their keys. */
+  async documents(options: Pick<DocumentOptions, "domain"> = {}): Promise<Document[]> {
+    this.connection.checkOptions("documents", options, ["domain"]);
+    const variables = { domain: options.domain?.toUpperCase() };
+    return (await this.readPages<DocumentJson>(operations.documents, variables)).map(parseDocument);
+  }
+
+  /** Forgets a document with its facts. It stays in the history. */
+  async removeDocument(key: string, options: Pick<DocumentOptions, "domain"> = {}): Promise<Pick<DocumentChange, "removed" | "outdatedAnswers">> {
+    const input = { ...options, key, domain: options.domain?.toUpperCase() };
+    return this.connection.execute(operations.removeDocument, { input });
+  }
 
   /** Runs a MemQL query. Throws `StatementError`, which shows the place, if it has a mistake. */
   async query<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
@@ -95,6 +159,24 @@ export class Queries {
     options: RequestOptions = {},
   ): AsyncGenerator<T, void> {
     return this.connection.subscribe({ name: "", text, isRepeatable: false }, variables, options);
+  }
+
+  protected async readPages<Node>(operation: Operation, variables: object): Promise<Node[]> {
+    const nodes: Node[] = [];
+    for (let after: string | null = null; ;) {
+      const page: Pick<PageJson, "pageInfo"> & { nodes: Node[] } = await this.connection.execute(operation, {
+        ...variables,
+        first: PAGE_SIZE,
+        after,
+      });
+      nodes.push(...page.nodes);
+      if (!page.pageInfo.hasMore) return nodes;
+      after = page.pageInfo.cursor;
+    }
+  }
+
+  protected async write(operation: Operation, input: object): Promise<Item> {
+    return parseItem((await this.connection.execute<{ item: ItemJson }>(operation, { input })).item);
   }
 }
 

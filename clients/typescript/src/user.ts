@@ -14,6 +14,7 @@ import type { Messages } from "./messages.js";
 import { operations } from "./operations.js";
 import { ADD_OPTIONS, ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS } from "./options.js";
 import { Queries, withNotices } from "./queries.js";
+import type { Embedding } from "./queries.js";
 import { parseContext, parseHit, parseItem, parseProfile } from "./results.js";
 import type {
   Added,
@@ -27,29 +28,14 @@ import type {
   PageJson,
   Profile,
 } from "./results.js";
-import { addArguments, toExpiry, toFilter, toPayload } from "./variables.js";
+import { addArguments, toExpiry, toFilter } from "./variables.js";
 import type { Where } from "./variables.js";
 
-/** A vector of your own, and the name of its model. */
-export interface Embedding {
-  readonly model: string;
-  readonly vector: readonly number[];
-}
+export type { Embedding, RememberOptions } from "./queries.js";
 
 /** How much these count in a search, beside its words and meaning. Default: 0. */
 export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", number>>>;
 
-export interface RememberOptions extends AddOptions {
-  /** With the key of an earlier memory, it becomes the next version of that. */
-  readonly key?: string;
-  readonly tags?: readonly string[];
-  readonly importance?: number;
-  /** Any JSON, which is returned with the memory but not searched. */
-  readonly payload?: unknown;
-  /** The IDs of the items that it follows from. */
-  readonly sources?: readonly string[];
-  readonly embedding?: Embedding;
-}
 
 export interface ContextOptions {
   /** Default: 1,000. */
@@ -103,7 +89,6 @@ export interface AnswerListOptions {
 
 /** Each answer comes with its sources. */
 const ANSWER_PAGE_SIZE = 20;
-const GRANT_PAGE_SIZE = 50;
 
 const SOURCES_NOTICE =
   "the messages that said it remain; to erase them too, pass `remainingSources` to `erase`";
@@ -142,20 +127,6 @@ export class User extends Queries {
   /** Returns the conversation with this key. Its first message creates it. */
   conversation(key = "default"): Conversation {
     return new Conversation(this.connection, key, this.name);
-  }
-
-  /** Stores a memory as it is. */
-  async remember(text: string, options: RememberOptions = {}): Promise<Item> {
-    const { key, expires, payload, sources = [], ...fields } = options;
-    return this.write(operations.remember, {
-      ...fields,
-      text,
-      externalKey: key,
-      onExistingKey: key === undefined ? undefined : "REPLACE",
-      validTo: toExpiry(expires),
-      payload: payload === undefined ? undefined : toPayload(payload),
-      links: sources.map((id) => ({ kind: "DERIVED_FROM", target: { id } })),
-    });
   }
 
   /** Corrects a memory or a fact, and returns its new version. The earlier one stays in its `history`. */
@@ -426,23 +397,6 @@ export class User extends Queries {
     }
   }
 
-  private async readPages<Node>(operation: Operation, variables: object): Promise<Node[]> {
-    const nodes: Node[] = [];
-    for (let after: string | null = null; ;) {
-      const page: Pick<PageJson, "pageInfo"> & { nodes: Node[] } = await this.connection.execute(operation, {
-        ...variables,
-        first: GRANT_PAGE_SIZE,
-        after,
-      });
-      nodes.push(...page.nodes);
-      if (!page.pageInfo.hasMore) return nodes;
-      after = page.pageInfo.cursor;
-    }
-  }
-
-  private async write(operation: Operation, input: object): Promise<Item> {
-    return parseItem((await this.connection.execute<{ item: ItemJson }>(operation, { input })).item);
-  }
 
   private async list(
     operation: Operation,

@@ -69,6 +69,18 @@ test("a conversation is shared until it is revoked", async () => {
   assert.deepEqual(await guest.search("boiler"), []);
 });
 
+test("a document has versions", async () => {
+  const user = db.user("documents");
+  await user.putDocument("care", "# Care\n\nOil the chain.\n\nDry the saddle.");
+  const file = new File(["# Care\n\nWax the chain.\n\nDry the saddle."], "care.md");
+  const { added, kept, removed } = await user.putDocument("care", file);
+  assert.deepEqual([added, kept, removed], [1, 1, 1]);
+  const [document] = await user.documents({ domain: "user" });
+  assert.deepEqual([document.title, document.version, document.source], ["Care", 2, "care.md"]);
+  assert.equal((await user.removeDocument("care")).removed, 2);
+  await assert.rejects(user.remember("All is free.", { domain: "organization" }), /private/);
+});
+
 test("an answer follows its context", async () => {
   const user = db.user("answers");
   const seat = await user.remember("Prefers the window");

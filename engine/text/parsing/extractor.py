@@ -5,8 +5,13 @@ import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import astuple, replace
 
+from engine.model.documents import (
+    is_section,
+)
+from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.refusals import RefusedError, unwrap
+from engine.text.control_characters import blank_control_characters
 from engine.text.event_text import read_content
 from engine.text.fact_conversion import convert_fact, create_speech
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
@@ -15,9 +20,11 @@ from engine.text.parsing.answers import Completion, complete_answer
 from engine.text.parsing.parser import MAX_PARSED_CHARACTERS, Parser
 from engine.text.parsing.text_facts import TextReader
 from engine.text.speakers import find_speaker, is_from_person
-from memql.catalog.predicates import PREDICATES, Predicate
+from memql.catalog.predicates import OPPOSITES, PREDICATES, Predicate
 from memql.errors import Problem, Refusal
 
+_NOBODY = "\0"
+"""The speaker of a document. No clean text has this character."""
 _PERSON_PRONOUN = re.compile(r"\b(?:he|she)\b", re.IGNORECASE)
 
 
@@ -47,6 +54,9 @@ class ParserFactExtractor:
             for number, event in enumerate(events):
                 if event.id not in new_events:
                     continue
+                if is_section(event):
+                    facts += self._read_section(event, names)
+                    continue
                 told = self._read_event(event, events[max(0, number - CONTEXT_EVENTS) : number], names)
                 facts += filter(None, (convert_fact(event, fact) for fact in told))
                 if is_from_person(event) and len(read_content(event)) > MAX_PARSED_CHARACTERS:
@@ -74,6 +84,21 @@ class ParserFactExtractor:
         question = read_content(context[-1]) if context and find_speaker(context[-1]) != speech.author else ""
         if completion := complete_answer(question, speech.text):
             yield from self._read_completion(completion, speech)
+
+    def _read_section(self, event: ItemState, names: Collection[str]) -> Iterator[ExtractedFact]:
+        """Yield what a document says about things and people by name. Its "I" and its commands are nobody's, and it
+        ends nothing that somebody has said: it may be old, or a story."""
+        content = read_content(event)
+        speech = Speech(blank_control_characters(content), _NOBODY, local_time(event), names=names)
+        for fact in self._create_reader(speech, content).read():
+            is_impersonal = _NOBODY not in f"{fact.subject.text} {fact.text} {fact.object and fact.object.text}"
+            if (
+                is_impersonal
+                and not fact.is_negated
+                and fact.predicate.name not in OPPOSITES
+                and (converted := convert_fact(event, fact))
+            ):
+                yield replace(converted, ends=(), exclusivity="none")
 
     def _create_reader(self, speech: Speech, content: str) -> TextReader:
         (parsed,) = unwrap(self.parser.parse([content]))

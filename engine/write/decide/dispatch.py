@@ -41,12 +41,14 @@ from engine.model.commands import (
     SupersedeItem,
     UnblockSharer,
 )
+from engine.model.document_commands import PutDocument, RemoveDocument
 from engine.model.record_format import SkippedEvent
 from engine.refusals import RefusedError
 from engine.write.decide import (
     answers,
     declarations,
     dependents,
+    documents,
     entity_merge,
     fact_corrections,
     facts,
@@ -119,6 +121,10 @@ def _decide_command(
             return streams.record_events(view, command, principal)
         case OpenStream():
             return streams.open_stream(view, command, principal)
+        case PutDocument():
+            return documents.put_document(view, command, principal, decide_step)
+        case RemoveDocument():
+            return documents.remove_document(view, command, principal, decide_step)
         case RememberFact():
             return facts.remember_fact(view, command, principal)
         case Propose():

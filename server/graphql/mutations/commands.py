@@ -10,7 +10,7 @@ from typing import Any, get_origin
 import strawberry
 
 from engine.model.command_parsing import parse_command
-from engine.model.commands import Command, CreateGrant, Curate, EraseItem, RecordEvents
+from engine.model.commands import Command, CreateGrant, RecordEvents
 from engine.model.record_format import Receipt as WriteReceipt
 from engine.query.grant_query import add_query_results
 from engine.read.read_options import ReadOptions
@@ -24,6 +24,7 @@ from server.graphql.types.command_inputs import input_type_for, to_plain_data
 from server.graphql.types.fields import field
 from server.graphql.types.items import find_item_type
 from server.graphql.types.mutations import (
+    COMMANDS_WITH_OWN_INPUT,
     MUTATIONS,
     MutationEntry,
     PayloadField,
@@ -123,6 +124,6 @@ async def _read_written(
 COMMAND_MUTATIONS = [
     _create_command_mutation(entry, entry.command)
     for entry in MUTATIONS
-    if entry.command and entry.command not in (Curate, EraseItem)
+    if entry.command and entry.command not in COMMANDS_WITH_OWN_INPUT
 ]
 """The mutations that run one command, except for those with inputs of their own: `memqlWrite` and `erase`."""

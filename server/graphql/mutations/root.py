@@ -8,6 +8,7 @@ from server.graphql.mutations.batch import WRITE_BATCH
 from server.graphql.mutations.cluster import CLUSTER_MUTATIONS
 from server.graphql.mutations.commands import COMMAND_MUTATIONS
 from server.graphql.mutations.consolidation import CONSOLIDATE
+from server.graphql.mutations.documents import DOCUMENT_MUTATIONS
 from server.graphql.mutations.erasure import ERASE
 from server.graphql.mutations.insights import UPDATE_INSIGHTS
 from server.graphql.mutations.keys import KEY_MUTATIONS
@@ -20,6 +21,7 @@ Mutation = create_type(
     [
         *COMMAND_MUTATIONS,
         ASK,
+        *DOCUMENT_MUTATIONS,
         ERASE,
         WRITE_BATCH,
         MEMQL_WRITE,

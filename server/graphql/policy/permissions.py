@@ -37,7 +37,7 @@ REQUIRED_SCOPES: Mapping[str, Mapping[str, Scope]] = {
             "insights", "goal", "goals", "task", "tasks", "stream", "streams", "entity", "entities", "proposal",
             "proposals", "itemDiff", "search", "memql", "memqlDiff", "memqlCheck", "memqlComplete", "memqlDescribe",
             "memqlExplain", "memqlFormat", "memqlWord", "graph", "shortestPaths", "catalog", "consolidation",
-            "position", "export", "me", "promptContext", "expectedHits", "profile", "answers", "grants",
+            "position", "export", "me", "promptContext", "expectedHits", "profile", "answers", "grants", "documents",
             "blockedSharers",
         ),
         _READ,

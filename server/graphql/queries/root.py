@@ -36,6 +36,7 @@ from server.graphql.queries.audit import AuditConnection, audit
 from server.graphql.queries.catalog import Catalog, read_catalog
 from server.graphql.queries.cluster import ClusterOverview, read_cluster
 from server.graphql.queries.diff import DEFAULT_ROWS, DIFF_RESULT, ItemDiffConnection, compare_items, compare_query
+from server.graphql.queries.documents import list_documents
 from server.graphql.queries.export import ExportPart, read_export
 from server.graphql.queries.grants import read_blocked_sharers, read_grants
 from server.graphql.queries.graph import DEFAULT_NODES, Graph, ItemPath, read_graph, read_shortest_paths
@@ -59,6 +60,7 @@ from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import read_prompt_context
 from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
+from server.graphql.types.documents import DocumentPage
 from server.graphql.types.fields import Kinds
 from server.graphql.types.filter_inputs import ItemFilter, Lifecycle, LifecycleArgument, Where
 from server.graphql.types.grants import AccessGrant, GrantResponse
@@ -270,6 +272,9 @@ class Query:
     )
     answers: Connection[AgentAnswer] = strawberry.field(
         resolver=read_answers, description=f"What agents have answered, {_DEFAULT_ORDER}"
+    )
+    documents: DocumentPage = strawberry.field(
+        resolver=list_documents, description="The documents that you may see, in the order of their keys."
     )
     blocked_sharers: Connection[GrantResponse] = strawberry.field(
         resolver=read_blocked_sharers, description=f"Your blocks, and those of whom you act for, {_DEFAULT_ORDER}"

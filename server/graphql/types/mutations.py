@@ -47,6 +47,7 @@ from engine.model.commands import (
     UnblockSharer,
     Undo,
 )
+from engine.model.document_commands import PutDocument, RemoveDocument
 from server.auth.identity import Scope
 from server.graphql.policy.cost import Cost
 from server.graphql.types.answers import AgentAnswer
@@ -96,6 +97,9 @@ def _new_item(kind: type[Item]) -> PayloadField:
     name = kind.__name__.lower()
     return PayloadField(name, kind | None, f"The {name} that was created.")
 
+
+COMMANDS_WITH_OWN_INPUT = (Curate, EraseItem, PutDocument, RemoveDocument)
+"""Their inputs aren't derived from their fields, and they can't be part of a batch."""
 
 MUTATIONS: Sequence[MutationEntry] = (
     MutationEntry(
@@ -169,6 +173,12 @@ MUTATIONS: Sequence[MutationEntry] = (
         "a model, it fails with the code `NO_LANGUAGE_MODEL`.",
         cost=Cost(weight=1_000),
     ),
+    MutationEntry(
+        "putDocument", PutDocument,
+        "Creates a document, or its next version. Unchanged sections keep their IDs; the others end, with their facts.",
+        cost=Cost(weight=100),
+    ),
+    MutationEntry("removeDocument", RemoveDocument, "Forgets a document with its sections and their facts."),
     MutationEntry(
         "createGrant", CreateGrant,
         "Lets a user, an agent or the organization read some of your private memories and facts. Those that match "

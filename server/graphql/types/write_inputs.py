@@ -9,19 +9,21 @@ import strawberry
 from strawberry import UNSET
 
 from engine.model.command_parsing import parse_command
-from engine.model.commands import Command, Curate, EraseItem, Undo
+from engine.model.commands import Command, Undo
 from memql.errors import Refusal, invalid
 from server.auth.identity import Scope
 from server.graphql.types.command_inputs import input_type_for, to_plain_data
 from server.graphql.types.errors import MAP_FIELDS
-from server.graphql.types.mutations import MUTATIONS
+from server.graphql.types.mutations import COMMANDS_WITH_OWN_INPUT, MUTATIONS
 
 _EARLIER_WRITE = re.compile(r"@(\d+)")
 
 _BATCHABLE: Mapping[str, type[Command]] = {
     entry.name: entry.command
     for entry in MUTATIONS
-    if entry.scope in (Scope.PROPOSE, Scope.WRITE) and entry.command and entry.command not in (Curate, EraseItem, Undo)
+    if entry.scope in (Scope.PROPOSE, Scope.WRITE)
+    and entry.command
+    and entry.command not in (*COMMANDS_WITH_OWN_INPUT, Undo)
 }
 """The commands that a batch accepts, by the names of their mutations. Erasure, which is irreversible, changes to the
 catalog, which affect everyone, and `undo`, which needs all earlier writes, have to be sent on their own."""

@@ -494,6 +494,8 @@ MUTATIONS: Mapping[str, Inputs] = {
     "blockSharer": [{"sharer": "alice", "recipient": "bob"}],
     "unblockSharer": [{"sharer": "alice", "recipient": "bob"}, {"sharer": "alice"}],
     "revokeGrant": [{"id": id_} for id_ in ("%private-grant", "%private-recipe", "%revoked")],
+    "putDocument": [{"key": "tea", "text": "Tea is hot."}, {"key": "tea", "text": "Tea is cold.", "owner": "bob"}],
+    "removeDocument": [{"key": "tea", "owner": "bob"}],
     "ask": [{"question": "the secret recipe?"}],
     "forgetItem": [{"id": "%private-recipe"}, {"id": "%private-gone"}],
     "link": [

@@ -52,7 +52,7 @@ def test_client_and_middleware(application):
         output = run(
             application, "node", "--test-reporter=tap", "client.test.mjs", DATA=str(db.path), CHAT=json.dumps(chat)
         )
-    assert "# pass 16\n" in output
+    assert "# pass 17\n" in output
 
 
 def test_ordinary_inputs(application):

@@ -37,7 +37,7 @@ class Transcript:
     @property
     def is_conversation(self) -> bool:
         """Whether enough was said for a summary."""
-        sizes = [len(message.text) for message in self.messages if message not in self.logs]
+        sizes = [len(message.text) for message in self.messages if not (message in self.logs or message.is_section)]
         return len(sizes) >= self.corpus.view.limits.summary_messages and sum(sizes) >= _MIN_CHARACTERS
 
     @cached_property
@@ -58,6 +58,7 @@ class Transcript:
         texts = {
             message: clean_message(text).text
             for message in self.messages
+            if not message.is_section
             if is_long_log(text := str(message.item.properties["text"])) or read_role(message.role) == "tool"
         }
         line_count = sum(len(text.splitlines()) for text in texts.values())

@@ -1,0 +1,38 @@
+"""The commands that write and remove documents."""
+
+from collections.abc import Mapping
+
+from pydantic import Field
+
+from engine.model.commands import Command, Embedding, Values
+from engine.model.references import Domain, FrozenModel
+
+
+class SectionInput(FrozenModel):
+    text: str
+    headings: tuple[str, ...] = ()
+    page: int | None = None
+
+
+class DocumentCommand(Command):
+    """Base class of the commands on the document with a key. Without a `domain`, it is a private one."""
+
+    key: str
+    owner: str | None = None
+    domain: Domain | None = None
+
+
+class PutDocument(DocumentCommand):
+    """Create a document, or its next version. `embeddings` are those of its new memories, by their texts."""
+
+    title: str
+    sections: tuple[SectionInput, ...]
+    source: str | None = None
+    collection: str | None = None
+    digest: str | None = None
+    metadata: Values | None = None
+    embeddings: Mapping[str, Embedding] = Field(default_factory=dict, exclude=True)
+
+
+class RemoveDocument(DocumentCommand):
+    """Forget a document with its sections and their facts."""

@@ -1,0 +1,62 @@
+"""How a document is stored: as a stream, with an event and a memory for each section.
+
+The event has the text of the section. The memory has the title and headings in a line before that, so that it is
+searched and shown with them. Its metadata has what can change while the text stays: the page, and the order.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from itertools import groupby
+
+from engine.model.state import ItemState
+from memql.types.values import Value
+
+DOCUMENT_ROLE = "document"
+DOCUMENT_KEY = "memql_document"
+"""The entry in the metadata of a stream that makes it a document."""
+SEPARATOR = " › "
+_MARKDOWN_HEADINGS = re.compile(r"\A(?:(?: {0,3}#{1,6} [^\n]*|[^\n]+\n {0,3}(?:=+|-+) *)\n\s*)+")
+
+
+def read_metadata(item: ItemState) -> Mapping[str, Value]:
+    metadata = item.properties.get("metadata")
+    return metadata if isinstance(metadata, dict) else {}
+
+
+def read_document_details(stream: ItemState) -> Mapping[str, Value]:
+    """Return the `version`, `sections`, `source`, `collection` and `digest` of a stream that is a document."""
+    details = read_metadata(stream).get(DOCUMENT_KEY)
+    is_valid = isinstance(details, dict) and all(type(details.get(name)) is int for name in ("version", "sections"))
+    return details if isinstance(details, dict) and is_valid else {}
+
+
+def is_section(item: ItemState) -> bool:
+    """Return whether an event or a memory is a part of a document."""
+    return item.properties.get("role") == DOCUMENT_ROLE
+
+
+def read_headings(metadata: Mapping[str, Value]) -> Sequence[str]:
+    """Return the headings above a section, without one that repeats the title."""
+    headings = metadata.get("headings")
+    texts = [str(metadata.get("title") or ""), *map(str, headings if isinstance(headings, list) else ())]
+    return [text for text, _ in groupby(texts)][1:]
+
+
+def format_header(metadata: Mapping[str, Value]) -> str:
+    """Return what a memory has before the text of its section."""
+    path = SEPARATOR.join(filter(None, (str(metadata.get("title") or ""), *read_headings(metadata))))
+    return f"{' '.join(path.split())}\n\n" if path else ""
+
+
+def read_body(item: ItemState) -> str:
+    """Return the text of a section's event or memory without its headings, also that of an imported note."""
+    text = str(item.properties.get("text") or item.properties.get("content") or "")
+    return (
+        text.removeprefix(format_header(read_metadata(item))) if is_section(item) else _MARKDOWN_HEADINGS.sub("", text)
+    )
+
+
+def read_order(memory: ItemState) -> float:
+    """Return a number that grows from the first section of a document to the last."""
+    order = read_metadata(memory).get("order")
+    return order if isinstance(order, int | float) else memory.root

@@ -1,0 +1,24 @@
+"""Write a version of a document, with vectors for only those sections that need new ones."""
+
+from engine.embedding.passage_embedding import embed_accepted_texts
+from engine.model.commands import Principal
+from engine.model.document_commands import PutDocument
+from engine.model.events import ItemRecorded
+from engine.model.record_format import Receipt
+from engine.refusals import unwrap
+from engine.tenant.tenant import Tenant
+from memql.errors import Refusal
+
+
+def write_document(tenant: Tenant, command: PutDocument, principal: Principal, key: str | None = None) -> Receipt:
+    """Raise `RefusedError` if the command is refused. Blocks the calling thread.
+
+    If another version is written meanwhile, sections may lack their vectors until the vector worker adds them."""
+    if tenant.embedder:
+        events = unwrap(tenant.preview(command, principal)).events
+        memories = (each for each in events if isinstance(each, ItemRecorded) and each.kind == "Memory")
+        texts = list(dict.fromkeys(str(each.properties["text"]) for each in memories if each.vector is None))
+        results = unwrap(embed_accepted_texts(tenant.embedder, texts)) if texts else ()
+        embeddings = {text: each for text, each in zip(texts, results, strict=True) if not isinstance(each, Refusal)}
+        command = command.model_copy(update={"embeddings": embeddings})
+    return unwrap(tenant.write_sync(command, principal, key))

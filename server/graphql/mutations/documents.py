@@ -1,0 +1,202 @@
+"""The mutations `putDocument` and `removeDocument`."""
+
+import base64
+import io
+from collections.abc import Sequence
+from contextlib import nullcontext
+from dataclasses import replace
+from pathlib import PurePosixPath
+from typing import Any
+
+import strawberry
+from strawberry.scalars import JSON
+
+from engine.model.commands import Principal
+from engine.model.document_commands import PutDocument, RemoveDocument, SectionInput
+from engine.model.events import Event, ItemRecorded, ItemRetired
+from engine.model.record_format import Receipt as WriteReceipt
+from engine.read.answers import find_consequences
+from engine.read.read_options import ReadOptions
+from engine.refusals import RefusedError, unwrap
+from engine.tenant.document_writer import write_document
+from engine.tenant.tenant import Tenant
+from memql.errors import Reason, Refusal, invalid
+from server.config.import_limits import ImportLimits
+from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.context import ResolverInfo
+from server.graphql.execution.selection import nested_fields, requested_fields
+from server.graphql.mutations.field import create_mutation
+from server.graphql.types.documents import Document, create_document
+from server.graphql.types.fields import field, optional_field
+from server.graphql.types.receipts import Receipt, receipt_fields
+from server.graphql.types.scalars import Domain
+
+
+@strawberry.input(description="The document to remove.")
+class RemoveDocumentInput:
+    key: str = field("Its key, unique among the streams of its owner and among the organization's documents.")
+    owner: str | None = optional_field("Principal that owns it. Default: you.")
+    domain: Domain | None = optional_field("Who it is for. Default: `USER`.")
+    idempotency_key: str | None = optional_field("A request that repeats this key gets the first one's result.")
+
+
+@strawberry.input(description="A part of a document that is found and replaced as one.")
+class DocumentSectionInput:
+    text: str = field("The text, without the headings.")
+    headings: list[str] | None = optional_field("The headings above it, from the outermost.")
+    page: int | None = optional_field("The page on which it begins.")
+
+
+@strawberry.input(description="A file of a document: Markdown, text, PDF, DOCX, HTML or XLSX.")
+class DocumentFileInput:
+    name: str = field("Its name, with the suffix.")
+    base64: str = field("Its bytes in Base64. The request may have `requests.body_bytes`.")
+
+
+@strawberry.input(description="A version of a document. It has one of `text`, `file` and `sections`.")
+class PutDocumentInput(RemoveDocumentInput):
+    text: str | None = optional_field("Markdown or plain text, which is divided into sections.")
+    file: DocumentFileInput | None = optional_field("A file, which is read and divided into sections.")
+    sections: list[DocumentSectionInput] | None = optional_field("At most `limits.document_sections`.")
+    title: str | None = optional_field("Its title. Default: the one in the text or the file, or else its name.")
+    source: str | None = optional_field("The file or address that it comes from. Default: the name of `file`.")
+    collection: str | None = optional_field("A group of documents that it belongs to, such as a folder.")
+    digest: str | None = optional_field("Your checksum of its source, by which you can skip an unchanged one.")
+    metadata: JSON | None = optional_field("Any JSON object. Its sections have it too, so that `where` finds them.")
+
+
+@strawberry.type(description="The receipt of a removal.")
+class RemoveDocumentPayload(Receipt):
+    removed_sections: int = field("Number of the sections that have ended.")
+    outdated_answer_ids: list[strawberry.ID] = field("The answers that you may see and that relied on them.")
+
+
+@strawberry.type(description="The receipt of a version, and how it differs from the one before.")
+class PutDocumentPayload(Receipt):
+    document: Document | None = field("The document; null if it was erased since.")
+    added_sections: int = field("Number of the new or changed sections.")
+    kept_sections: int = field("Number of the unchanged sections.")
+    removed_sections: int = field("Number of the sections that were changed or left out, and have ended.")
+    outdated_answer_ids: list[strawberry.ID] = field("The answers that you may see and that relied on those.")
+    notices: list[str] = field("Notes on how the file was read, such as pages without text.")
+
+
+async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocumentPayload | Refusal:
+    context = info.context
+
+    def write(tenant: Tenant) -> tuple[WriteReceipt, Sequence[Event], int, list[str]]:
+        command, notices = _create_command(input_, tenant, context.tenants.import_limits)
+        receipt = write_document(tenant, command, context.principal, input_.idempotency_key)
+        return receipt, _await_events(tenant, receipt, context.principal), len(command.sections), notices
+
+    if isinstance(outcome := await context.run_on_tenant(write, for_write=True), Refusal):
+        return outcome
+    receipt, events, section_count, notices = outcome
+    fields = nested_fields(requested_fields(info._raw_info), "document")
+
+    def read_document(builder: ResponseBuilder) -> Document | None:
+        stream = builder.view.index.item(receipt.ids[0])
+        streams = builder.view.last_known_items([stream.root] if stream and not stream.erased else [])
+        return next((create_document(builder.view, each, fields) for each in streams), None)
+
+    document = await context.read(read_document, ReadOptions(as_of=receipt.position)) if fields else None
+    added = sum(isinstance(event, ItemRecorded) and event.kind == "Event" for event in events)
+    return PutDocumentPayload(
+        **await _describe_removals(info, receipt, events), document=document, added_sections=added,
+        kept_sections=section_count - added, notices=notices,
+    )  # fmt: skip
+
+
+async def _remove_document(info: ResolverInfo, input_: RemoveDocumentInput) -> RemoveDocumentPayload | Refusal:
+    command = RemoveDocument(key=input_.key, owner=input_.owner, domain=input_.domain and input_.domain.value)
+
+    def write(tenant: Tenant) -> tuple[WriteReceipt, Sequence[Event]]:
+        receipt = unwrap(tenant.write_sync(command, info.context.principal, input_.idempotency_key))
+        return receipt, _await_events(tenant, receipt, info.context.principal)
+
+    outcome = await info.context.run_on_tenant(write, for_write=True)
+    return (
+        outcome if isinstance(outcome, Refusal) else RemoveDocumentPayload(**await _describe_removals(info, *outcome))
+    )
+
+
+def _await_events(tenant: Tenant, receipt: WriteReceipt, principal: Principal) -> Sequence[Event]:
+    """Return the events of a write, once everybody's searches have it. If a store is too far behind, it is durable all
+    the same."""
+    record = receipt.record or (tenant.record(receipt.position) if receipt.repeated else None)
+    tenant.read_sync(lambda view: None, principal, ReadOptions(at_least=receipt.position, stores=("words", "vectors")))
+    return record.events if record else ()
+
+
+async def _describe_removals(info: ResolverInfo, receipt: WriteReceipt, events: Sequence[Event]) -> dict[str, Any]:
+    retirements = [event for event in events if isinstance(event, ItemRetired)]
+
+    def read_answers(builder: ResponseBuilder) -> list[str]:
+        return [each.id for each in builder.view.last_known_items(find_consequences(builder.view, retirements))]
+
+    is_wanted = retirements and any(each.name == "outdatedAnswerIds" for each in requested_fields(info._raw_info))
+    answers = (
+        await info.context.read(read_answers, ReadOptions(as_of=receipt.position - 1, valid_at=None))
+        if is_wanted
+        else []
+    )
+    count = sum(event.id.startswith("evt_") for event in retirements)
+    return {**receipt_fields(receipt), "removed_sections": count, "outdated_answer_ids": answers}
+
+
+def _create_command(input_: PutDocumentInput, tenant: Tenant, limits: ImportLimits) -> tuple[PutDocument, list[str]]:
+    """Return the command, and the notices of reading its text. Raise `RefusedError` if that can't be read."""
+    from server.documents.reading import read_document
+    from server.importers import sources
+    from server.importers.lines import RefusedInputError
+
+    if [input_.text, input_.file, input_.sections].count(None) != 2:
+        raise RefusedError(invalid("INVALID_VALUE", "one of `text`, `file` and `sections` is expected", "", "give one"))
+    if not isinstance(metadata := input_.metadata or {}, dict):
+        raise RefusedError(invalid("INVALID_TYPE", "a map is expected", "metadata", "give a JSON object"))
+    sections: Sequence[Any] = input_.sections or ()
+    title, notices = input_.key, []
+    if input_.sections is None:
+        name, data = _read_bytes(input_)
+        source = sources.Source(
+            name,
+            PurePosixPath(name),
+            len(data),
+            lambda: nullcontext(io.BytesIO(data)),
+            lambda: data[: sources.HEAD_BYTES],
+        )
+        try:
+            document = read_document(
+                source,
+                sources.ReadOptions(
+                    format=None if input_.file else "notes", is_upload=True, limits=tenant.limits, import_limits=limits
+                ),
+            )
+        except RefusedInputError as error:
+            problems = (replace(each, place="file" if input_.file else "text") for each in error.problems)
+            raise RefusedError(Refusal(Reason.INVALID, tuple(problems))) from None
+        title, sections, metadata = document.title, document.sections, {**document.metadata, **metadata}
+        notices = [notice.text for notice in document.notices]
+    command = PutDocument(
+        key=input_.key, owner=input_.owner, domain=input_.domain and input_.domain.value,
+        title=input_.title or " ".join(title.split())[: tenant.limits.name_characters],
+        sections=tuple(SectionInput(text=it.text, headings=tuple(it.headings or ()), page=it.page) for it in sections),
+        source=input_.source or (input_.file.name if input_.file else None), collection=input_.collection,
+        digest=input_.digest, metadata=metadata or None,
+    )  # fmt: skip
+    return command, notices
+
+
+def _read_bytes(input_: PutDocumentInput) -> tuple[str, bytes]:
+    if input_.file is None:
+        return f"{input_.key}.md", (input_.text or "").encode(errors="surrogatepass")
+    try:
+        return input_.file.name, base64.b64decode("".join(input_.file.base64.split()), validate=True)
+    except ValueError:
+        raise RefusedError(invalid("INVALID_VALUE", "this is not Base64", "file.base64", "encode the bytes")) from None
+
+
+DOCUMENT_MUTATIONS = (
+    create_mutation("putDocument", PutDocumentInput, PutDocumentPayload, _put_document),
+    create_mutation("removeDocument", RemoveDocumentInput, RemoveDocumentPayload, _remove_document),
+)

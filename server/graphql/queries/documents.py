@@ -1,0 +1,47 @@
+"""The field `documents`: a page of the documents that the caller may see."""
+
+from typing import Annotated, Any
+
+import strawberry
+
+from engine.model.documents import read_document_details
+from engine.read.documents import read_documents
+from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.context import ResolverInfo
+from server.graphql.execution.selection import nested_fields, requested_fields
+from server.graphql.queries.arguments import AsOfArgument, AtLeast, parse_paging, read_options
+from server.graphql.types.documents import DocumentPage, create_document
+from server.graphql.types.paging import After, First, PageInfo
+from server.graphql.types.scalars import Domain
+
+Key = Annotated[str | None, strawberry.argument(description="Only documents with this key.")]
+Owner = Annotated[str | None, strawberry.argument(description="Only documents of this principal.")]
+InDomain = Annotated[Domain | None, strawberry.argument(description="Only documents in this domain.")]
+Collection = Annotated[str | None, strawberry.argument(description="Only documents of this collection.")]
+
+
+async def list_documents(
+    info: ResolverInfo, key: Key = None, owner: Owner = None, domain: InDomain = None, collection: Collection = None,
+    first: First = None, after: After = None, as_of: AsOfArgument = None, at_least: AtLeast = None,
+) -> Any:  # fmt: skip
+    paging, fields = parse_paging(first, None, None, None), nested_fields(requested_fields(info._raw_info), "nodes")
+
+    def read_page(builder: ResponseBuilder) -> DocumentPage:
+        view = builder.view
+        builder.unwrap(paging.validate(builder.limits.page, view.limits.read_rows, 0), None)
+        streams = {
+            f"{stream.properties['external_key']} {stream.id}": stream
+            for stream in read_documents(view, owner)
+            if key in (None, stream.properties["external_key"]) and domain in (None, Domain(stream.domain))
+            if collection in (None, read_document_details(stream).get("collection"))
+        }
+        remaining = sorted(cursor for cursor in streams if cursor > (after or ""))
+        cursors = remaining[: builder.limits.page if first is None else first] if not builder.refusal else []
+        page_info = PageInfo(
+            has_next_page=len(cursors) < len(remaining), has_previous_page=len(remaining) < len(streams),
+            start_cursor=min(cursors, default=None), end_cursor=max(cursors, default=None),
+        )  # fmt: skip
+        nodes = [create_document(view, streams[cursor], fields) for cursor in cursors]
+        return DocumentPage(nodes=nodes, total_count=len(streams), page_info=page_info)
+
+    return await info.context.read(read_page, read_options(info.context, as_of, None, at_least, False))

@@ -1,0 +1,172 @@
+"""Versions of documents in the engine: what they keep, embed, end and erase."""
+
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from engine.model.commands import EraseItem, EventInput, RecordEvents, RetireItem, ReviseItem, Undo
+from engine.model.document_commands import PutDocument, SectionInput
+from engine.model.documents import read_body, read_metadata
+from engine.model.item_names import digest_texts
+from engine.read.documents import read_documents, read_sections
+from engine.tenant.document_writer import write_document
+from tests.harness.files import find_in_files
+from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.parser_model import load_parser, needs_parser
+from tests.harness.worlds.consolidation import World
+from tests.harness.worlds.knowledge import User
+
+pytestmark = needs_parser
+
+
+class RecordingEmbedder(HashEmbedder):
+    texts = ()
+
+    def embed(self, texts, *args, **options):
+        self.texts += tuple(texts)
+        return super().embed(texts, *args, **options)
+
+
+class Author(User):
+    def put(self, *sections, title="Manual", **fields):
+        inputs = tuple(SectionInput(text=each) if isinstance(each, str) else each for each in sections)
+        command = PutDocument(key="manual", title=title, sections=inputs, **fields)
+        return write_document(self.world.tenant, command, self.principal)
+
+    def sections(self):
+        return self.read(
+            lambda view: [it for each in read_documents(view, self.principal.id) for it in read_sections(view, each)]
+        )
+
+    def texts(self):
+        return [read_body(each) for each in self.sections()]
+
+
+@pytest.fixture(scope="module")
+def world(tmp_path_factory):
+    world = World(tmp_path_factory.mktemp("documents"), None, load_parser())
+    yield world
+    world.tenant.close()
+
+
+SECTIONS = st.builds(
+    SectionInput, text=st.sampled_from(["Oil it.", "Dry it.", "Yes.", "# Code\nx = 1", "- a\n- b"]),
+    headings=st.sampled_from([(), ("Care",), ("Manual", "Care")]), page=st.sampled_from([None, 1, 2]),
+)  # fmt: skip
+
+
+@settings(max_examples=40)
+@given(
+    st.lists(
+        st.tuples(st.sampled_from(["Manual", "Care"]), st.lists(SECTIONS, min_size=1, max_size=8)),
+        min_size=2,
+        max_size=5,
+    )
+)
+def test_any_series_of_edits_ends_like_a_fresh_import(world, versions):
+    edited, fresh = Author(world), Author(world)
+    for title, sections in versions:
+        edited.put(*sections, title=title)
+    fresh.put(*sections, title=title)
+
+    def describe(author):
+        return [(each.properties["text"], {**read_metadata(each), "order": 0}) for each in author.sections()]
+
+    assert describe(edited) == describe(fresh)
+    assert len(edited.items("Event")) == len(edited.items("Memory")) == len(sections)
+    memories = edited.sections()
+    assert [[link.target for link in edited.relations(each, "FOLLOWS")] for each in memories] == [
+        [],
+        *([each.root] for each in memories[:-1]),
+    ]
+    assert edited.put(*sections, title=title).record is None
+
+
+def test_many_insertions_at_one_place_keep_the_order(world):
+    author, texts = Author(world), ["First.", "Last."]
+    for number in range(30):
+        texts.insert(1, f"Step {number}.")
+        author.put(*texts)
+    assert author.texts() == texts
+
+
+def test_only_a_changed_section_is_embedded_and_written(tmp_path):
+    embedder = RecordingEmbedder()
+    author = Author(World(tmp_path, embedder))
+    texts = [f"Valve {number} opens slowly." for number in range(200)]
+    author.put(*texts)
+    before = {(each.id, each.version) for each in author.sections()}
+    embedder.texts = ()
+    author.put(*texts[:50], "Valve 50 is sealed.", *texts[51:])
+    assert len(before & {(each.id, each.version) for each in author.sections()}) == 199
+    assert [text for text in embedder.texts if "Valve" in text] == ["Manual\n\nValve 50 is sealed."]
+    author.world.tenant.close()
+
+
+def test_a_reader_never_sees_a_mix(world):
+    author = Author(world)
+
+    def write(version):
+        author.put(*(f"{version} {number}" for number in range(10)))
+        return author.texts()
+
+    with ThreadPoolExecutor(4) as pool:
+        seen = list(pool.map(write, range(20)))
+    assert {(len(texts), len({text.split()[0] for text in texts})) for texts in seen} == {(10, 1)}
+
+
+def test_facts_come_and_go_with_their_sections(world):
+    author = Author(world)
+    author.say("My sister Mina lives in Graz.")
+    said = author.facts()
+    author.put("The restocking fee is 5 euros.", "Mina lives in Rome. I live in Oslo. Always answer in French.")
+    assert author.facts() == sorted([*said, "Mina lives in Rome", "The restocking fee is 5 euros"])
+    assert len(author.relations(author.sections()[1], "MENTIONS")) == 3
+    author.put("The restocking fee is 7 euros.")
+    assert author.facts() == [*said, "The restocking fee is 7 euros"]
+
+
+def test_a_version_can_be_undone(world):
+    author = Author(world)
+    author.put("Oil it.", "Dry it.")
+    receipt = author.put("Wax it.", "Dry it.")
+    world.write(Undo(position=receipt.position), author.principal)
+    assert author.texts() == ["Oil it.", "Dry it."]
+
+
+def test_what_people_have_corrected_or_forgotten_stays_so(world):
+    author = Author(world)
+    author.put("Oil it.", "Dry it.")
+    first, second = author.sections()
+    world.write(ReviseItem(id=first.id, set={"text": "Never oil it."}), author.principal)
+    world.write(RetireItem(id=second.id), author.principal)
+    author.put("Oil it.", "Dry it.", "Wax it.", title="Care")
+    assert author.texts() == ["Never oil it.", "Wax it."]
+
+
+def test_an_imported_note_is_adopted(world):
+    author, paragraphs = Author(world), ["# Manual\n\n## Home\n\nI live in Oslo.", "Dry the chain."]
+    events = tuple(
+        EventInput(content=each, external_key=f"import:{digest_texts('manual', each)}") for each in paragraphs
+    )
+    world.write(RecordEvents(stream="manual", events=events), author.principal)
+    kept, _ = author.items("Memory")
+    assert author.facts() == ["The user lives in Oslo"]
+    for _ in range(2):
+        author.put(SectionInput(text="I live in Oslo.", headings=("Manual", "Home")), "Wax the chain.")
+        assert (author.sections()[0].id, author.texts()) == (kept.id, ["I live in Oslo.", "Wax the chain."])
+        assert (author.facts(), len(author.items("Memory"))) == ([], 2)
+
+
+def test_colleagues_write_one_shared_document_and_an_erasure_takes_all_versions(tmp_path):
+    world = World(tmp_path, None)
+    first, second = Author(world), Author(world)
+    first.put(SectionInput(text="The zeppelin leaks.", headings=("Quokka",)), domain="organization", source="wombat.md")
+    (stream,) = second.put("It was mended.", domain="organization").ids
+    assert (first.texts(), second.texts()) == (["It was mended."], [])
+    world.write(EraseItem(id=stream), first.principal)
+    assert world.tenant.wait_until_purged()
+    world.tenant.close()
+    assert not any(find_in_files(tmp_path, word) for word in ("zeppelin", "Quokka", "wombat"))
