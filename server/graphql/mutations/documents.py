@@ -124,7 +124,7 @@ def _await_events(tenant: Tenant, receipt: WriteReceipt, principal: Principal) -
     """Return the events of a write, once everybody's searches have it. If a store is too far behind, it is durable all
     the same."""
     record = receipt.record or (tenant.record(receipt.position) if receipt.repeated else None)
-    tenant.read_sync(lambda view: None, principal, ReadOptions(at_least=receipt.position, stores=("words", "vectors")))
+    tenant.read_sync(lambda view: None, principal, ReadOptions(at_least=receipt.position, stores=("texts", "vectors")))
     return record.events if record else ()
 
 
