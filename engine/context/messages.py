@@ -173,7 +173,7 @@ class MessageReader:
             return cached
         text = self._view.catalog.text_of(item.kind, item.properties)
         reach = _WINDOW_CHARACTERS if len(text) > _WHOLE_CHARACTERS else len(text)
-        start, end = max(0, character - reach), character + reach
+        start, end = max(0, min(character, len(text)) - reach), character + reach
         header_size = len(text) - len(read_body(item)) if is_section(item) else 0
         start = max(start, header_size)
         # The memories of the first release have their role only in their event.

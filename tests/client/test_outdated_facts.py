@@ -38,8 +38,7 @@ def test_no_budget_separates_a_statement_from_the_later_sentence(ann, event, opt
 def test_a_filter_excludes_the_later_sentence_and_leaves_the_mark(ann, event):
     text = ann.context("Is Ghent nice?", where={"conversation": "default"}).text
     assert LATER not in text
-    assert "(since 2026-01-10, possibly outdated)" in text
-    assert "(possibly outdated: by a message of 2026-03-01)" in text
+    assert "Ghent (since 2026-01-10, possibly outdated)" in text
 
 
 def test_a_fact_that_is_a_hit_has_a_note(memql_db, event):

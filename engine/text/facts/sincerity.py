@@ -10,7 +10,7 @@ _RETRACTION = re.compile(
     re.IGNORECASE,
 )
 _LAST_CLAUSE = re.compile(
-    r"(?:(?![.!?…;]\s|\n|, (?:and|but) ).)*?\w\W*(?:\b(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\W*){0,3}\Z", re.I
+    r"(?:(?![.!?…;]\s|\n|, (?:and|but) (?!only |not )).)*?\w\W*(?:\b(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\W*){0,3}\Z", re.I
 )
 _MAX_CLAUSE_CHARACTERS = 400
 _MADE_UP = re.compile(

@@ -134,12 +134,8 @@ async def _describe_removals(info: ResolverInfo, receipt: WriteReceipt, events: 
     def read_answers(builder: ResponseBuilder) -> list[str]:
         return [each.id for each in builder.view.last_known_items(find_consequences(builder.view, retirements))]
 
-    is_wanted = retirements and any(each.name == "outdatedAnswerIds" for each in requested_fields(info._raw_info))
-    answers = (
-        await info.context.read(read_answers, ReadOptions(as_of=receipt.position - 1, valid_at=None))
-        if is_wanted
-        else []
-    )
+    before = ReadOptions(as_of=receipt.position - 1, valid_at=None)
+    answers = await info.context.read(read_answers, before) if retirements else []
     count = sum(event.id.startswith("evt_") for event in retirements)
     return {**receipt_fields(receipt), "removed_sections": count, "outdated_answer_ids": answers}
 

@@ -118,6 +118,7 @@ HISTORY: Sequence[Step] = (
     ("alice", "answer", "recordAnswer",
      {"content": "water or tea", "stream": {"key": "chat"}, "givenItems": given("%old", "%tea", "%fact", "%office")}),
     ("bob", "old", "supersedeItem", {"id": "%old", "by": {"id": "%office"}, "reason": "they bought tea"}),
+    ("bob", "private-manual", "putDocument", {"key": "manual", "text": "# Hiding\n\nHide the tea well."}),
     ("bob", "private-gone", "remember", {"text": "a tea that is gone", "domain": "USER"}),
     ("bob", "private-gone", "forgetItem", {"id": "%private-gone", "reason": "nobody shall drink the tea"}),
     ("bob", "plan", "rememberGoal",

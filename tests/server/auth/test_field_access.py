@@ -255,6 +255,11 @@ QUERIES: Mapping[str, Sequence[str]] = {
         f"{{ grants({arguments}) {{ totalCount nodes {{ {ITEM} {KIND_FIELDS['AccessGrant']} }} }} }}"
         for arguments in ("first: 50", "received: true")
     ],
+    "documents": [
+        f"{{ documents({arguments}) {{ totalCount pageInfo {{ hasNextPage }} nodes {{ id key title source collection "
+        "digest version owner domain metadata updatedAt sectionCount sections { id text headings page } } } }"
+        for arguments in ("first: 5", 'owner: "bob"', 'key: "manual"')
+    ],
     "fact": item_queries("fact", "fact", "private-fact", "private-fact-of-all"),
     "proposal": item_queries("proposal", "proposal", "private-proposal"),
     "insight": item_queries("insight", "insight", "theme", "private-recipe"),
@@ -494,8 +499,11 @@ MUTATIONS: Mapping[str, Inputs] = {
     "blockSharer": [{"sharer": "alice", "recipient": "bob"}],
     "unblockSharer": [{"sharer": "alice", "recipient": "bob"}, {"sharer": "alice"}],
     "revokeGrant": [{"id": id_} for id_ in ("%private-grant", "%private-recipe", "%revoked")],
-    "putDocument": [{"key": "tea", "text": "Tea is hot."}, {"key": "tea", "text": "Tea is cold.", "owner": "bob"}],
-    "removeDocument": [{"key": "tea", "owner": "bob"}],
+    "putDocument": [
+        {"key": "manual", "text": "Tea is hot."},
+        {"key": "manual", "text": "Tea is cold.", "owner": "bob"},
+    ],
+    "removeDocument": [{"key": "manual", "owner": "bob"}, {"key": "manual", "domain": "ORGANIZATION"}],
     "ask": [{"question": "the secret recipe?"}],
     "forgetItem": [{"id": "%private-recipe"}, {"id": "%private-gone"}],
     "link": [

@@ -12,6 +12,7 @@ from tests.system.documentation.test_readme import find_missing_line
 READERS = {
     "agent": (("guides/agent.md", "reference/python.md"), 7),
     "provenance": (("guides/provenance.md",), 3),
+    "documents": (("guides/documents.md",), 2),
     "sharing": (("guides/sharing.md",), 1),
     "analytics": (("guides/analytics.md",), 2),
 }

@@ -9,6 +9,8 @@ const commands: Readonly<Record<string, string>> = {
   rememberEntity: "Named an entity",
   rememberItem: "Added an item",
   recordAnswer: "Answered",
+  putDocument: "Put a document",
+  removeDocument: "Removed a document",
   createGrant: "Shared",
   revokeGrant: "Revoked a grant",
   acceptGrant: "Accepted a grant",
