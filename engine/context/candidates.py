@@ -25,6 +25,8 @@ _MAX_SPOKEN_CHARACTERS = 4_000
 """Of a longer message, as of an assistant's reply, only the best passage competes."""
 _MIN_RELEVANCE = 0.2
 """Twice that of a hit, which holds for preferences, between people and without vectors: these match by less."""
+_MIN_SECTION_RELEVANCE = 0.25
+"""Among the many sections of a manual, some resemble any request."""
 _CALLERS_SIGNALS = ("graph", "importance", "recency", "use")
 
 
@@ -58,7 +60,9 @@ def find_candidates(corpus: Corpus, request: Request, ranking: Ranking) -> list[
         if cosine and not signals["topic"]:  # A taste in something else is no help.
             signals["preference"] *= min(1, max(0, cosine) / _MIN_RELEVANCE)
         relevance = hits.read_relevance(sentence, cosine)
-        if request.min_relevance is None:
+        if request.min_relevance is None and sentence.message.is_section:
+            is_relevant = has_match and relevance >= (_MIN_SECTION_RELEVANCE if cosine else MIN_RELEVANCE)
+        elif request.min_relevance is None:
             needs_little = not cosine or signals["preference"] or "message between people" in signals
             is_on_topic = signals["topic"] and signals["about the speaker"] and not sentence.is_question
             is_relevant = bool(is_on_topic) or (

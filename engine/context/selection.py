@@ -82,6 +82,8 @@ class Selection:
             )
             if self._draft.add(whole, max_whole_bytes):
                 return True
+            if not is_first and len(sentence.message.text) <= _CONTINUATION_SHARE * max_bytes:
+                return False  # The text is nearly full, and a scrap of a lesser match helps nobody.
         if sentence.is_about_speaker and not sentence.has(cues.REFERENCE):  # It is clear without the profile's lines.
             needed = [each for each in needed if not self._find_restating(each)]
         return self._draft.add(self._create_unit(needed, cause), max_bytes)

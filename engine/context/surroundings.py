@@ -42,6 +42,9 @@ def find_needed(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
 def find_continuation(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
     """Return what is added if there is room: the rest of a list or of code, a reply, who "he" is, more about "it"."""
     sentences = sentence.message.sentences
+    if sentence.message.is_section and sentences[-1].text.endswith((":", "...", "…", "?")):
+        announced = corpus.find_neighbour(sentence.message, is_next=True)
+        return announced.sentences if announced else []
     if sentence.text.rstrip("*").endswith(":") or _is_in_block(sentence):
         before = takewhile(_is_in_block, reversed(sentences[: sentence.number + 1]))
         return [*before, *takewhile(_is_in_block, sentences[sentence.number + 1 :])]
@@ -63,8 +66,6 @@ def _has_open_pronoun(sentence: Sentence) -> bool:
 def _find_reply(corpus: Corpus, sentence: Sentence) -> Message | None:
     """Return what a person replied, if the sentence is a question."""
     reply = corpus.find_neighbour(sentence.message, is_next=True) if sentence.is_question else None
-    if reply and reply.is_section and sentence is sentence.message.sentences[-1]:
-        return reply
     return reply if reply and reply.is_by_person and not _has_same_speaker(reply, sentence.message) else None
 
 

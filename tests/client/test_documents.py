@@ -55,7 +55,7 @@ def test_a_change_replaces_its_section_and_names_the_answer(memql_db, ann, put):
     assert "30 days" not in text
     assert [each.id for each in ann.answers(outdated=True)] == [answer]
     assert [each.id for each in ann.answers(outdated=False)] == [unaffected]
-    query = "query ($at: Position) { documents(asOf: {position: $at}) { nodes { version sections { text } } } }"
+    query = "query ($at: Position!) { documents(asOf: {position: $at}) { nodes { version sections { text } } } }"
     (old,) = ann.graphql(query, {"at": position})["documents"]["nodes"]
     assert (old["version"], old["sections"][0]["text"]) == (1, "Customers can return an item within 30 days.")
 

@@ -9,9 +9,8 @@ _RETRACTION = re.compile(
     r"|\bjk\b|(?<!\S)/s\b)(?=\s*(?:[^\w\s]|lol|haha|\Z)| if | only )|(?<!was )(?<!not )\bjust (?:kidding|joking)\b",
     re.IGNORECASE,
 )
-_LAST_CLAUSE = re.compile(
-    r"(?:(?![.!?…;]\s|\n|, (?:and|but) (?!only |not )).)*?\w\W*(?:\b(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\W*){0,3}\Z", re.I
-)
+_CLAUSE_START = re.compile(r"(?<=[.!?…;])\s|\n|(?<=,) (?=(?:and|but) (?!only |not ))")
+_CONTENT = re.compile(r"\b(?!(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\b)\w", re.IGNORECASE)
 _MAX_CLAUSE_CHARACTERS = 400
 _MADE_UP = re.compile(
     r"(?:\A|[^\w\s'’]\s{0,3}|\n|\b(?:please|pls|now|just|and|so|let['’]?s|you|u|you to) )"
@@ -35,10 +34,13 @@ def keep_sincere_words(text: str) -> str:
     play. Nothing else moves."""
     made_up = _MADE_UP.search(text)
     characters = list(text[: made_up.start() + (not made_up[0][0].isalpha())].ljust(len(text)) if made_up else text)
+    previous_end = 0
     for retraction in _RETRACTION.finditer(text):
         start, end = retraction.span()
-        if clause := _LAST_CLAUSE.search(text, max(0, start - _MAX_CLAUSE_CHARACTERS), start):
-            characters[clause.start() : end] = " " * (end - clause.start())
+        first = max(previous_end, start - _MAX_CLAUSE_CHARACTERS)
+        starts = [first, *(match.end() for match in _CLAUSE_START.finditer(text, first, start))]
+        first = next((each for each in reversed(starts) if _CONTENT.search(text, each, start)), start)
+        characters[first:end], previous_end = " " * (end - first), end
     return "".join(characters)
 
 

@@ -77,7 +77,9 @@ def _is_one_clause(sentence: Sentence, clause: Clause, tokens: Sequence[Token]) 
     )
     if is_stranded or is_loose or last.pos in ("CCONJ", "DET", "SCONJ") or last.tag == "PRP$" or last.text in "|/=":
         return False
-    if sum(token.text in '"“”' for token in tokens) % 2 or sum(token.text in "()" for token in tokens) % 2:
+    if sum(token.text in '"“”' for token in tokens) % 2 or sum(
+        token.text.count("(") - token.text.count(")") for token in tokens
+    ):
         return False
     quoted = sentence.find_quoted()
     for verb in (

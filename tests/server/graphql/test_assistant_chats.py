@@ -174,8 +174,7 @@ async def test_stock_replies_and_their_questions_do_not_fill_a_context(caller):
     await record(caller, "fitting", ("user", "My new saddle has size 155."))
     context = "\n".join(await read_context(caller, "What is my saddle size?"))
     assert "size 155" in context
-    assert context.count("] user:") <= 2
-    assert context.count("] assistant:") <= 1
+    assert (context.count("] user:"), context.count("] assistant:")) == (2, 1)
     assert len(await search(caller, "What is my saddle size?")) == 9, "a minimum relevance of 0 returns all"
 
 
