@@ -19,7 +19,7 @@ _TIME = r"(?:(\d{1,4}):)?(\d{1,2}):(\d{1,2})[.,](\d{1,3})"
 _TIMING = re.compile(rf"[ \t]*{_TIME}[ \t]*-->[ \t]*{_TIME}")
 _VOICE = re.compile(r"<v(?:\.[^ <>]*)? ([^<>]+)>")
 _SPEAKER = re.compile(r"(?:>> |- )?\[?(\w[\w.'’()-]{0,30}(?: [\w.'’()-]{1,30}){0,3})\]?: ")
-_LABEL = re.compile(r"(?:>> |- )?([^:：]{1,80})(?::(?: |$)|：)")
+_LABEL = re.compile(r"(?:>> |- )?([^:：]{1,80})(?::(?:\s|$)|：)")
 """What may be a name with additions, such as `Roth, Mia (she/her)`."""
 _TAG = re.compile(r"</?[A-Za-z0-9][^<>\n]*>|\{\\[^{}\n]*\}")
 _WORD_TIME = re.compile(r"<\d\d:\d\d:\d\d\.\d{3}><c")

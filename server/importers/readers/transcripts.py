@@ -104,14 +104,15 @@ def is_transcript(head: str) -> bool:
 
 
 def read_transcript(source: Source, options: ReadOptions) -> Iterator[Record]:
-    """Yield the turns of a conversation. What stands before the first is an event of nobody in particular."""
+    """Yield the turns of a conversation. What stands before the first is its title, or an event of nobody."""
     text, notices = source.read_text(options)
     yield from notices
     yield Notice("read as the turns of speakers; if it is a note, use --from notes")
     preamble, *turns = _split_turns(text)
     order = choose_date_order(((turn.line, turn.time) for turn in turns if turn.has_date), options)
-    conversation = Conversation(options.stream or source.path_key)
-    for turn in [preamble, *turns] if _count_lines([preamble]) else turns:
+    title = re.fullmatch(r"# (.+)", "\n".join(preamble.lines).strip()) if turns and not options.stream else None
+    conversation = Conversation(options.stream or source.path_key, title[1] if title else "")
+    for turn in turns if title or not _count_lines([preamble]) else [preamble, *turns]:
         moment = parse_written_time(turn.time, order) if turn.has_date else None
         if turn.has_date and not moment:
             yield from create_time_error(turn.time, "").to_lines(source.locate(turn.line))

@@ -32,7 +32,7 @@ from server.importers.times import (
 _UNKNOWN_WORDS = r"(?-i:(?![A-Z][a-z]|[A-Z]{3}))[^\d\s\[\]<:,–-][^\d\[\]<:–-]{0,20}?"
 """What may be a part of the day in another language, unlike a name or the level of a log."""
 _HEADER = re.compile(
-    rf"(?P<bracket>\[)?(?P<date>{NUMERIC_DATE})(?: г| р)?[.,،]{{0,2}} "
+    rf"(?P<bracket>\[)?(?P<date>{NUMERIC_DATE})(?: г| р)?[.,،]{{0,2}} {{1,2}}"
     rf"(?:(?P<before>{DAY_PERIOD}) ?|[^\W\d]{{1,4}}[.,]? |a las? |(?P<unknown_before>{_UNKNOWN_WORDS}))?"
     r"(?P<hour>\d{1,2})(?:[.:]| h )(?P<minute>\d\d)(?:[.:](?P<second>\d\d))?(?: (?:Uhr|h|น\.|ч\.))?"
     rf"(?: ?(?P<after>{DAY_PERIOD})| (?P<unknown_after>{_UNKNOWN_WORDS})(?=(?:\]| [-–]) [^:]+:))?"
@@ -40,6 +40,8 @@ _HEADER = re.compile(
     re.IGNORECASE,
 )
 _HEADER_CHARACTERS = 128
+_MAX_TITLE_LINES = 4
+"""Lines that somebody may have written above an export."""
 _SPACES = str.maketrans("\u00a0\u202f", "  ")
 _DIRECTION_MARKS = str.maketrans("", "", "\u200e\u200f")
 _HEADER_MARKS = str.maketrans("", "", "\u200e\u200f\ufeff\u200b\u202a\u202b\u202c")
@@ -90,7 +92,8 @@ class _Text:
 def is_whatsapp(head: str) -> bool:
     """Return whether a text begins like a chat. A log has such lines too, but no names with a colon."""
     messages, preamble = _split_messages(head[:8_192])
-    return preamble <= 1 and any(_match_author(message.lines[0]) for message in messages)
+    authors = {match[1] for message in messages if (match := _match_author(message.lines[0]))}
+    return bool(authors) if preamble <= 1 else len(authors) > 1 and preamble <= _MAX_TITLE_LINES
 
 
 def read_whatsapp(source: Source, options: ReadOptions) -> Iterator[Record]:

@@ -47,6 +47,11 @@ def test_time_that_would_be_wrong_is_refused(name, content, cause):
     assert cause in line.problem.message
 
 
+def test_chat_below_a_title_is_no_note():
+    text = "Roof\nSaved in May\n14/05/26, 9:05 da noite - Ben: Tin?\n14/05/26,  9:06 da noite - Eva: Yes."
+    assert list_values("c.txt", text, "author") == [("Ben",), ("Eva",)]
+
+
 def test_marked_message_is_read_and_the_others_keep_their_keys():
     header = "[14/05/26, 09:00:00] Ben: "
     texts = ["\u200eThe tin has come.", "\u200eMissed voice call", "\u200eBild weggelassen", "\u200eBen left", "Good."]
@@ -68,14 +73,14 @@ def test_marked_message_is_read_and_the_others_keep_their_keys():
     ],
 )
 def test_speaker_of_a_cue(label, author):
-    text = f"WEBVTT\n\n00:01.000 --> 00:02.000\n{label}: I sell tin.\n"
+    text = f"WEBVTT\n\n00:01.000 --> 00:02.000\n{label}:\u00a0I sell tin.\n"
     assert list_values("a.vtt", text, "author", "content") == [(author, "I sell tin.")]
 
 
 @pytest.mark.parametrize("form", ["**{}:** ", "**{}**: ", "{}: ", "## {}\n\n", "{} said:\n", "**{}**\n"])
 def test_saved_chat_has_roles(form):
     answer = "I like tin.\n\nWeight: low\n```\nUser: root\n```"
-    text = f"{form.format('You')}Tin?\n\n{form.format('ChatGPT')}{answer}\n"
+    text = f"# Roof\n\n{form.format('You')}Tin?\n\n{form.format('ChatGPT')}{answer}\n"
     assert list_values("a.md", text, "role", "content") == [("user", "Tin?"), ("assistant", answer)]
 
 
