@@ -4,6 +4,7 @@ import { answersRoute, consequencesRoute } from "./pages/answers/route";
 import { askRoute } from "./pages/ask/route";
 import { auditRoute } from "./pages/audit/route";
 import { changesRoute } from "./pages/changes/route";
+import { documentsRoute } from "./pages/documents/route";
 import { graphRoute } from "./pages/graph/route";
 import { homeRoute } from "./pages/home/route";
 import { importRoute } from "./pages/import/route";
@@ -31,6 +32,7 @@ const routeTree = rootRoute.addChildren([
   analyticsRoute,
   reviewRoute,
   sharingRoute,
+  documentsRoute,
   importRoute,
   auditRoute,
   operateRoute,

@@ -24,6 +24,7 @@ export const PAGES = [
   { to: "/analytics", title: "Analytics", key: "y", scope: "READ" },
   { to: "/review", title: "Review", key: "r", scope: "WRITE" },
   { to: "/sharing", title: "Sharing", key: "s", scope: "READ" },
+  { to: "/documents", title: "Documents", key: "d", scope: "READ" },
   { to: "/import", title: "Import", key: "m", scope: "WRITE" },
   { to: "/audit", title: "Audit", key: "u", scope: "AUDIT" },
   { to: "/operate", title: "Operate", key: "o", scope: "ADMIN" },
