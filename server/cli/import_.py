@@ -65,6 +65,14 @@ def import_files(
     date_order: DateOrderOption = None,
     encoding: EncodingOption = None,
     source_format: SourceFormatOption = None,
+    sync: Annotated[
+        bool,
+        typer.Option("--sync", help="Keep a folder's files as documents: replace changed ones, and end deleted ones."),
+    ] = False,
+    collection: Annotated[
+        str | None,
+        typer.Option(metavar="NAME", help="With --sync: a name for a folder whose path varies. Default: its path."),
+    ] = None,
     strict: Annotated[bool, typer.Option("--strict", help="Import nothing if any line has an error.")] = False,
     dry_run: Annotated[
         bool, typer.Option("--dry-run", help="Show the format and the first records, and check all; import nothing.")
@@ -114,6 +122,8 @@ def import_files(
 
     [bold]memql import talk.jsonl --stream standup[/bold]
 
+    [bold]memql import --sync policies --domain organization[/bold]
+
     [bold]memql import chatgpt-export.zip --dry-run[/bold]
 
     [bold]memql import "WhatsApp Chat - Ben.zip" --time-zone Europe/Lisbon --date-order dmy[/bold]
@@ -125,6 +135,16 @@ def import_files(
     options = create_read_options(connection, stream, owner, time_zone, date_order, encoding, source_format)
     inputs = InputFiles(files, options)
     inputs.check_readable()
+    if sync:
+        from server.cli.importers.folder_sync import FolderSync, sync_folders
+
+        syncs = [
+            FolderSync(Path(file), options, domain and domain.upper(), collection, dry_run, strict, wait)
+            for file in files
+        ]
+        raise typer.Exit(sync_folders(connection, syncs, output_format))
+    if collection:
+        raise typer.BadParameter("it needs --sync", param_hint="--collection")
     if exports := inputs.find_exports():
         if len(files) > 1 or stream or owner or domain or time_zone or date_order or encoding or source_format:
             message = "an export makes a tenant as it is: import it alone, without options for conversations"
@@ -203,13 +223,16 @@ async def _record_files(
     """Record the lines of all files and return the counts of each. With `waits`, also wait until they are consolidated
     into memories, and return the refusal if that fails."""
     from server.cli.importers.input_files import print_remarks
-    from server.importers.recorder import EDITED_MESSAGES, ImportAbortedError
+    from server.importers.formats import DOCUMENT_FORMATS
+    from server.importers.recorder import CHANGED_NOTES, EDITED_MESSAGES, ImportAbortedError
 
     rows: list[dict[str, Any]] = []
     try:
         for input_file in inputs.open_files():
             with _show_progress(input_file) as on_progress:
-                counts = await recorder.record_lines(input_file.read_lines(), on_progress)
+                counts = await recorder.record_lines(input_file.read_lines(), on_progress, _compare_digests(input_file))
+            if counts.has_changed_streams and input_file.format in DOCUMENT_FORMATS and not input_file.options.stream:
+                input_file.notices[CHANGED_NOTES] = None
             if counts.edited_lines:
                 input_file.skipped[EDITED_MESSAGES] = counts.edited_lines
             print_remarks(input_file)
@@ -228,6 +251,14 @@ async def _record_files(
         next_steps = [] if recorder.strict else ["what was imported stays; run the same command again to continue"]
         exit_with_problems([*error.refusal.problems, *next_steps])
     return rows, await _wait_for_memories(recorder) if waits else None
+
+
+def _compare_digests(input_file: "InputFile") -> Callable[[str, str], bool]:
+    """Return a function that says whether the file with a name has a digest."""
+    from server.documents.sync.plan import has_digest
+
+    sources = {source.name: source for source in input_file.sources}
+    return lambda name, digest: name in sources and has_digest(sources[name], digest, input_file.options)
 
 
 def _format_counts(counts: "ImportCounts") -> str:

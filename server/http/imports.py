@@ -36,11 +36,11 @@ from server.http.graphql_http import Endpoint
 from server.http.inner_requests import post_for_caller
 from server.http.request_body import BodyLimitError, RequestBody
 from server.http.responses import InvalidRequestError, error_response, json_response, refusal_response
-from server.importers.formats import FORMATS
+from server.importers.formats import DOCUMENT_FORMATS, FORMATS
 from server.importers.inputs import KNOWN_FORMATS, InputFile, open_file
 from server.importers.lines import Line, RefusedLine
 from server.importers.previews import Preview
-from server.importers.recorder import EDITED_MESSAGES, ImportAbortedError, ImportCounts, LineRecorder
+from server.importers.recorder import CHANGED_NOTES, EDITED_MESSAGES, ImportAbortedError, ImportCounts, LineRecorder
 from server.importers.sources import HEAD_BYTES, DateOrder, ReadOptions, Source, is_encoding
 from server.importers.times import parse_zone
 
@@ -110,6 +110,8 @@ class ImportEndpoint:
             for upload in () if is_dry_run else uploads:
                 recorder = LineRecorder(client, upload.refused_lines.append)
                 upload.counts = await recorder.record_lines(upload.lines, lambda _: None)
+                if upload.counts.has_changed_streams and upload.input_file.format in DOCUMENT_FORMATS:
+                    upload.input_file.notices[CHANGED_NOTES] = None
         return json_response({"inputs": [_describe(upload) for upload in uploads]})
 
     def _parse_options(self, parameters: Mapping[str, str], identity: Identity) -> ReadOptions:

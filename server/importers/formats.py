@@ -75,6 +75,8 @@ FORMATS: Mapping[str, Format] = {
     "mcp-memory": Format("MCP memory server", _read_each(read_mcp_memory)),
 }
 """The formats by the names that `--from` accepts."""
+DOCUMENT_FORMATS = ("notes", "pdf", "docx", "xlsx", "html")
+"""The formats in which a file is one text, which may have versions."""
 
 TENANT_EXPORT = re.compile(rf'\s*\{{\s*"format"\s*:\s*"{FORMAT}"')
 """The beginning of a file of `memql export`, which makes a tenant of its own."""

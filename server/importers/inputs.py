@@ -113,7 +113,7 @@ def open_folder(folder: Path, options: ReadOptions) -> Iterator[InputFile]:
     sources, skipped, unreadable = list_folder(folder, options)
     for line in unreadable:
         yield InputFile(line.location.file, options, problems=[line.problem])
-    yield from _open_members(_to_text(folder), sources, options, None, skipped)
+    yield from _open_members(decode_path(folder), sources, options, None, skipped)
 
 
 def list_folder(folder: Path, options: ReadOptions) -> tuple[list[Source], SkipCounts, list[RefusedLine]]:
@@ -124,13 +124,13 @@ def list_folder(folder: Path, options: ReadOptions) -> tuple[list[Source], SkipC
     for directory, folders, names in os.walk(folder, onerror=errors.append):
         entered = sorted(name for name in folders if not is_hidden(name) and not Path(directory, name).is_symlink())
         for name in sorted({*folders} - {*entered}):
-            skipped.add(Skipped("hidden or linked folders", location=Location(_to_text(Path(directory, name)))))
+            skipped.add(Skipped("hidden or linked folders", location=Location(decode_path(Path(directory, name)))))
         folders[:] = entered
         paths = [Path(directory, name) for name in sorted(names)]
         sources += [create_source(path, PurePosixPath(path.relative_to(folder))) for path in paths]
         if len(sources) > options.import_limits.files:
             break
-    return sources, skipped, [RefusedLine(Location(_to_text(e.filename)), _create_read_problem(e)) for e in errors]
+    return sources, skipped, [RefusedLine(Location(decode_path(e.filename)), _create_read_problem(e)) for e in errors]
 
 
 def create_source(path: Path, relative_path: PurePosixPath | None = None) -> Source:
@@ -153,7 +153,7 @@ def create_source(path: Path, relative_path: PurePosixPath | None = None) -> Sou
     size = None
     with suppress(OSError):
         size = path.stat().st_size
-    return Source(_to_text(path), PurePosixPath(_to_text(relative_path or path.name)), size, open_, read_head)
+    return Source(decode_path(path), PurePosixPath(decode_path(relative_path or path.name)), size, open_, read_head)
 
 
 def _open_archive(source: Source, options: ReadOptions, archives: ArchiveReader) -> Iterator[InputFile]:
@@ -194,7 +194,7 @@ def _open_members(
     yield from inputs
 
 
-def _to_text(path: str | os.PathLike[str]) -> str:
+def decode_path(path: str | os.PathLike[str]) -> str:
     """Return a path as text that can be stored and printed, whatever bytes its name has."""
     return os.fsencode(path).decode(errors="replace")
 

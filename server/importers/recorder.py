@@ -7,14 +7,16 @@ refused line doesn't affect the others. Streams are sent concurrently, the lines
 
 import asyncio
 import re
+from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
+from engine.model import documents
 from engine.model.references import parse_reference
 from memql.errors import Problem, Reason, Refusal
 from server.graphql_calls import ERROR_FIELDS, GraphQLClient, parse_refusal, to_problem
-from server.importers.lines import ITEM_TYPES, EventLine, ItemLine, Line, RefusedLine, to_line_field
+from server.importers.lines import ITEM_TYPES, EventLine, ItemLine, Line, Location, RefusedLine, to_line_field
 from server.importers.stored_items import StoredItem, find_entity_additions, find_principal, find_stored_items
 
 BATCH_EVENTS = 500
@@ -51,7 +53,7 @@ CORRECT_MUTATION = f"""
 POSITION_QUERY = "{ position }"
 STREAM_QUERY = """
     query ($id: ID, $key: String, $owner: String, $domain: Domain) {
-        stream(id: $id, key: $key, owner: $owner, domain: $domain) { retiredAt }
+        stream(id: $id, key: $key, owner: $owner, domain: $domain) { retiredAt eventCount metadata }
     }
 """
 CONSOLIDATION_QUERY = """
@@ -64,7 +66,18 @@ POLL_SECONDS = 0.25
 
 EDITED_MESSAGES = "changes to messages that were imported before"
 """How to name `ImportCounts.edited_lines` among what was skipped."""
+CHANGED_NOTES = (
+    "files have changed since they were imported, and their old paragraphs stay; "
+    "`memql import --sync FOLDER` replaces them"
+)
+"""The notice for notes and documents if `ImportCounts.has_changed_streams`."""
 
+_DOCUMENT_EXISTS = Problem(
+    "DOCUMENT_EXISTS",
+    "a document has this key, so nothing was added to it",
+    "stream",
+    "update it with `memql import --sync FOLDER`; if this is another file, give it a --stream",
+)
 _KEY_TAKEN = "EXTERNAL_KEY_TAKEN"
 _FORGOTTEN_STREAM = Problem(
     "RETIRED", "this stream was forgotten", "stream", "undo the forgetting, or import into another stream"
@@ -81,12 +94,23 @@ class ImportCounts:
     refused_lines: int = 0
     edited_lines: int = 0
     """The known lines whose text or author is not the recorded one anymore."""
+    has_changed_streams: bool = False
+    """Whether a stream that had events has got more, or has some that the file lacks."""
     position: int = 0
     """A position at which every line that was recorded can be read."""
 
     @property
     def total_lines(self) -> int:
         return self.recorded_lines + self.known_lines + self.refused_lines
+
+
+@dataclass(frozen=True, slots=True)
+class _StoredStream:
+    """A stream before the import. `document` has its details if it is one."""
+
+    is_forgotten: bool = False
+    event_count: int = 0
+    document: Mapping[str, Any] | None = None
 
 
 class ImportAbortedError(Exception):
@@ -117,11 +141,16 @@ class LineRecorder:
     _max_events: int = BATCH_EVENTS
     _principal: str = ""
     _named_streams: set[str] = field(default_factory=set)
-    _forgotten_streams: dict[str, bool] = field(default_factory=dict)
+    _streams: dict[str, _StoredStream] = field(default_factory=dict)
 
-    async def record_lines(self, lines: Iterable[Line], on_progress: Callable[[ImportCounts], None]) -> ImportCounts:
-        """Record all lines, batch by batch."""
-        self.counts = ImportCounts()
+    async def record_lines(
+        self,
+        lines: Iterable[Line],
+        on_progress: Callable[[ImportCounts], None],
+        has_digest: Callable[[str, str], bool] = lambda _name, _digest: False,
+    ) -> ImportCounts:
+        """Record all lines, batch by batch. `has_digest` says whether the file with a name has a document's digest."""
+        self.counts, line_counts = ImportCounts(), Counter[str]()
         response = await self.client.execute(POSITION_QUERY)
         if isinstance(response, dict):  # else the tenant doesn't exist yet, or recording will report the problem
             self._advance_to(response["position"])
@@ -134,24 +163,32 @@ class LineRecorder:
                 case EventLine():
                     self._events.setdefault(line.stream, []).append(line)
                     self._buffered_bytes += line.size
+                    line_counts[line.stream] += 1
             self._buffered_lines += 1
             if self._buffered_lines >= BUFFER_LINES or self._buffered_bytes >= BATCH_BYTES:
-                await self._flush()
+                await self._flush(has_digest)
                 on_progress(self.counts)
-        await self._flush()
+        await self._flush(has_digest)
+        self.counts.has_changed_streams |= any(self._streams[key].event_count > n for key, n in line_counts.items())
         on_progress(self.counts)
         return self.counts
 
-    async def _flush(self) -> None:
+    async def _flush(self, has_digest: Callable[[str, str], bool]) -> None:
         """Send the buffered lines. Entities go first, so that they exist when the events are consolidated."""
         items, events = self._items, self._events
         self._items, self._events, self._buffered_bytes, self._buffered_lines = [], {}, 0, 0
         await self._record_items([line for line in items if line.type == "entity"])
         # Checked before any stream is sent, since concurrent reads would shuffle the order of their writes.
         for stream in list(events):
-            if await self._is_forgotten(stream):
+            if (stored := await self._read_stream(stream)).is_forgotten:
                 for line in events.pop(stream):
                     self._report_refused(RefusedLine(line.location, _FORGOTTEN_STREAM))
+            elif stored.document:
+                for file, count in Counter(line.location.file for line in events.pop(stream)).items():
+                    if has_digest(file, str(stored.document.get("digest"))):
+                        self.counts.known_lines += count
+                    else:
+                        self._report_refused(RefusedLine(Location(file), _DOCUMENT_EXISTS))
         semaphore = asyncio.Semaphore(CONCURRENT_STREAMS)
 
         async def send(stream: str, lines: list[EventLine]) -> None:
@@ -173,13 +210,19 @@ class LineRecorder:
 
     # Events
 
-    async def _is_forgotten(self, stream: str) -> bool:
-        """Return whether a key names a forgotten stream. Recording would start a new one, with the forgotten events."""
-        if stream not in self._forgotten_streams:
+    async def _read_stream(self, stream: str) -> _StoredStream:
+        """Return what a key names. Recording into a forgotten stream would start a new one, with the forgotten events,
+        and recording into a document would put a second version beside the current one."""
+        if stream not in self._streams:
             response = await self.client.execute(STREAM_QUERY, **self._refer_to_stream(stream))
-            node = response["stream"] if isinstance(response, dict) else None
-            self._forgotten_streams[stream] = bool(node and node["retiredAt"])
-        return self._forgotten_streams[stream]
+            match response["stream"] if isinstance(response, dict) else None:
+                case {"retiredAt": str()}:
+                    self._streams[stream] = _StoredStream(is_forgotten=True)
+                case {"metadata": {documents.DOCUMENT_KEY: {"version": _, "sections": _} as details}}:
+                    self._streams[stream] = _StoredStream(document=details)
+                case node:
+                    self._streams[stream] = _StoredStream(event_count=node["eventCount"] if node else 0)
+        return self._streams[stream]
 
     async def _record_events(self, stream: str, lines: Sequence[EventLine]) -> None:
         """Record the lines of one stream. Lines with an error are skipped; with `strict`, none of their batch is
@@ -194,6 +237,7 @@ class LineRecorder:
             else:
                 new_count = len(set(response["ids"]) - set(response["unchangedIds"]))
                 self.counts.recorded_lines += new_count
+                self.counts.has_changed_streams |= bool(new_count and self._streams[stream].event_count)
                 self.counts.known_lines += len(response["ids"]) - new_count
                 self._advance_to(response["position"])
                 earlier_lines = []

@@ -1,0 +1,150 @@
+"""`memql import --sync`: sync a folder, and print its changes and the answers that they make outdated."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any, get_args
+
+import typer
+
+from memql.errors import Refusal
+from server.cli.connection import Client
+from server.cli.consolidation import show_consolidation
+from server.cli.importers.input_files import print_refused_line, print_skipped
+from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
+from server.cli.output import OutputFormat, create_progress_bar, print_note, print_rows
+from server.documents.sync.plan import SyncPlan, plan_sync
+from server.documents.sync.stored_documents import StoredDocument, check_not_moved, choose_domain, list_documents
+from server.documents.sync.writer import SECTION_COUNTS, Outcome, SyncTarget, SyncWriter
+from server.importers.inputs import decode_path
+from server.importers.lines import RefusedInputError
+from server.importers.previews import TEXT_CHARACTERS
+from server.importers.recorder import ImportAbortedError, wait_for_memories
+from server.importers.sources import ReadOptions
+from server.importers.stored_items import find_by_keys, find_principal
+
+SYNC_COLUMNS = ("folder", *get_args(Outcome))
+QUOTED_ANSWERS = 20
+"""Outdated answers that are printed with their texts. The result in JSON has the IDs of all."""
+
+ANSWER_QUERY = "query ($id: ID!) { item(id: $id) { ... on AgentAnswer { question content } } }"
+
+
+@dataclass(frozen=True, slots=True)
+class FolderSync:
+    """A folder to sync, with the options of the command. `domain` is spelled as in GraphQL."""
+
+    folder: Path
+    options: ReadOptions
+    domain: str | None = None
+    collection: str | None = None
+    is_dry_run: bool = False
+    is_strict: bool = False
+    waits: bool | None = None
+
+    async def run(self, client: Client) -> dict[str, Any]:
+        """Sync the folder and return its row of the result. Exit if that can't be done."""
+        try:
+            plan, target = await self._plan(client)
+            if self.is_strict and not self.is_dry_run:
+                check = SyncWriter(client, target, True, lambda *_: None, lambda *_: None, print_refused_line)
+                await check.apply(plan)
+                if check.counts["refused"]:
+                    exit_with_problems(["STRICT: files have errors, so nothing was changed"], ExitCode.PARTLY)
+        except ImportAbortedError as error:
+            exit_with_problems(error.refusal.problems)
+        except RefusedInputError as error:
+            exit_with_problems(error.problems)
+        writer = await self._apply(client, plan, target)
+        waits = client.is_in_process and writer.position > 0 if self.waits is None else self.waits
+        if waits and not self.is_dry_run:
+            refusal = await show_consolidation(client.execute, wait_for_memories(client, writer.position))
+            if refusal:
+                exit_with_problems(refusal.problems)
+        row = {"folder": decode_path(self.folder), **{name: writer.counts[name] for name in get_args(Outcome)}}
+        sections = {name: writer.counts[name] for name in SECTION_COUNTS}
+        return row if self.is_dry_run else {**row, **sections, "outdatedAnswerIds": sorted(writer.outdated_answer_ids)}
+
+    async def _plan(self, client: Client) -> tuple[SyncPlan, SyncTarget]:
+        collection = self.collection or decode_path(self.folder.resolve())
+        owner = self.options.owner or await find_principal(client)
+        if isinstance(owner, Refusal):
+            raise ImportAbortedError(owner)
+        documents = await list_documents(client, owner=owner)
+        domain = choose_domain(documents, collection, self.domain)
+        if domain == "ORGANIZATION" and not self.options.owner:  # A colleague may have synced the folder before.
+            documents += [each for each in await list_documents(client, domain=domain) if each.owner != owner]
+        own = [each for each in documents if (each.collection, each.domain) == (collection, domain) and each.is_synced]
+        plan = plan_sync(self.folder, {str(it.source): it for it in own}, {it.key for it in documents}, self.options)
+        print_skipped(decode_path(self.folder), plan.skipped)
+        if not plan.has_documents and not plan.refused:
+            exit_with_problems([f"NO_FILE: {self.folder}: it has no documents, so nothing was changed"], ExitCode.USAGE)
+        new_keys = {str(file.source.path): file.keys[0] for file in plan.changed if not file.stored}
+        if not self.collection:
+            check_not_moved(documents, collection, new_keys)
+        _print_namesakes([each for each in documents if each.source in new_keys])
+        streams = find_by_keys(client, "Stream", owner, list(new_keys.values()), "retiredAt")
+        keys = {node["externalKey"] async for node in streams if not (isinstance(node, Refusal) or node["retiredAt"])}
+        return plan, SyncTarget(collection, self.options.owner, domain, keys)
+
+    async def _apply(self, client: Client, plan: SyncPlan, target: SyncTarget) -> SyncWriter:
+        with create_progress_bar() as bar:
+            task = bar.add_task("Syncing", total=len(plan.changed) + len(plan.deleted) + len(plan.refused))
+
+            def print_outcome(path: str, outcome: Outcome) -> None:
+                bar.advance(task)
+                if outcome != "refused" and (self.is_dry_run or outcome != "added"):
+                    _print_notice(path, f"would be {outcome}" if self.is_dry_run else outcome)
+
+            writer = SyncWriter(client, target, self.is_dry_run, print_outcome, _print_notice, print_refused_line)
+            try:
+                await writer.apply(plan)
+            except ImportAbortedError as error:
+                next_step = "what was synced stays; run the same command again to continue"
+                exit_with_problems([*error.refusal.problems, next_step])
+        print_skipped(decode_path(self.folder), writer.skipped)
+        if writer.position:
+            print_note("sections: {:,} added, {:,} kept, {:,} removed".format(*map(writer.counts.get, SECTION_COUNTS)))
+        await _print_answers(client, sorted(writer.outdated_answer_ids))
+        return writer
+
+
+def sync_folders(connection: ConnectionOptions, syncs: Sequence[FolderSync], output_format: OutputFormat) -> ExitCode:
+    """Check the options, sync each folder, and print a row for each."""
+    for sync in syncs:
+        if not sync.folder.is_dir():
+            raise typer.BadParameter("it takes folders: give the one that has the file", param_hint="--sync")
+        if sync.options.stream or sync.options.format not in (None, "notes"):
+            raise typer.BadParameter("it takes no --stream, and no --from but `notes`", param_hint="--sync")
+        if sync.collection and len(syncs) > 1:
+            raise typer.BadParameter("it names one folder: sync each by itself", param_hint="--collection")
+
+    async def run_all(client: Client) -> list[dict[str, Any]]:
+        return [await sync.run(client) for sync in syncs]
+
+    try:
+        rows = connection.run("import", run_all)
+    except KeyboardInterrupt:
+        exit_with_problems(["INTERRUPTED: what was synced stays; run the same command again to continue"])
+    print_rows(rows, output_format, SYNC_COLUMNS)
+    return ExitCode.PARTLY if any(row["refused"] for row in rows) else ExitCode.OK
+
+
+def _print_notice(path: str, text: str) -> None:
+    print_note(f"{path}: {text}")
+
+
+def _print_namesakes(documents: Sequence[StoredDocument]) -> None:
+    for collection, path in {document.collection: document.source for document in documents}.items():
+        origin = f"the collection {collection}" if collection else "no collection"
+        print_note(f"{path}: a document of {origin} has this file name too; both are kept")
+
+
+async def _print_answers(client: Client, ids: Sequence[str]) -> None:
+    for id_ in ids[:QUOTED_ANSWERS]:
+        response = await client.execute(ANSWER_QUERY, id=id_)
+        answer = {} if isinstance(response, Refusal) else response["item"] or {}
+        texts = (" ".join(text.split())[:TEXT_CHARACTERS] for text in answer.values() if text)
+        print_note(f"outdated answer {id_}: {' → '.join(texts)}")
+    if len(ids) > QUOTED_ANSWERS:
+        print_note(f"{len(ids) - QUOTED_ANSWERS:,} more answers are outdated: see the page Answers of the console")

@@ -1,0 +1,81 @@
+"""Read which documents a server has already, and decide which of them belong to the folder."""
+
+import os
+from collections import Counter
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from memql.errors import Reason, Refusal, conflict
+from server.graphql_calls import GraphQLClient
+from server.importers.recorder import ImportAbortedError
+
+PAGE_SIZE = 1_000
+"""Documents in one response, if the server allows as many."""
+DIGEST_PREFIX = "sync-sha256:"
+
+DOCUMENTS_QUERY = """
+    query ($owner: String, $domain: Domain, $first: Int, $after: String) {
+        documents(owner: $owner, domain: $domain, first: $first, after: $after) {
+            nodes { key owner domain source collection digest }
+            pageInfo { hasNextPage endCursor }
+        }
+    }
+"""
+
+
+@dataclass(frozen=True, slots=True)
+class StoredDocument:
+    """A document on the server. If a sync has put it, `source` is the path of its file in the folder."""
+
+    key: str
+    owner: str
+    domain: str
+    source: str | None
+    collection: str | None
+    digest: str | None
+
+    @property
+    def is_synced(self) -> bool:
+        """Whether a sync has put it. A program may put its own documents into the same collection."""
+        return bool(self.source and self.digest and self.digest.startswith(DIGEST_PREFIX))
+
+
+async def list_documents(client: GraphQLClient, **filters: str) -> list[StoredDocument]:
+    """Return all documents with this `owner` or `domain`. Raise `ImportAbortedError`."""
+    documents: list[StoredDocument] = []
+    size, cursor = PAGE_SIZE, None
+    while True:
+        response = await client.execute(DOCUMENTS_QUERY, first=size, after=cursor, **filters)
+        if not isinstance(response, Refusal):
+            documents += (StoredDocument(**node) for node in response["documents"]["nodes"])
+            if not response["documents"]["pageInfo"]["hasNextPage"]:
+                return documents
+            cursor = response["documents"]["pageInfo"]["endCursor"]
+        elif response.reason is Reason.NOT_FOUND:  # The first write may create the tenant.
+            return []
+        elif size > 1 and (response.reason is Reason.LIMIT or response.problems[0].code == "LIMIT_EXCEEDED"):
+            size //= 10
+        else:
+            raise ImportAbortedError(response)
+
+
+def choose_domain(documents: Sequence[StoredDocument], collection: str, requested: str | None) -> str:
+    """Return the domain of a collection among one owner's documents. Raise `ImportAbortedError` for another one."""
+    domains = {document.domain for document in documents if document.collection == collection}
+    if requested and domains and requested not in domains:
+        message = f"the documents of this folder are in the domain `{max(domains).lower()}`, which cannot be changed"
+        raise ImportAbortedError(conflict("EXTERNAL_KEY_TAKEN", message, "--domain", "leave it out, or remove them"))
+    return requested or max(domains, default="USER")
+
+
+def check_not_moved(documents: Sequence[StoredDocument], collection: str, paths: Collection[str]) -> None:
+    """Raise `ImportAbortedError` if a new folder has most files of one that is gone. As a collection of its own, it
+    would leave their old versions current beside the new ones."""
+    sizes = Counter(document.collection for document in documents)
+    shared = Counter(document.collection for document in documents if document.source in paths)
+    for other, count in () if collection in sizes else shared.most_common():
+        if other and 2 * count > sizes[other] and Path(other).is_absolute() and not os.path.exists(other):  # noqa: PTH110
+            message = f"files with these names were synced from {other}, which is not here; nothing was changed"
+            hint = f"if this is that folder, add --collection '{other}'; if not, add --collection '{collection}'"
+            raise ImportAbortedError(conflict("MOVED_FOLDER", message, "", hint))

@@ -1,0 +1,138 @@
+"""`memql import --sync`: the documents follow the files of their folder, and nothing else is ever ended."""
+
+import errno
+import os
+import signal
+
+import pytest
+
+import memql as client
+from server.cli.options import ExitCode
+from tests.server.cli.test_import import counts, start_command
+from tests.server.cli.test_import import memql as memql_fixture
+
+memql = memql_fixture
+
+RETURNS = "# Returns\n\nGoods can be returned within {} days.\n\nKeep the receipt.\n"
+
+
+def write(memql, files, name="policies"):
+    for path, text in files.items():
+        (memql.folder / name / path).parent.mkdir(parents=True, exist_ok=True)
+        (memql.folder / name / path).write_text(text)
+    return memql.folder / name
+
+
+def sync(memql, *arguments, code=ExitCode.OK):
+    """Return the counts of files that are not 0."""
+    (row,) = memql.import_files("--sync", *arguments, code=code)
+    return {name: row[name] for name in ("added", "adopted", "changed", "unchanged", "removed", "refused") if row[name]}
+
+
+def list_texts(memql):
+    result = memql.run("query", "MATCH (e:Event) RETURN e.content AS text LIMIT 1000", "--format", "csv")
+    return sorted(result.stdout.splitlines()[1:])
+
+
+@pytest.mark.slow
+def test_changed_policy_replaces_the_old_one_and_names_the_outdated_answer(memql):
+    folder, question = write(memql, {"returns.md": RETURNS.format(30)}), "When can goods be returned?"
+    with client.open(memql.data) as db:
+        sync(memql, folder, "--domain", "organization")
+        ann = db.user("ann")
+        context = ann.context(question)
+        assert "30 days" in context.text
+        context.answered("Within 30 days.")
+        write(memql, {"returns.md": RETURNS.format(14)})
+        result = memql.run("import", "--sync", folder, "--wait")
+        (answer,) = ann.answers(outdated=True)
+        assert result.stderr.splitlines() == [
+            "returns.md: changed",
+            "sections: 1 added, 1 kept, 1 removed",
+            f"outdated answer {answer.id}: {question} → Within 30 days.",
+        ]
+        text = db.user("bob").context(question).text
+        assert ("14 days" in text, "30 days" in text) == (True, False)
+
+
+def test_each_change_is_counted_and_a_dry_run_makes_none(memql):
+    folder = write(memql, {"a.md": "Tin.", "b.md": "Slate.", "c/d.md": "Nails.", "e.md": "Tar."})
+    assert sync(memql, folder, "--dry-run") == sync(memql, folder) == {"added": 4}
+    write(memql, {"b.md": "Tiles.", "e.md": "", "f.md": "Glue."})
+    (folder / "c/d.md").unlink()
+    expected = {"added": 1, "changed": 1, "unchanged": 1, "removed": 2}
+    assert sync(memql, folder, "--dry-run") == sync(memql, folder) == expected
+    assert sync(memql, write(memql, {"c/d.md": "Nails."})) == {"added": 1, "unchanged": 3}
+    assert list_texts(memql) == ["Glue.", "Nails.", "Tiles.", "Tin."]
+
+
+def test_files_with_one_name_stay_apart(memql):
+    memql.import_files(memql.write_file("talk.jsonl", {"content": "Hello.", "role": "user"}))
+    first = write(memql, {"a.md": "Tin.", "a.txt": "Slate.", "talk.md": "Tar."})
+    assert sync(memql, first) == {"added": 3}
+    assert sync(memql, write(memql, {"a.md": "Nails."}, "other/policies")) == {"added": 1}
+    assert sync(memql, first, "--owner", "ann") == {"added": 3}
+    (first / "a.md").unlink()
+    assert sync(memql, first) == {"unchanged": 2, "removed": 1}
+    assert list_texts(memql) == ["Hello.", "Nails.", "Slate.", "Slate.", "Tar.", "Tar.", "Tin."]
+
+
+def test_what_cannot_be_read_ends_nothing(memql, monkeypatch):
+    folder = write(memql, {"a.md": "Tin.", "b.md": "Slate.", "c.md": "Tar.", "closed/d.md": "Nails."})
+    sync(memql, folder)
+    (folder / "b.md").write_bytes("Шифер".encode("cp1251"))
+    (folder / "c.md").write_bytes(bytes(100))
+
+    def scan_unless_closed(path, scan=os.scandir):
+        if str(path).endswith("closed"):
+            raise PermissionError(errno.EACCES, "Permission denied", path)
+        return scan(path)
+
+    with monkeypatch.context() as patch:  # Permissions don't stop root.
+        patch.setattr(os, "scandir", scan_unless_closed)
+        assert sync(memql, folder, code=ExitCode.PARTLY) == {"unchanged": 1, "refused": 3}
+    assert "STRICT" in memql.run("import", "--sync", write(memql, {"a.md": "Zinc."}), "--strict").stderr
+    folder.rename(memql.folder / "elsewhere")
+    result = memql.run("import", "--sync", write(memql, {"chat.md": "User: Tin?\nAssistant: Yes."}))
+    assert (result.exit_code, "need an import without --sync" in result.stderr) == (ExitCode.USAGE, True)
+    assert list_texts(memql) == ["Nails.", "Slate.", "Tar.", "Tin."]
+
+
+def test_moved_folder_and_other_domain_make_no_second_version(memql):
+    sync(memql, folder := write(memql, {"a.md": "Tin."}))
+    assert "cannot be changed" in memql.run("import", "--sync", folder, "--domain", "organization").stderr
+    moved = folder.rename(memql.folder / "moved")
+    assert "MOVED_FOLDER" in memql.run("import", "--sync", moved).stderr
+    assert sync(memql, moved, "--collection", folder) == {"unchanged": 1}
+
+
+def test_sync_adopts_a_plain_import_which_then_adds_nothing(memql):
+    folder = write(memql, {"shop/returns.md": RETURNS.format(30)})
+    assert "--sync" not in memql.run("import", folder).stderr + memql.run("import", folder).stderr
+    assert "--sync" in memql.run("import", write(memql, {"shop/returns.md": RETURNS.format(21)})).stderr
+    assert sync(memql, write(memql, {"shop/returns.md": RETURNS.format(14)})) == {"adopted": 1}
+    assert counts(memql.import_files(folder)[0]) == (0, 2, 0)
+    assert "DOCUMENT_EXISTS" in memql.run("import", write(memql, {"shop/returns.md": RETURNS.format(7)})).stderr
+    assert list_texts(memql) == ["Goods can be returned within 14 days.", "Keep the receipt."]
+
+
+@pytest.mark.slow
+def test_killed_sync_leaves_whole_versions_and_the_next_completes_it(memql):
+    def write_version(version):
+        return write(memql, {f"{n}.md": f"{n} first {version}\n\n{n} second {version}" for n in range(40)})
+
+    write(memql, {"gone.md": "gone"})
+    sync(memql, write_version("old"))
+    folder = write_version("new")
+    (folder / "gone.md").unlink()
+    process = start_command(memql, "import", "--sync", str(folder), "--no-wait")
+    assert any(line.endswith(": changed\n") for line in process.stderr)
+    process.send_signal(signal.SIGKILL)
+    process.communicate(timeout=30)
+    assert process.returncode == -signal.SIGKILL
+
+    sections = [text.split() for text in list_texts(memql) if text != "gone"]
+    assert (len(sections), len({(n, version) for n, _, version in sections})) == (80, 40)
+    done = sum(version == "new" for *_, version in sections) // 2
+    assert sync(memql, folder) == {"unchanged": done, "changed": 40 - done, "removed": 1}
+    assert list_texts(memql) == sorted(f"{n} {part} new" for n in range(40) for part in ("first", "second"))
