@@ -72,7 +72,7 @@ test("a conversation is shared until it is revoked", async () => {
 test("a document has versions", async () => {
   const user = db.user("documents");
   await user.putDocument("care", "# Care\n\nOil the chain.\n\nDry the saddle.");
-  const file = new File(["# Care\n\nWax the chain.\n\nDry the saddle."], "care.md");
+  const file = new globalThis.File(["# Care\n\nWax the chain.\n\nDry the saddle."], "care.md");
   const { added, kept, removed } = await user.putDocument("care", file);
   assert.deepEqual([added, kept, removed], [1, 1, 1]);
   const [document] = await user.documents({ domain: "user" });

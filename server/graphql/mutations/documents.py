@@ -148,7 +148,8 @@ def _create_command(input_: PutDocumentInput, tenant: Tenant, limits: ImportLimi
 
     if [input_.text, input_.file, input_.sections].count(None) != 2:
         raise RefusedError(invalid("INVALID_VALUE", "one of `text`, `file` and `sections` is expected", "", "give one"))
-    if not isinstance(metadata := input_.metadata or {}, dict):
+    metadata: Any = input_.metadata or {}
+    if not isinstance(metadata, dict):
         raise RefusedError(invalid("INVALID_TYPE", "a map is expected", "metadata", "give a JSON object"))
     sections: Sequence[Any] = input_.sections or ()
     title, notices = input_.key, []
