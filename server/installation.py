@@ -12,6 +12,10 @@ from memql.errors import Problem
 
 EXTRAS: Mapping[str, Mapping[str, str]] = {
     "cluster": {"grpc": "grpcio", "google.protobuf": "protobuf"},
+    "documents": {
+        "bs4": "beautifulsoup4",
+        **{name: name for name in ("defusedxml", "lxml", "mammoth", "markdownify", "openpyxl", "pypdfium2")},
+    },
     "ladybug": {"ladybug": "ladybug"},
     "mcp": {"mcp": "mcp"},
     "otel": {

@@ -40,6 +40,9 @@ IMPORTERS = {
     "botocore": ("engine.backup",),
     "grpc": ("server.cluster",),
     "opentelemetry": ("engine.tracing", "server.config.trace_export", "server.http.request_spans"),
+    **dict.fromkeys(
+        ("pypdfium2", "mammoth", "openpyxl", "markdownify", "bs4"), ("server.importers.documents.converters",)
+    ),
     "lark": ("memql.syntax",),
     COMPUTED: ("engine.projections.graph",),
 }

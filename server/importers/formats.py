@@ -4,14 +4,18 @@ import re
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC
+from functools import partial
 
 from engine.export.change_format import FORMAT
+from server.importers.documents.file_types import recognize_document
 from server.importers.documents.front_matter import FRONT_MATTER
 from server.importers.jsonl import FIELD_ALIASES
 from server.importers.lines import EVENT_FIELDS, ITEM_TYPES, Record, RefusedInputError, locate_skipped
 from server.importers.readers import claude, slack
 from server.importers.readers.chatgpt import read_chatgpt
 from server.importers.readers.coding_agents import read_claude_code, read_codex
+from server.importers.readers.documents import read_sections
+from server.importers.readers.mail import read_mail
 from server.importers.readers.memory_stores import read_mcp_memory, read_mem0
 from server.importers.readers.messages import LIST_FIELDS, MESSAGE_FIELDS, read_messages
 from server.importers.readers.notes import read_note
@@ -71,6 +75,11 @@ FORMATS: Mapping[str, Format] = {
     "notes": Format("Markdown or text", _read_each(read_note)),
     "transcript": Format("conversation as text", _read_each(read_transcript)),
     "subtitles": Format("WebVTT or SRT", _read_each(read_subtitles)),
+    "pdf": Format("PDF", _read_each(partial(read_sections, "pdf"))),
+    "docx": Format("Word document", _read_each(partial(read_sections, "docx"))),
+    "xlsx": Format("Excel workbook", _read_each(partial(read_sections, "xlsx"))),
+    "html": Format("HTML", _read_each(partial(read_sections, "html"))),
+    "mail": Format(".eml or mbox", read_mail),
     "mem0": Format("mem0 records", _read_each(read_mem0)),
     "mcp-memory": Format("MCP memory server", _read_each(read_mcp_memory)),
 }
@@ -94,6 +103,8 @@ _CLAUDE_CODE_TYPES = ("summary", "file-history-snapshot", "queue-operation")
 
 def recognize_format(source: Source) -> str | None:
     """Return the format of a file, or None. Only notes, which may contain anything, need a suffix for that."""
+    if format_ := recognize_document(source):
+        return format_
     head, suffix = source.head, source.path.suffix.lower()
     is_json = _JSON.match(head) is not None
     if is_json and (format_ := _recognize_json(head)):

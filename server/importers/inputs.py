@@ -10,6 +10,7 @@ from typing import BinaryIO
 
 from memql.errors import Problem
 from server.importers.archives import SIGNATURES, ArchiveReader
+from server.importers.documents.file_types import find_unsupported_format, recognize_document
 from server.importers.formats import FORMATS, TENANT_EXPORT, assume_format, recognize_format
 from server.importers.lines import (
     Line,
@@ -96,7 +97,10 @@ class InputFile:
 def open_file(source: Source, options: ReadOptions) -> Iterator[InputFile]:
     """Yield the inputs in a file that the user has given: the file, or what it contains if it is a .zip. Each can be
     read until the next is requested. A .zip without any known format yields nothing."""
-    if source.read_head().startswith(SIGNATURES):
+    is_office_file = options.format in ("docx", "xlsx") and source.path.suffix.lower() != ".zip"
+    if (problem := find_unsupported_format(source)) and not (options.format or recognize_format(source)):
+        yield InputFile(source.name, options, problems=[problem])
+    elif source.read_head().startswith(SIGNATURES) and not (is_office_file or recognize_document(source)):
         yield from _open_archive(source, options, ArchiveReader(options))
     elif TENANT_EXPORT.match(source.head):
         yield InputFile(source.name, options, problems=[_TENANT_EXPORT])

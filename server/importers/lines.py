@@ -97,7 +97,7 @@ class Location:
 @dataclass(frozen=True, slots=True)
 class EventLine:
     """An event to record in the stream with the ID or key `stream`. `size` is its approximate size in bytes. If the
-    line creates the stream, it gets the name `stream_name`. `earlier_content` is what release 0.1.0 recorded for this
+    line creates the stream, it gets the name `stream_name`. `earlier_content` is what older releases recorded for this
     line, if that differs: an event with it is this line's too. `is_editable` says that the message or the name of its
     author can change between two exports: the event with its key is this line's, whatever it contains."""
 

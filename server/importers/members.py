@@ -6,6 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from pathlib import PurePosixPath
 
+from server.importers.documents.file_types import CONVERTED_FORMATS, find_unsupported_format
 from server.importers.formats import FORMATS, recognize_format
 from server.importers.lines import RefusedInputError, Skipped
 from server.importers.skip_counts import SkipCounts
@@ -41,9 +42,13 @@ def select_members(members: Sequence[Source], forced_format: str | None) -> Sele
     for member in visible:
         try:
             format_ = None if _is_archive(member) else _recognize_member(member)
-            recognized.append((member, format_ and (forced_format or format_)))
+            if format_ and forced_format not in (None, format_) and {format_, forced_format} & CONVERTED_FORMATS:
+                selection.skip("files of other formats than --from names", member)
+            else:
+                recognized.append((member, format_ and (forced_format or format_)))
         except RefusedInputError as error:
             selection.unreadable.append((member, error))
+    unsupported = []
     exports = _find_exports(recognized)
     groups: dict[tuple[str, object], list[Source]] = defaultdict(list)
     for member, format_ in recognized:
@@ -52,6 +57,8 @@ def select_members(members: Sequence[Source], forced_format: str | None) -> Sele
             groups[format_, None].append(member)
         elif root is None and _is_archive(member):
             selection.archives.append(member)
+        elif root is None and (problem := find_unsupported_format(member)):
+            unsupported.append((member, problem))
         elif root is None:
             selection.skip(f"files of unknown formats ({member.path.suffix[:12].lower() or 'no suffix'})", member)
         elif format_ == exports[root] or member.path.name in FORMATS[exports[root]].companions:
@@ -59,6 +66,11 @@ def select_members(members: Sequence[Source], forced_format: str | None) -> Sele
             groups[exports[root], member.path if format_ == "chatgpt" else root].append(member)
         else:
             selection.skip("other files of an export", member)
+    for member, problem in unsupported:
+        if groups or selection.archives:  # An attachment among notes is no error.
+            selection.skip(problem.message.replace(" can't", ", which can't"), member)
+        else:
+            selection.unreadable.append((member, RefusedInputError(problem)))
     selection.groups = [(format_, sources) for (format_, _), sources in groups.items()]
     return selection
 
@@ -73,8 +85,8 @@ def remove_common_folder(members: Sequence[Source]) -> Sequence[Source]:
 
 
 def is_hidden(name: str) -> bool:
-    """Return whether a file or folder belongs to a program, such as `.git` and `.obsidian`."""
-    return name.startswith(".") or name in ("__MACOSX", "node_modules")
+    """Return whether a file or folder belongs to a program, such as `.git`, `.obsidian` and Word's `~$a.docx`."""
+    return name.startswith((".", "~$")) or name in ("__MACOSX", "node_modules")
 
 
 def _find_exports(recognized: Sequence[tuple[Source, str | None]]) -> Mapping[PurePosixPath, str]:

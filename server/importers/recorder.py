@@ -484,10 +484,11 @@ def _event_inputs(batch: Sequence[EventLine]) -> list[Mapping[str, Any]]:
 
 
 def _with_earlier_content(line: EventLine) -> EventLine:
-    """Return a line as release 0.1.0 has sent it. Its key is taken, so the server only compares it."""
-    return replace(
-        line, event={**line.event, "content": line.earlier_content or line.event["content"]}, earlier_content=""
-    )
+    """Return a line as an earlier release has sent it. Its key is taken, so the server only compares it."""
+    event = {**line.event, "content": line.earlier_content or line.event["content"]}
+    if line.earlier_content and event.get("role") == documents.DOCUMENT_ROLE:  # Notes had no role in 0.2.0.
+        del event["role"]
+    return replace(line, event=event, earlier_content="")
 
 
 def _to_refused_line(line: EventLine, problem: Problem) -> RefusedLine:

@@ -100,34 +100,44 @@ class Source:
             except RefusedInputError as error:
                 yield from error.to_lines(line.location)
 
-    def read_text(self, options: ReadOptions) -> tuple[str, list[Notice]]:
-        """Return the whole text with LF at the ends of lines, and a notice if it was not Unicode."""
+    def read_bytes(self, options: ReadOptions) -> bytes:
+        """Return the whole file, if it is within the limit."""
         max_bytes = options.import_limits.document_bytes
         with self.open() as file:
             data = b"" if (self.size or 0) > max_bytes else file.read((self.size or max_bytes) + 1)
         if max(len(data), self.size or 0) > max_bytes:
             message = f"the file has more than {max_bytes:,} bytes"
             raise RefusedInputError(create_limit_problem(message, "imports.document_bytes", "split it"))
+        return data
+
+    def read_text(self, options: ReadOptions) -> tuple[str, list[Notice]]:
+        """Return the whole text with LF at the ends of lines, and a notice if it was not Unicode."""
+        data = self.read_bytes(options)
         max_lines = options.import_limits.upload_lines
         if options.is_upload and max(data.count(b"\n"), data.count(b"\r")) > max_lines:
             message = f"the file has more than {max_lines:,} lines"
             raise RefusedInputError(create_limit_problem(message, "imports.upload_lines", "use `memql import`"))
-        try:
-            return decode_text(data), []
-        except UnicodeDecodeError as error:
-            is_western = error.encoding == "utf-8" and not _OTHER_SCRIPT.search(data)
-            if not (options.encoding or is_western):
-                raise _create_encoding_error(error) from None
-        try:
-            text = io.TextIOWrapper(io.BytesIO(data), options.encoding or "cp1252").read()
-            text.encode()  # Some codecs let halves of characters pass.
-        except UnicodeError as error:
-            raise _create_encoding_error(error) from None
-        notice = Notice("it is not UTF-8 and was read as Windows-1252; if letters are wrong, save it as UTF-8")
-        return text, [] if options.encoding else [notice]
+        return decode_file(data, options.encoding)
 
     def locate(self, line: int = 0, part: str = "") -> Location:
         return Location(self.name, line, part=part)
+
+
+def decode_file(data: bytes, encoding: str | None) -> tuple[str, list[Notice]]:
+    """Decode Unicode, or else `encoding`, or else Windows-1252 with a notice. Raise `RefusedInputError`."""
+    try:
+        return decode_text(data), []
+    except UnicodeDecodeError as error:
+        is_western = error.encoding == "utf-8" and not _OTHER_SCRIPT.search(data)
+        if not (encoding or is_western):
+            raise _create_encoding_error(error) from None
+    try:
+        text = io.TextIOWrapper(io.BytesIO(data), encoding or "cp1252").read()
+        text.encode()  # Some codecs let halves of characters pass.
+    except UnicodeError as error:
+        raise _create_encoding_error(error) from None
+    notice = Notice("it is not UTF-8 and was read as Windows-1252; if letters are wrong, save it as UTF-8")
+    return text, [] if encoding else [notice]
 
 
 def is_encoding(name: str) -> bool:

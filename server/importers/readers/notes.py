@@ -1,110 +1,81 @@
 """Read Markdown and plain text: each note is a stream, and each paragraph an event.
 
-So a note that has grown adds only its new paragraphs, and a search finds a paragraph with those around it.
+So a note that has grown adds only its new paragraphs, and a search finds a paragraph with those around it. Keys are
+made from the paragraphs as release 0.2.0 split and wrote them. With any other split, such as that of documents,
+importing a note again would duplicate it.
 """
 
-import re
-from collections.abc import Iterator, Mapping
-from typing import Any
+from collections.abc import Iterator
+from dataclasses import replace
 
 from markdown_it import MarkdownIt
 
+from engine.model.documents import DOCUMENT_ROLE
 from server.importers.conversations import Conversation
-from server.importers.documents.front_matter import FRONT_MATTER, parse_front_matter
-from server.importers.lines import Record, RefusedInputError, Skipped, create_limit_problem
+from server.importers.documents.markdown import WIKI_LINK, parse_note, remove_links
+from server.importers.documents.sections import MAX_HEADING_CHARACTERS, Section
+from server.importers.lines import EventLine, Record, Skipped
 from server.importers.sources import ReadOptions, Source
-from server.importers.times import choose_date_order, format_written_time, parse_written_time
 
 _PARSER = MarkdownIt("commonmark").disable(["inline", "text_join", "reference", "list", "blockquote", "code"])
 """Finds the outermost blocks only. Lists and quotes count as paragraphs, so a line takes few tokens, however nested."""
-_WIKI_LINK = re.compile(r"(?<!!)\[\[(?:[^\[\]|\n]*\|)?([^\[\]|\n]+)\]\]")
-_DAY_IN_NAME = re.compile(r"\d{4}-\d\d-\d\d")
-_TIME_PROPERTIES = ("date", "created", "created_at")
 
 
 def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
     """Yield the paragraphs of a note. Its front matter gives the title, author and time; the rest is metadata.
     Front matter that can't be read is reported, and the note is read without it."""
-    text, notices = source.read_text(options)
-    yield from notices
-    if text.count("\n") > (max_lines := options.import_limits.note_lines):
-        message = f"the note has more than {max_lines:,} lines"
-        raise RefusedInputError(create_limit_problem(message, "imports.note_lines", "split it"))
-    properties: dict[str, Any] = {}
-    if match := FRONT_MATTER.match(text):
-        parsed: dict[str, Any] | None = {}
-        try:
-            parsed = parse_front_matter(match[1], options.import_limits)
-        except RefusedInputError as error:
-            yield from error.to_lines(source.locate(1))
-        if parsed is not None:
-            properties = {name: value for name, value in parsed.items() if value}
-            text = "\n" * match[0].count("\n") + text[match.end() :]
-    title = _take_text(properties, "title") or source.path.stem
-    author, time = _take_text(properties, "author"), _take_time(properties, source, options)
+    note = parse_note(source, options)
+    if note.is_template:
+        yield Skipped("templates of notes")
+        return
+    yield from note.notices
+    yield from note.errors
+    title, path = note.title or source.path.stem, str(source.path) if source.path.name else source.name
     conversation = Conversation(options.stream or source.path_key, options.stream or title)
-    paragraphs = list(_split_paragraphs(text))
-    if not paragraphs and properties:  # Notes about a book or a person often have nothing else.
-        paragraphs = [(1, "", "\n".join([title, *_describe_properties(properties)]))]
+    paragraphs = list(_split_paragraphs(note.text))
+    if not paragraphs and (text := note.describe_properties(title)):
+        paragraphs = [(Section(text, (), None, 1), text)]
     if not paragraphs:
         yield Skipped("empty notes")
-    for line, section, paragraph in paragraphs:
-        yield conversation.create_event(
-            source.locate(line),
-            paragraph,
-            id_=conversation.create_key(source.path_key, paragraph),
-            author=author,
-            time=time,
-            metadata={**properties, "section": section or properties.get("section")},
+    for paragraph, key_text in paragraphs:
+        section = paragraph.headings[-1] if paragraph.headings else note.properties.get("section")
+        line = conversation.create_event(
+            source.locate(paragraph.line),
+            paragraph.text,
+            id_=conversation.create_key(source.path_key, key_text),
+            author=note.author,
+            role=DOCUMENT_ROLE,
+            time=note.time,
+            metadata={
+                "source": path,
+                **note.properties,
+                "title": title,
+                "headings": list(paragraph.headings),
+                "section": section,
+            },
         )
+        yield replace(line, earlier_content=key_text.strip()) if isinstance(line, EventLine) else line
 
 
-def _split_paragraphs(text: str) -> Iterator[tuple[int, str, str]]:
-    """Yield the line, the heading above it, and the text of each block. A heading, or a line that ends with a colon,
-    stays with the block that follows."""
+def _split_paragraphs(text: str) -> Iterator[tuple[Section, str]]:
+    """Yield each block, and the text for its key, which has no brackets of links even in inline code. A heading, or a
+    line that ends with a colon, stays with the block that follows."""
     lines, tokens = text.split("\n"), _PARSER.parse(text)
-    section, start, parts = "", 0, list[str]()
-    for index, token in enumerate(tokens):
-        if token.level or not token.map or token.type == "hr":
-            continue
+    indexes = [index for index, token in enumerate(tokens) if not token.level and token.map and token.type != "hr"]
+    headings, start, parts, key_parts = dict[str, str](), 0, list[str](), list[str]()
+    for index in indexes:
+        token = tokens[index]
+        assert token.map
         block = "\n".join(lines[slice(*token.map)]).strip("\n")
         start = start if parts else token.map[0] + 1
-        parts.append(block if token.type == "fence" else _remove_links(block))
-        if token.type == "heading_open":
-            section = _remove_links(tokens[index + 1].content)[:200]
-        elif not block.rstrip().endswith(":"):
-            yield start, section, "\n\n".join(parts)
-            parts = []
-    if parts:
-        yield start, section, "\n\n".join(parts)
-
-
-def _remove_links(text: str) -> str:
-    """Replace links between notes, `[[Ben]]` and `[[Ben Okafor|Ben]]`, by their words."""
-    return _WIKI_LINK.sub(r"\1", text)
-
-
-def _take_text(properties: dict[str, Any], name: str) -> str:
-    """Remove a property and return it, if it is one text."""
-    match properties.get(name):
-        case str(text) | [str(text)]:
-            del properties[name]
-            return _remove_links(text)
-    return ""
-
-
-def _take_time(properties: dict[str, Any], source: Source, options: ReadOptions) -> str | None:
-    """Return the time of a note: a property, which is removed, or the day in the name of a daily note."""
-    texts = {name: _remove_links(text) for name in _TIME_PROPERTIES if isinstance(text := properties.get(name), str)}
-    if day := _DAY_IN_NAME.match(source.path.name):
-        texts[""] = day[0]
-    for name, text in texts.items():
-        if moment := parse_written_time(text, choose_date_order([(0, text)], options)):
-            properties.pop(name, None)
-            return format_written_time(moment)
-    return None
-
-
-def _describe_properties(properties: Mapping[str, Any]) -> Iterator[str]:
-    for name, value in properties.items():
-        yield _remove_links(f"{name}: {', '.join(map(str, value)) if isinstance(value, list) else value}")
+        parts.append(block if token.type == "fence" else remove_links(block))
+        key_parts.append(block if token.type == "fence" else WIKI_LINK.sub(r"\1", block))
+        if is_heading := token.type == "heading_open":
+            headings = {tag: heading for tag, heading in headings.items() if tag < token.tag}
+            headings[token.tag] = remove_links(tokens[index + 1].content)[:MAX_HEADING_CHARACTERS]
+        if index == indexes[-1] or not (is_heading or block.rstrip().endswith(":")):
+            yield (
+                Section("\n\n".join(parts), tuple(filter(None, headings.values())), None, start),
+                "\n\n".join(key_parts),
+            )
+            parts, key_parts = [], []

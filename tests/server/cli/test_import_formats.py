@@ -3,6 +3,8 @@
 import json
 
 from server.cli.options import ExitCode
+from server.importers.conversations import digest
+from tests.harness.document_files import create_samples
 from tests.harness.import_samples import SAMPLES, TELEGRAM_CHAT, build, to_bytes
 from tests.server.cli.test_import import counts
 from tests.server.cli.test_import import memql as memql_fixture
@@ -30,6 +32,27 @@ def test_every_format_is_imported_once_and_can_be_erased(memql):
     query = "MATCH (e:Event) WHERE e.author = 'Ben Okafor' RETURN e.valid_from AS time"
     assert memql.run("query", query, "--format", "csv").stdout == "time\n2026-05-14T08:00:00Z\n"
     assert memql.run("erase", "--import", *arguments, "--yes").exit_code == ExitCode.OK
+    assert json.loads(memql.run("query", "MATCH (e:Event) RETURN e", "--format", "json").stdout)["rows"] == []
+
+
+def test_documents_and_mail_are_imported_once(memql):
+    paths = [write(memql, name, content) for name, content in create_samples().items()]
+    assert add_counts(memql.import_files(*paths)) == (5, 0, 0)
+    assert add_counts(memql.import_files(memql.folder / "files")) == (0, 5, 0)
+
+
+def test_note_that_0_2_0_imported_is_known_and_unchanged(memql):
+    """Its events have no role, and no brackets in their inline code."""
+    events = [
+        {"stream": "a", "content": each, "externalKey": f"import:{digest('a', each)}"} for each in ("Tin.", "`a1`")
+    ]
+    memql.import_files(memql.write_file("earlier.jsonl", *events))
+    path = write(memql, "a.md", "Tin.\n\n`a[[1]]`")
+    for options in ([], ["--strict"]):
+        result = memql.run("import", path, *options, "--no-wait", "--format", "json")
+        assert counts(json.loads(result.stdout)[0]) == (0, 2, 0)
+        assert "change" not in result.stderr
+    assert memql.run("erase", "--import", path, "--yes").exit_code == ExitCode.OK
     assert json.loads(memql.run("query", "MATCH (e:Event) RETURN e", "--format", "json").stdout)["rows"] == []
 
 

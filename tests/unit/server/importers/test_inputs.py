@@ -20,6 +20,7 @@ from server.importers.inputs import open_folder
 from server.importers.lines import EventLine, ItemLine
 from server.importers.previews import Preview
 from server.importers.sources import ReadOptions
+from tests.harness.document_files import create_samples
 from tests.harness.import_samples import LISBON, SAMPLES, build, pack, read, summarize, to_bytes
 
 VAULT = {"Shed.md": "Tin.", "2026/Shed.md": "Nails.", "roof.png": b"\x89PNG\0\0\0", ".obsidian/app.json": "{}"}
@@ -51,6 +52,7 @@ def test_folder_of_notes_has_the_streams_of_its_zip(tmp_path):
 
 def test_folder_may_have_every_format(tmp_path):
     write_folder(tmp_path, {f"{index}/{name}": content for index, (name, content) in enumerate(SAMPLES.items())})
+    write_folder(tmp_path / "documents", create_samples())
     write_folder(tmp_path / "unpacked", SAMPLES["slack.zip"] | {"shed/attachment.md": "Not a note."})
     inputs = read_folder(tmp_path)
     assert {input_file.format for input_file, _ in inputs} == FORMATS.keys() - {"chatgpt"}
@@ -89,7 +91,7 @@ def test_integer_beyond_64_bits_is_the_same_in_json_and_jsonl():
 
 
 def test_format_can_be_named():
-    assert summarize(read("a.log", "Tin.", format="notes")[1]) == ["a |  |  |  | Tin."]
+    assert summarize(read("a.log", "Tin.", format="notes")[1]) == ["a |  |  | document | Tin."]
 
 
 ALIAS_BOMB = "a0: &a0 [tin, tin]\n" + "".join(f"a{n + 1}: &a{n + 1} [*a{n}, *a{n}]\n" for n in range(60))
@@ -127,7 +129,7 @@ def test_file_beyond_a_limit_names_it(name, content, options, setting):
 def test_server_unpacks_no_method_without_a_bound():
     archive = pack({"a.md": "Tin."}, ZIP_BZIP2)
     assert summarize(read("a.zip", archive, is_upload=True)[1]) == ["UNSUPPORTED_ZIP"]
-    assert summarize(read("a.zip", archive)[1]) == ["a |  |  |  | Tin."]
+    assert summarize(read("a.zip", archive)[1]) == ["a |  |  | document | Tin."]
 
 
 ZIP_ZSTANDARD = 93
@@ -153,7 +155,7 @@ def declare(archive, **values):
 @pytest.mark.parametrize("method", METHODS)
 def test_each_method_is_unpacked_and_checked(method):
     archive = pack_note(b"Tin.", method)
-    assert summarize(read("a.zip", archive)[1]) == ["a |  |  |  | Tin."]
+    assert summarize(read("a.zip", archive)[1]) == ["a |  |  | document | Tin."]
     assert summarize(read("a.zip", declare(archive, checksum=1))[1]) == ["DAMAGED_ZIP"]
     for place in range(len(archive)):
         lines = read("a.zip", archive[:place] + b"\xff" + archive[place + 1 :])[1]
@@ -219,12 +221,15 @@ def damage(name, content, chance):
     return damage_bytes(build(name, content), chance)
 
 
-@pytest.mark.parametrize("name", SAMPLES)
+ALL_SAMPLES = SAMPLES | create_samples()
+
+
+@pytest.mark.parametrize("name", ALL_SAMPLES)
 def test_damaged_sample_gives_lines_or_errors(name):
     """No reader raises or hangs, also one that is given the wrong format, and what it yields can be sent."""
     for seed in range(ROUNDS):
         chance = random.Random(f"{name} {seed}")
-        data, started_at = damage(name, SAMPLES[name], chance), time.process_time()
+        data, started_at = damage(name, ALL_SAMPLES[name], chance), time.process_time()
         options = {"format": chance.choice([None] * 45 + list(FORMATS)), "zone": chance.choice([LISBON, LISBON, None])}
         try:
             for line in read(name, data, **options)[1]:

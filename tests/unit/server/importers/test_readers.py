@@ -67,8 +67,8 @@ EXPECTED = {
     ),
     "note.md": (
         "notes", {},
-        ["Shed | 2026-05-14T00:00:00+01:00 | Ada |  | # Roof\n\nTin, says Ben.",
-         "Shed | 2026-05-14T00:00:00+01:00 | Ada |  | To run:\n\n```\n# order\n\n[[ -f tin ]]\n```"],
+        ["Shed | 2026-05-14T00:00:00+01:00 | Ada | document | # Roof\n\nTin, says Ben.",
+         "Shed | 2026-05-14T00:00:00+01:00 | Ada | document | To run:\n\n```\n# order\n\n[[ -f tin ]]\n```"],
     ),
     "meeting.vtt": (
         "subtitles", {"comments": 1},
@@ -121,7 +121,13 @@ def test_other_values_become_metadata():
     def get_metadata(name):
         return read_lines(name, SAMPLES[name])[0].event["metadata"]
 
-    assert get_metadata("note.md") == {"tags": ["house", "no"], "section": "Roof"}
+    assert get_metadata("note.md") == {
+        "tags": ["house", "no"],
+        "section": "Roof",
+        "title": "Shed",
+        "headings": ["Roof"],
+        "source": "note.md",
+    }
     assert get_metadata("table.csv") == {"Mood": "calm"}
     assert get_metadata("meeting.vtt") == {"start": 1.0, "end": 4.0}
 
@@ -246,12 +252,12 @@ def test_cue_without_times_is_reported():
 @pytest.mark.parametrize(
     ("name", "text", "expected"),
     [
-        ("2026-05-14.md", "Tin.", ["2026-05-14 | 2026-05-14T00:00:00+01:00 |  |  | Tin."]),
-        ("Dune.md", "---\ncast: ['[[Ada]]', Ben]\n---\n", ["Dune |  |  |  | Dune\ncast: Ada, Ben"]),
-        ("a.md", "---\ntitle: a: b\n---\nTin.", ["INVALID_YAML", "a |  |  |  | Tin."]),
+        ("2026-05-14.md", "Tin.", ["2026-05-14 | 2026-05-14T00:00:00+01:00 |  | document | Tin."]),
+        ("Dune.md", "---\ncast: ['[[Ada]]', Ben]\n---\n", ["Dune |  |  | document | Dune\ncast: Ada, Ben"]),
+        ("a.md", "---\ntitle: a: b\n---\nTin.", ["INVALID_YAML", "a |  |  | document | Tin."]),
         ("a.md", "---\ndate: 04/05/2026\n---\nTin.", ["AMBIGUOUS_DATE"]),
-        ("a.txt", "Tin.\n\n---\n\nSlate.", ["a |  |  |  | Tin.", "a |  |  |  | Slate."]),
-        ("a.md", "[[Ben]] says {tin}.", ["a |  |  |  | Ben says {tin}."]),
+        ("a.txt", "Tin.\n\n---\n\nSlate.", ["a |  |  | document | Tin.", "a |  |  | document | Slate."]),
+        ("a.md", "[[Ben]] says {tin}.", ["a |  |  | document | Ben says {tin}."]),
     ],
 )
 def test_notes(name, text, expected):

@@ -1,0 +1,170 @@
+"""Convert elements of HTML to Markdown that is meant to be searched and read: no emphasis, and few escapes."""
+
+import re
+from collections.abc import Callable
+from typing import cast
+
+from bs4 import BeautifulSoup, Tag
+from bs4.element import PageElement, PreformattedString
+from markdownify import MarkdownConverter
+
+from server.importers.documents.converters.markup import (
+    escape_text,
+    format_code,
+    format_table,
+    is_number,
+    remove_invisible,
+)
+
+HEADINGS = ["h1", "h2", "h3", "h4", "h5", "h6"]
+
+_NO_TEXT = ["head", "title", "script", "style", "template", "svg", "iframe", "canvas", "video", "audio", "select", "rt"]
+_BLOCKS = "address aside center details dl fieldset figure footer form header legend main nav".split()
+_ESCAPE = "\x01"
+"""Becomes a backslash if its text turns out to begin a line."""
+_MAX_SPAN = 1_000
+_MAX_CELL_CHARACTERS = 3_000
+"""A table with a longer cell lays out a page."""
+
+
+def parse_html(text: str) -> BeautifulSoup:
+    # Browsers show what follows the end of the page, and lxml would drop it.
+    return BeautifulSoup(re.sub(r"(?i)</(?:body|html)\s*>", "", remove_invisible(text)), "lxml")
+
+
+def to_markdown(root: Tag) -> str:
+    """Return the content of an element, which this changes. Items may have a `data-marker`, such as "(a)"."""
+    for node in list(root.descendants):
+        if isinstance(node, PreformattedString) or (isinstance(node, Tag) and node.name in _NO_TEXT):
+            node.extract()
+    for formula in root.find_all("math"):  # Without its layout, 2 to the power of 3 would be 23.
+        if source := formula.find("annotation", encoding="application/x-tex"):
+            formula.replace_with(f"${source.get_text().strip()}$")
+    for tag in root.find_all(_BLOCKS):
+        tag.name = "div"
+    for table in filter(_is_layout, root.find_all("table")):
+        rows = _find_rows(table)
+        for tag in [table, *rows, *(cell for row in rows for cell in _find_cells(row))]:
+            tag.name = "div"
+    for list_ in root.find_all("ol"):
+        number = _read_number(list_, "start", 1) - 1
+        for item in list_.find_all("li", recursive=False):
+            number = _read_number(item, "value", number + 1)
+            item.attrs.setdefault("data-marker", f"{number}.")
+    converter = _Converter(
+        heading_style="atx", strip=["b", "strong", "i", "em", "tr", "caption"], wrap=True, wrap_width=None
+    )
+    markdown = re.sub(f"(?m)^( *){_ESCAPE}", r"\1\\", converter.convert_soup(cast(BeautifulSoup, root)))
+    return "\n".join(line.rstrip() for line in remove_invisible(markdown).split("\n")).strip()
+
+
+class _Converter(MarkdownConverter):
+    process_element: Callable[[PageElement, set[str]], str]
+
+    def escape(self, text: str, parent_tags: set[str]) -> str:
+        return text if "_inline" in parent_tags else escape_text(text, _ESCAPE)
+
+    def convert_a(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        address, label = str(el.get("href", "")), text.strip()
+        is_useful = address.startswith(("http:", "https:", "mailto:")) and len(address) < 200
+        if not label or not is_useful or "\n" in label or parent_tags & {"_noformat", *HEADINGS}:
+            return text
+        is_address = address.rstrip("/").endswith(label.rstrip("/")) and "." in label
+        return text if is_address else text.replace(label, f"[{label}]({address})")
+
+    def convert_img(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        description = " ".join(str(el.get("alt", "")).split())
+        return f"[image: {description}]" if description else ""
+
+    def convert_input(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        return ("[x] " if el.has_attr("checked") else "[ ] ") if el.get("type") == "checkbox" else ""
+
+    def convert_sup(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        return f"^{text}" if text.strip().lstrip("-−")[:1].isdigit() else text  # 10³ is not 103.
+
+    def convert_pre(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        code = text.strip("\r\n").rstrip()
+        return f" {code} " if "_inline" in parent_tags or not code else f"\n\n{format_code(code)}\n\n"
+
+    def convert_summary(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        """Make the question of a collapsed answer its heading."""
+        is_plain = parent_tags & {"li", "_inline"} or el.find(HEADINGS)
+        return f"\n\n{text}\n\n" if is_plain else f"\n\n###### {' '.join(text.split())}\n\n"
+
+    def convert_dd(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        return f"\n{text.strip()}\n\n"
+
+    def convert_li(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        marker, text = str(el.get("data-marker", "-")), text.strip()
+        if not re.fullmatch(r"-|\d+[.)]", marker):
+            marker, text = "-", f"{marker} {text}"
+        return f"{marker} " + text.replace("\n", "\n " + " " * len(marker)) + "\n" if text else ""
+
+    def convert_td(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        el["data-text"] = " ".join(text.split())
+        return f" {text} "
+
+    convert_th = convert_td
+
+    def convert_table(self, el: Tag, text: str, parent_tags: set[str]) -> str:
+        """Repeat a cell in each row that it spans: markdownify would move the cells beside it to the wrong columns."""
+        if "_inline" in parent_tags:
+            return text
+        rows = _find_rows(el)
+        grid: list[dict[int, str]] = [{} for _ in rows]
+        for index, row in enumerate(rows):
+            column = 0
+            for cell in _find_cells(row):
+                while column in grid[index]:
+                    column += 1
+                width = min(_read_number(cell, "colspan", 1), _MAX_SPAN)
+                for cells in grid[index : index + max(_read_number(cell, "rowspan", 1), 1)]:
+                    cells.update(dict.fromkeys(range(column, column + width), ""))
+                    cells[column] = str(cell.get("data-text", ""))
+        _join_amounts(grid)
+        table = format_table([[cells.get(column, "") for column in range(max(cells) + 1)] for cells in grid if cells])
+        others = (each for each in el.children if not isinstance(each, Tag) or not (each.name == "tr" or each.tr))
+        caption = "".join(self.process_element(each, parent_tags) for each in others).strip()
+        return f"\n\n{caption}\n\n{table}\n\n" if caption else f"\n\n{table}\n\n"
+
+
+def _join_amounts(grid: list[dict[int, str]]) -> None:
+    """Join "$", "(5" and ")", which financial reports align in three cells, and move the header above the result."""
+    symbol_columns = set()
+    for cells in grid:
+        for column in sorted(cells):
+            if cells[column] in ("$", "€", "£") and is_number(cells.get(column + 1, "")):
+                symbol_columns.add(column)
+            elif cells[column] in (")", ")%") and cells.get(column - 1):
+                cells[column - 1], cells[column] = cells[column - 1] + cells[column], ""
+    for column in symbol_columns:
+        if all(len(cells.get(column, "")) < 2 or not cells.get(column + 1) for cells in grid):
+            for cells in grid:
+                cells[column + 1] = cells.pop(column, "") + cells.get(column + 1, "")
+
+
+def _is_layout(table: Tag) -> bool:
+    rows = [_find_cells(row) for row in _find_rows(table)]
+    cells = [cell for row in rows for cell in row]
+    has_stray_cells = len(cells) != sum(cell.find_parent("table") is table for cell in table.find_all(["td", "th"]))
+    if has_stray_cells or table.get("role") == "presentation" or all(len(row) < 2 for row in rows):
+        return True
+    if any(cell.name == "th" for cell in cells):
+        return False
+    is_grid = sum(len(row) > 1 for row in rows) > 1
+    return any(
+        len(cell.get_text()) > _MAX_CELL_CHARACTERS or (not is_grid and cell.find(["table", "pre", *HEADINGS]))
+        for cell in cells
+    )
+
+
+def _find_rows(table: Tag) -> list[Tag]:
+    return [row for row in table.find_all("tr") if row.find_parent("table") is table]
+
+
+def _find_cells(row: Tag) -> list[Tag]:
+    return list(row.find_all(["td", "th"], recursive=False))
+
+
+def _read_number(tag: Tag, name: str, default: int) -> int:
+    return int(value) if (value := str(tag.get(name, "")).strip()).isdecimal() else default

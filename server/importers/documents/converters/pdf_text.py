@@ -1,0 +1,129 @@
+"""Get the text of a page of a PDF from PDFium, with its places and fonts."""
+
+import ctypes
+import math
+import re
+import unicodedata
+from collections.abc import Iterator
+from dataclasses import dataclass
+from itertools import islice
+from statistics import mode
+
+import pypdfium2
+from pypdfium2 import raw
+
+from server.importers.documents.converters.markup import remove_invisible
+
+LINE_HYPHEN = "\u2010"
+"""Stands for a hyphen at the end of a line, which may or may not belong to the word."""
+BULLET = r"[•◦▪▫■□●○‣⁃∙·➢►\uf000-\uf0ff]"
+LIST_MARKER = re.compile(rf"(?:{BULLET}|[-–*]|\(?(?:\d{{1,3}}|[a-z]|[ivx]{{2,4}})[.)]|\[\d+\])(?= |$)")
+
+_WORD = re.compile(r"[^\s\x02]+\x02?")
+_LIGATURE = re.compile("[\ufb00-\ufb06]")
+_BOLD_FONT = re.compile(rb"(?i)bold|black|heavy|demi|-medi$|cmbx|sfbx|cmb10")
+_CODE_FONT = re.compile(rb"(?i)courier|mono(?!type)|consol|menlo|cmtt|sftt|nimbusmon")
+_MAX_SHAPES = 2_000
+"""Shapes of a page that may be bullets. A chart can have millions."""
+_CELL_GAP = 1.0
+"""The space, in font sizes, from which two words of a line are in different cells."""
+
+
+@dataclass(slots=True)
+class Fragment:
+    """Words that are next to each other in a line. Lengths are in points, and `y` is the baseline, growing downward."""
+
+    text: str
+    left: float
+    right: float
+    y: float
+    size: float
+    is_bold: bool
+    is_code: bool
+    angle: float
+
+    @property
+    def may_continue_sentence(self) -> bool:
+        """Whether it begins with a lowercase letter, or with one of a script without capitals."""
+        return self.text[0].isalpha() and not self.text[0].isupper()
+
+
+def read_fragments(page: pypdfium2.PdfPage) -> list[Fragment]:
+    """Return the text in the order in which it is drawn. Writers of PDFs mostly follow the order of reading."""
+    fragments: list[Fragment] = []
+    for word in _read_words(page.get_textpage()):
+        last = fragments[-1] if fragments else None
+        if last is None or not _is_adjacent(last, word):
+            fragments.append(word)
+            continue
+        if len(last.text) < 3 and (word.size > last.size or word.text.islower() or not last.text.isalnum()):
+            last.size, last.y = word.size, word.y  # a bullet, an initial, or the number of a footnote
+        last.text += f" {word.text}"
+        last.left, last.right = min(last.left, word.left), max(last.right, word.right)
+        last.is_bold &= word.is_bold
+        last.is_code &= word.is_code
+    if fragments:  # A stamp along the edge is often large, and would become a heading.
+        angle, size = mode((each.angle, each.size) for each in fragments)
+        for each in fragments:
+            each.size = each.size if each.angle == angle else min(each.size, size)
+    _add_drawn_bullets(page, fragments)
+    return fragments
+
+
+def _add_drawn_bullets(page: pypdfium2.PdfPage, fragments: list[Fragment]) -> None:
+    """Mark the lines that follow a dot: browsers print bullets as shapes."""
+    boxes = (path.get_bounds() for path in islice(page.get_objects([raw.FPDF_PAGEOBJ_PATH], 1), _MAX_SHAPES))
+    for left, bottom, right, top in boxes:
+        if 2 < right - left < 7 and abs(right - left - top + bottom) < 1:
+            for each in fragments:
+                if 0 < each.left - right < 1.5 * each.size and 0 < each.y + (top + bottom) / 2 < 0.6 * each.size:
+                    each.text, each.left = f"• {each.text}", left
+
+
+def _is_adjacent(last: Fragment, word: Fragment) -> bool:
+    size = max(last.size, word.size)
+    if abs(word.y - last.y) > 0.6 * size:
+        return False
+    gap = max(word.left - last.right, last.left - word.right) / size
+    if LIST_MARKER.fullmatch(last.text) and (len(last.text) > 1 or last.text not in "-–" or word.text[0].isalpha()):
+        return gap < 4
+    return gap < _CELL_GAP * (1.6 if last.text.endswith((".", ",")) else 1) or (last.text == "$" and gap < 8)
+
+
+def _read_words(page: pypdfium2.PdfTextPage) -> Iterator[Fragment]:
+    handle, x, y = page.raw, ctypes.c_double(), ctypes.c_double()
+    matrix, box, font = raw.FS_MATRIX(), raw.FS_RECTF(), ctypes.create_string_buffer(256)
+    # The text of the whole page would not do: its indexes are not those of the characters.
+    codes = (raw.FPDFText_GetUnicode(handle, index) for index in range(page.count_chars()))
+    for match in _WORD.finditer("".join(chr(code) if 0 < code <= 0x10FFFF else "\ufffd" for code in codes)):
+        first, last = match.start(), match.end() - 1
+        raw.FPDFText_GetMatrix(handle, first, matrix)
+        raw.FPDFText_GetCharOrigin(handle, first, x, y)
+        raw.FPDFText_GetFontInfo(handle, first, font, len(font), None)
+        size = abs(raw.FPDFText_GetFontSize(handle, first)) * math.hypot(matrix.c, matrix.d)
+        # Measure along the direction of the text, since pages and tables may be rotated.
+        angle = round(math.atan2(matrix.b, matrix.a) / (math.pi / 2)) * math.pi / 2
+        cosine, sine, edges = math.cos(angle), math.sin(angle), []
+        baseline, text = x.value * sine - y.value * cosine, match[0]
+        for index in (first, last):
+            raw.FPDFText_GetLooseCharBox(handle, index, box)
+            edges += [box.left * cosine + box.bottom * sine, box.right * cosine + box.top * sine]
+        for index in range(1, len(text)):  # The number of a footnote would turn 30 into 301.
+            if text[index].isdigit():
+                raw.FPDFText_GetCharOrigin(handle, first + index, x, y)
+                if 0.2 * size < baseline - (x.value * sine - y.value * cosine) < 0.7 * size:
+                    text = f"{text[:index]}^{text[index:]}"
+                    break
+        if text := _clean_word(text):
+            is_bold, is_code = bool(_BOLD_FONT.search(font.value)), bool(_CODE_FONT.search(font.value))
+            yield Fragment(
+                text, min(edges), max(edges), baseline, max(round(size * 2) / 2, 1), is_bold, is_code, angle % math.tau
+            )
+
+
+def _clean_word(text: str) -> str:
+    if text.isascii() and text.isprintable():
+        return text
+    text = text.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
+    text = re.sub("[\x00-\x1f]", "\ufffd", re.sub("[\x02\xad]$", LINE_HYPHEN, text))
+    return remove_invisible(_LIGATURE.sub(lambda match: unicodedata.normalize("NFKC", match[0]), text))

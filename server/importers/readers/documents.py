@@ -1,0 +1,34 @@
+"""Read PDF, DOCX, XLSX and HTML: each file is a stream, and each section an event."""
+
+from collections.abc import Iterator
+
+from engine.model.documents import DOCUMENT_ROLE
+from server.importers.conversations import Conversation
+from server.importers.documents.reader_processes import convert_document
+from server.importers.lines import Notice, Record, Skipped
+from server.importers.sources import ReadOptions, Source
+
+
+def read_sections(format_: str, source: Source, options: ReadOptions) -> Iterator[Record]:
+    """Yield the sections of a file. Their keys depend on text and headings only, so they survive a new layout."""
+    document = convert_document(format_, source, options)
+    # With its suffix, since a Word file often lies beside its PDF.
+    path = str(source.path) if source.path.name else source.name
+    yield from (Notice(f"{path}: {notice.text}") for notice in document.notices)
+    yield from map(Skipped, document.omissions)
+    if not document.sections:
+        yield Skipped("empty documents")
+    conversation = Conversation(options.stream or path, options.stream or document.title)
+    for section in document.sections:
+        yield conversation.create_event(
+            source.locate(part=f"page {section.page}" if section.page else " > ".join(section.headings)),
+            section.text,
+            id_=conversation.create_key(path, *section.headings, section.text),
+            role=DOCUMENT_ROLE,
+            metadata={
+                "title": document.title,
+                "headings": list(section.headings),
+                "page": section.page,
+                "source": path,
+            },
+        )
