@@ -24,6 +24,8 @@ from server.text_files import open_as_utf8
 _ENVELOPE = re.compile(rb"From .{0,300} \w{3} +\d\d? \d\d:\d\d.{0,20}\d{4}.{0,10}\s*$|From (?:\S+@\S+|-)?\s*$")
 """The line before each mail of an mbox. Python's `mailbox` needs a path, and takes any "From " for one, which not all
 programs escape in a mail's text."""
+_LINE = re.compile(rb"[^\r]*+\r\n?|[^\r]+")
+"""Old Macs end lines with CR alone."""
 _ESCAPED_FROM = re.compile(rb">+From ")
 _UNWANTED_LABELS = frozenset({"Spam", "Trash", "Draft", "Drafts"})
 
@@ -49,8 +51,9 @@ def _split_mailbox(file: BinaryIO, options: ReadOptions) -> Iterator[tuple[int, 
     """Yield the first line and the bytes of each mail. Only one is in memory at a time."""
     maximum = options.import_limits.document_bytes
     start, data, is_mailbox = 1, bytearray(), False
-    for number, raw_line in enumerate(iter(lambda: file.readline(maximum + 1), b""), 1):
-        line = raw_line.removeprefix(codecs.BOM_UTF8)
+    chunks = iter(lambda: file.readline(maximum + 1), b"")
+    for number, match in enumerate((each for chunk in chunks for each in _LINE.finditer(chunk)), 1):
+        line = match[0].removeprefix(codecs.BOM_UTF8)
         if line.startswith(b"From ") and (not data or (is_mailbox and _ENVELOPE.match(line))):
             if data:
                 yield start, bytes(data)

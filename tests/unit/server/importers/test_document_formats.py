@@ -157,14 +157,15 @@ def test_forwarded_text_is_nobodys_speech():
     assert (own.event["content"], forwarded.event["role"], forwarded.event.get("author")) == ("See.", "document", None)
 
 
-def test_mbox_has_threads_and_survives_a_bad_mail():
+@pytest.mark.parametrize("line_end", [b"\n", b"\r\n", b"\r"])
+def test_mbox_has_threads_and_survives_a_bad_mail(line_end):
     mails = [
         create_mail("Tin?\n\nFrom Monday.\n>From here."),
         create_mail("Old.", Date="1 Jan 1970 00:00:00 +0000"),
         create_mail("Buy!", X_Gmail_Labels="Unread,Spam"),
         create_mail("Yes.", Message_ID="<2@example.org>", In_Reply_To="<1@example.org>", Subject="Re: Roof"),
     ]
-    first, refused, reply = read("a.mbox", create_mbox(*mails))[1]
+    first, refused, reply = read("a.mbox", create_mbox(*mails).replace(b"\n", line_end))[1]
     assert first.event["content"] == "Tin?\n\nFrom Monday.\nFrom here."
     assert refused.problem.code == "BAD_TIME"
     assert (reply.stream, reply.event["replyTo"]) == (first.stream, first.event["externalKey"])
