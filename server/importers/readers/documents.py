@@ -12,13 +12,13 @@ from server.importers.sources import ReadOptions, Source
 def read_sections(format_: str, source: Source, options: ReadOptions) -> Iterator[Record]:
     """Yield the sections of a file. Their keys depend on text and headings only, so they survive a new layout."""
     document = convert_document(format_, source, options)
-    # With its suffix, since a Word file often lies beside its PDF.
     path = str(source.path) if source.path.name else source.name
     yield from (Notice(f"{path}: {notice.text}") for notice in document.notices)
     yield from map(Skipped, document.omissions)
     if not document.sections:
         yield Skipped("empty documents")
-    conversation = Conversation(options.stream or path, options.stream or document.title)
+    # The stream has the key that --sync gives the document, so that a later sync adopts it.
+    conversation = Conversation(options.stream or source.path_key, options.stream or document.title)
     for section in document.sections:
         yield conversation.create_event(
             source.locate(part=f"page {section.page}" if section.page else " > ".join(section.headings)),

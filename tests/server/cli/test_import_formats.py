@@ -41,6 +41,14 @@ def test_documents_and_mail_are_imported_once(memql):
     assert add_counts(memql.import_files(memql.folder / "files")) == (0, 5, 0)
 
 
+def test_sync_adopts_an_imported_document(memql):
+    memql.import_files(write(memql, "returns.html", "<p>Return it within 30 days."))
+    write(memql, "returns.html", "<p>Return it within 14 days.")
+    assert memql.run("import", "--sync", memql.folder / "files").exit_code == ExitCode.OK
+    result = memql.run("query", "MATCH (e:Event) RETURN e.content AS text", "--format", "csv")
+    assert result.stdout == "text\nReturn it within 14 days.\n"
+
+
 def test_note_that_0_2_0_imported_is_known_and_unchanged(memql):
     """Its events have no role, and no brackets in their inline code."""
     events = [
