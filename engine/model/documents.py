@@ -35,6 +35,11 @@ def is_section(item: ItemState) -> bool:
     return item.properties.get("role") == DOCUMENT_ROLE
 
 
+def is_versioned(item: ItemState) -> bool:
+    """Return whether a section was put with a version of its document, and not by a plain import."""
+    return is_section(item) and "order" in read_metadata(item)
+
+
 def read_headings(metadata: Mapping[str, Value]) -> Sequence[str]:
     """Return the headings above a section, without one that repeats the title."""
     headings = metadata.get("headings")
@@ -51,9 +56,8 @@ def format_header(metadata: Mapping[str, Value]) -> str:
 def read_body(item: ItemState) -> str:
     """Return the text of a section's event or memory without its headings, also that of an imported note."""
     text = str(item.properties.get("text") or item.properties.get("content") or "")
-    return (
-        text.removeprefix(format_header(read_metadata(item))) if is_section(item) else _MARKDOWN_HEADINGS.sub("", text)
-    )
+    body = text.removeprefix(format_header(read_metadata(item))) if is_section(item) else text
+    return body if is_versioned(item) else _MARKDOWN_HEADINGS.sub("", body)
 
 
 def read_order(memory: ItemState) -> float:

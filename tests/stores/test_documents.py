@@ -147,9 +147,9 @@ def test_what_people_have_corrected_or_forgotten_stays_so(world):
 
 
 def test_an_imported_note_is_adopted(world):
-    author, paragraphs = Author(world), ["# Manual\n\n## Home\n\nI live in Oslo.", "Dry the chain."]
+    author, paragraphs = Author(world), ["# Manual\n\n## Home\n\nI live in Oslo.", "    Dry the chain."]
     events = tuple(
-        EventInput(content=each, external_key=f"import:{digest_texts('manual', each)}") for each in paragraphs
+        EventInput(content=each.strip(), external_key=f"import:{digest_texts('manual', each)}") for each in paragraphs
     )
     world.write(RecordEvents(stream="manual", events=events), author.principal)
     kept, _ = author.items("Memory")

@@ -14,6 +14,7 @@ from engine.model.documents import (
     DOCUMENT_ROLE,
     format_header,
     is_section,
+    is_versioned,
     read_body,
     read_document_details,
     read_headings,
@@ -152,8 +153,10 @@ def _read_sections(view: DecisionView, stream: ItemState) -> list[_StoredSection
     sections = []
     for event in events:
         content, key = str(event.properties.get("content")), str(event.properties.get("external_key"))
-        digest = "" if MASK in content else digest_texts(str(stream.properties["external_key"]), content)
-        if is_section(event) or (key.startswith(f"import:{digest}") and "role" not in event.properties):
+        # The key of a paragraph was made before its indentation was removed, or a secret masked.
+        digests = (digest_texts(str(stream.properties["external_key"]), indent + content) for indent in ("", " "))
+        prefixes = "import:" if MASK in content else tuple(f"import:{digest}" for digest in digests)
+        if is_section(event) or (key.startswith(prefixes) and "role" not in event.properties):
             root = view.root_by_key(item_scope("Memory", event.owner), event.id)
             sections.append(_StoredSection(event, view.item_by_root(root) if root else None))
     if events and not sections and not read_document_details(stream):
@@ -170,8 +173,8 @@ def _match_sections(
     for section in stored:
         if section.memory:
             described = section.current_memory or section.event
-            headings = tuple(read_headings(read_metadata(described))) if is_section(described) else None
-            text = section.event.properties["content"] if is_section(section.event) else read_body(section.event)
+            headings = tuple(read_headings(read_metadata(described))) if is_versioned(described) else None
+            text = section.event.properties["content"] if is_versioned(section.event) else read_body(section.event)
             by_content[headings, str(text).strip()].append(section)
     queues = (
         by_content[tuple(read_headings(metadata)), text.strip()] or by_content[None, text.strip()]

@@ -5,6 +5,7 @@ made from the paragraphs as release 0.2.0 split and wrote them. With any other s
 importing a note again would duplicate it.
 """
 
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 
@@ -17,6 +18,7 @@ from server.importers.documents.sections import MAX_HEADING_CHARACTERS, Section
 from server.importers.lines import EventLine, Record, Skipped
 from server.importers.sources import ReadOptions, Source
 
+_DAY = re.compile(r"\d{4}-\d\d-\d\d")
 _PARSER = MarkdownIt("commonmark").disable(["inline", "text_join", "reference", "list", "blockquote", "code"])
 """Finds the outermost blocks only. Lists and quotes count as paragraphs, so a line takes few tokens, however nested."""
 
@@ -32,6 +34,7 @@ def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
     yield from note.errors
     title, path = note.title or source.path.stem, str(source.path) if source.path.name else source.name
     conversation = Conversation(options.stream or source.path_key, options.stream or title)
+    is_diary = bool(note.author or _DAY.fullmatch(source.path.stem))  # Its "I" is somebody.
     paragraphs = list(_split_paragraphs(note.text))
     if not paragraphs and (text := note.describe_properties(title)):
         paragraphs = [(Section(text, (), None, 1), text)]
@@ -44,7 +47,7 @@ def read_note(source: Source, options: ReadOptions) -> Iterator[Record]:
             paragraph.text,
             id_=conversation.create_key(source.path_key, key_text),
             author=note.author,
-            role=DOCUMENT_ROLE,
+            role="" if is_diary else DOCUMENT_ROLE,
             time=note.time,
             metadata={
                 "source": path,

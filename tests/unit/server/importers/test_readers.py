@@ -67,8 +67,8 @@ EXPECTED = {
     ),
     "note.md": (
         "notes", {},
-        ["Shed | 2026-05-14T00:00:00+01:00 | Ada | document | # Roof\n\nTin, says Ben.",
-         "Shed | 2026-05-14T00:00:00+01:00 | Ada | document | To run:\n\n```\n# order\n\n[[ -f tin ]]\n```"],
+        ["Shed | 2026-05-14T00:00:00+01:00 | Ada |  | # Roof\n\nTin, says Ben.",
+         "Shed | 2026-05-14T00:00:00+01:00 | Ada |  | To run:\n\n```\n# order\n\n[[ -f tin ]]\n```"],
     ),
     "meeting.vtt": (
         "subtitles", {"comments": 1},
@@ -252,7 +252,7 @@ def test_cue_without_times_is_reported():
 @pytest.mark.parametrize(
     ("name", "text", "expected"),
     [
-        ("2026-05-14.md", "Tin.", ["2026-05-14 | 2026-05-14T00:00:00+01:00 |  | document | Tin."]),
+        ("2026-05-14.md", "Tin.", ["2026-05-14 | 2026-05-14T00:00:00+01:00 |  |  | Tin."]),
         ("Dune.md", "---\ncast: ['[[Ada]]', Ben]\n---\n", ["Dune |  |  | document | Dune\ncast: Ada, Ben"]),
         ("a.md", "---\ntitle: a: b\n---\nTin.", ["INVALID_YAML", "a |  |  | document | Tin."]),
         ("a.md", "---\ndate: 04/05/2026\n---\nTin.", ["AMBIGUOUS_DATE"]),
