@@ -223,14 +223,18 @@ async def _record_files(
     """Record the lines of all files and return the counts of each. With `waits`, also wait until they are consolidated
     into memories, and return the refusal if that fails."""
     from server.cli.importers.input_files import print_remarks
+    from server.documents.sync.synced_files import SyncedFiles
     from server.importers.formats import DOCUMENT_FORMATS
     from server.importers.recorder import CHANGED_NOTES, EDITED_MESSAGES, ImportAbortedError
 
     rows: list[dict[str, Any]] = []
+    synced = SyncedFiles(recorder.client, recorder.owner, recorder.domain)
     try:
         for input_file in inputs.open_files():
             with _show_progress(input_file) as on_progress:
-                counts = await recorder.record_lines(input_file.read_lines(), on_progress, _compare_digests(input_file))
+                counts = await recorder.record_lines(
+                    input_file.read_lines(), on_progress, await synced.compare(input_file)
+                )
             if counts.has_changed_streams and input_file.format in DOCUMENT_FORMATS and not input_file.options.stream:
                 input_file.notices[CHANGED_NOTES] = None
             if counts.edited_lines:
@@ -251,14 +255,6 @@ async def _record_files(
         next_steps = [] if recorder.strict else ["what was imported stays; run the same command again to continue"]
         exit_with_problems([*error.refusal.problems, *next_steps])
     return rows, await _wait_for_memories(recorder) if waits else None
-
-
-def _compare_digests(input_file: "InputFile") -> Callable[[str, str], bool]:
-    """Return a function that says whether the file with a name has a digest."""
-    from server.documents.sync.plan import has_digest
-
-    sources = {source.name: source for source in input_file.sources}
-    return lambda name, digest: name in sources and has_digest(sources[name], digest, input_file.options)
 
 
 def _format_counts(counts: "ImportCounts") -> str:

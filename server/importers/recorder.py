@@ -74,8 +74,8 @@ CHANGED_NOTES = (
 
 _DOCUMENT_EXISTS = Problem(
     "DOCUMENT_EXISTS",
-    "a document has this key, so nothing was added to it",
-    "stream",
+    "there is a document with this name, so nothing was added beside it",
+    "",
     "update it with `memql import --sync FOLDER`; if this is another file, give it a --stream",
 )
 _KEY_TAKEN = "EXTERNAL_KEY_TAKEN"
@@ -106,11 +106,11 @@ class ImportCounts:
 
 @dataclass(frozen=True, slots=True)
 class _StoredStream:
-    """A stream before the import. `document` has its details if it is one."""
+    """A stream before the import."""
 
     is_forgotten: bool = False
     event_count: int = 0
-    document: Mapping[str, Any] | None = None
+    is_document: bool = False
 
 
 class ImportAbortedError(Exception):
@@ -141,15 +141,16 @@ class LineRecorder:
     _max_events: int = BATCH_EVENTS
     _principal: str = ""
     _named_streams: set[str] = field(default_factory=set)
+    _refused_files: set[str] = field(default_factory=set)
     _streams: dict[str, _StoredStream] = field(default_factory=dict)
 
     async def record_lines(
         self,
         lines: Iterable[Line],
         on_progress: Callable[[ImportCounts], None],
-        has_digest: Callable[[str, str], bool] = lambda _name, _digest: False,
+        synced_files: Mapping[str, bool] | None = None,
     ) -> ImportCounts:
-        """Record all lines, batch by batch. `has_digest` says whether the file with a name has a document's digest."""
+        """Record all lines, batch by batch. `synced_files` are left out; it says whether each equals its document."""
         self.counts, line_counts = ImportCounts(), Counter[str]()
         response = await self.client.execute(POSITION_QUERY)
         if isinstance(response, dict):  # else the tenant doesn't exist yet, or recording will report the problem
@@ -160,20 +161,25 @@ class LineRecorder:
                     self._report_refused(line)
                 case ItemLine():
                     self._items.append(line)
+                case EventLine(location) if synced_files and location.file in synced_files:
+                    if synced_files[location.file]:
+                        self.counts.known_lines += 1
+                    else:
+                        self._refuse_document(location.file)
                 case EventLine():
                     self._events.setdefault(line.stream, []).append(line)
                     self._buffered_bytes += line.size
                     line_counts[line.stream] += 1
             self._buffered_lines += 1
             if self._buffered_lines >= BUFFER_LINES or self._buffered_bytes >= BATCH_BYTES:
-                await self._flush(has_digest)
+                await self._flush()
                 on_progress(self.counts)
-        await self._flush(has_digest)
+        await self._flush()
         self.counts.has_changed_streams |= any(self._streams[key].event_count > n for key, n in line_counts.items())
         on_progress(self.counts)
         return self.counts
 
-    async def _flush(self, has_digest: Callable[[str, str], bool]) -> None:
+    async def _flush(self) -> None:
         """Send the buffered lines. Entities go first, so that they exist when the events are consolidated."""
         items, events = self._items, self._events
         self._items, self._events, self._buffered_bytes, self._buffered_lines = [], {}, 0, 0
@@ -183,12 +189,9 @@ class LineRecorder:
             if (stored := await self._read_stream(stream)).is_forgotten:
                 for line in events.pop(stream):
                     self._report_refused(RefusedLine(line.location, _FORGOTTEN_STREAM))
-            elif stored.document:
-                for file, count in Counter(line.location.file for line in events.pop(stream)).items():
-                    if has_digest(file, str(stored.document.get("digest"))):
-                        self.counts.known_lines += count
-                    else:
-                        self._report_refused(RefusedLine(Location(file), _DOCUMENT_EXISTS))
+            elif stored.is_document:
+                for line in events.pop(stream):
+                    self._refuse_document(line.location.file)
         semaphore = asyncio.Semaphore(CONCURRENT_STREAMS)
 
         async def send(stream: str, lines: list[EventLine]) -> None:
@@ -218,8 +221,8 @@ class LineRecorder:
             match response["stream"] if isinstance(response, dict) else None:
                 case {"retiredAt": str()}:
                     self._streams[stream] = _StoredStream(is_forgotten=True)
-                case {"metadata": {documents.DOCUMENT_KEY: {"version": _, "sections": _} as details}}:
-                    self._streams[stream] = _StoredStream(document=details)
+                case {"metadata": {documents.DOCUMENT_KEY: {"version": _, "sections": _}}}:
+                    self._streams[stream] = _StoredStream(is_document=True)
                 case node:
                     self._streams[stream] = _StoredStream(event_count=node["eventCount"] if node else 0)
         return self._streams[stream]
@@ -274,6 +277,11 @@ class LineRecorder:
                 self._max_events = max(1, half)
             await self._record_events(stream, batch[:half])
             await self._record_events(stream, batch[half:])
+
+    def _refuse_document(self, file: str) -> None:
+        if file not in self._refused_files:
+            self._refused_files.add(file)
+            self._report_refused(RefusedLine(Location(file), _DOCUMENT_EXISTS))
 
     def _count_edited(self, count: int) -> None:
         self.counts.known_lines += count

@@ -6,6 +6,7 @@ Events are found by external key and stream, other items as when a file is impor
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
 
+from engine.model import documents
 from memql.errors import Refusal, invalid
 from server.cli.connection import Client
 from server.importers.lines import EventLine, ItemLine, Line
@@ -36,11 +37,27 @@ async def find_imported_items(
             streams_by_key[line.event["externalKey"]].add(line.stream)
         elif isinstance(line, ItemLine):
             item_lines.append(line)
+    if refusal := await _refuse_documents(client, set[str]().union(*streams_by_key.values()), principal):
+        return refusal
     item_ids = await _find_items(client, item_lines, principal, has_time_zone)
     if isinstance(item_ids, Refusal):
         return item_ids
     event_ids = await _find_events(client, streams_by_key, principal)
     return event_ids if isinstance(event_ids, Refusal) else list(dict.fromkeys(event_ids + item_ids))
+
+
+async def _refuse_documents(client: Client, stream_keys: set[str], owner: str) -> Refusal | None:
+    """Return a refusal if one of these streams is a document. Its lines would select only the paragraphs that it has
+    adopted, and its key alone doesn't prove that it comes from this file."""
+    ids = []
+    async for node in find_by_keys(client, "Stream", owner, sorted(stream_keys), "metadata"):
+        match node:
+            case Refusal():
+                return node
+            case {"id": id_, "metadata": {documents.DOCUMENT_KEY: {"version": _, "sections": _}}}:
+                ids.append(id_)
+    message, hint = "nothing was erased: some of these files are documents", f"erase them first: {' '.join(ids)}"
+    return invalid("DOCUMENT_EXISTS", message, "--import", hint) if ids else None
 
 
 async def _find_items(

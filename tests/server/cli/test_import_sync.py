@@ -70,6 +70,7 @@ def test_files_with_one_name_stay_apart(memql):
     memql.import_files(memql.write_file("talk.jsonl", {"content": "Hello.", "role": "user"}))
     first = write(memql, {"a.md": "Tin.", "a.txt": "Slate.", "talk.md": "Tar."})
     assert sync(memql, first) == {"added": 3}
+    assert counts(memql.import_files(first)[0]) == (0, 3, 0)
     assert sync(memql, write(memql, {"a.md": "Nails."}, "other/policies")) == {"added": 1}
     assert sync(memql, first, "--owner", "ann") == {"added": 3}
     (first / "a.md").unlink()
@@ -113,6 +114,9 @@ def test_sync_adopts_a_plain_import_which_then_adds_nothing(memql):
     assert sync(memql, write(memql, {"shop/returns.md": RETURNS.format(14)})) == {"adopted": 1}
     assert counts(memql.import_files(folder)[0]) == (0, 2, 0)
     assert "DOCUMENT_EXISTS" in memql.run("import", write(memql, {"shop/returns.md": RETURNS.format(7)})).stderr
+    for path in (folder / "shop/returns.md", write(memql, {"shop/returns.md": "Never."}, "other")):
+        assert "DOCUMENT_EXISTS" in memql.run("import", path).stderr
+    assert "DOCUMENT_EXISTS" in memql.run("erase", "--import", folder, "--yes").stderr
     assert list_texts(memql) == ["Goods can be returned within 14 days.", "Keep the receipt."]
 
 

@@ -70,13 +70,16 @@ def test_import(shell: Shell, db: memql.client.Database) -> None:
     shell.write("WhatsApp Chat - Ben.zip", build("chat.zip", {"_chat.txt": SAMPLES["whatsapp.txt"]}))
     shell.write("notes/note.md", build("note.md", SAMPLES["note.md"]))
     shell.write(".claude/projects/shed/1.jsonl", build("1.jsonl", SAMPLES["claude-code.jsonl"]))
-    (commands,) = read_examples("guides/import.md")
+    commands, syncs = read_examples("guides/import.md")
     preview, *imports = commands.splitlines()
     assert "Ben Okafor" in shell.run(preview)
     assert "Ben Okafor" not in shell.export()
     shell.run("\n".join(imports))
     events = shell.export()
     assert [text for text in ("it is lighter.", "Tin, says Ben.", "Order tin.") if text not in events] == []
+    shell.write("policies/returns.md", b"Within 14 days.")
+    shell.run(syncs)
+    assert "Within 14 days." in shell.export()
 
 
 def test_erasure(shell: Shell, db: memql.client.Database) -> None:
