@@ -2,7 +2,7 @@
 
     python -m bench.documents [--files 1000]
 
-Each file has ten paragraphs. The times are those of the whole command `memql import --sync FOLDER --wait`, with the
+Each file has two paragraphs. The times are those of the whole command `memql import --sync FOLDER --wait`, with the
 start of Python, against a running server with the default models.
 """
 
@@ -16,7 +16,7 @@ from pathlib import Path
 
 import memql
 
-PARAGRAPHS = 10
+PARAGRAPHS = 2
 
 
 def write_policy(folder: Path, number: int) -> None:

@@ -7,19 +7,17 @@ from server.importers.documents.document import Document
 from server.importers.documents.file_types import find_unsupported_format
 from server.importers.documents.markdown import read_markdown
 from server.importers.documents.reader_processes import convert_document
-from server.importers.formats import FORMATS, recognize_format
+from server.importers.formats import DOCUMENT_FORMATS, FORMATS, recognize_format
 from server.importers.lines import Notice, RefusedInputError
 from server.importers.sources import ReadOptions, Source
 
 __all__ = ["Document", "is_document", "read_document"]
 
-_DOCUMENT_FORMATS = ("notes", "pdf", "docx", "xlsx", "html")
-
 
 def is_document(source: Source) -> bool:
     """Return whether a file is a document, and not a chat, mail, or of an unknown format. Raise `RefusedInputError` if
     it can't be opened."""
-    return recognize_format(source) in _DOCUMENT_FORMATS
+    return recognize_format(source) in DOCUMENT_FORMATS
 
 
 def read_document(source: Source, options: ReadOptions) -> Document:
@@ -31,7 +29,7 @@ def read_document(source: Source, options: ReadOptions) -> Document:
             find_unsupported_format(source)
             or Problem("UNKNOWN_FORMAT", "the format of this file is not known", "", hint)
         )
-    if format_ not in _DOCUMENT_FORMATS:
+    if format_ not in DOCUMENT_FORMATS:
         message = f"this file is no document: its format is {FORMATS[format_].title}"
         raise RefusedInputError(Problem("NOT_A_DOCUMENT", message, "", "give it to `memql import`, without --sync"))
     document = read_markdown(source, options) if format_ == "notes" else convert_document(format_, source, options)

@@ -81,6 +81,8 @@ class SyncWriter:
         document = read_document(file.source, file.options)
         for notice in document.notices:
             self.on_notice(path, notice.text)
+        for reason in document.omissions:
+            self.skipped.add(Skipped(reason, location=file.source.locate()))
         if not document.sections:
             self.skipped.add(Skipped("files without text", location=file.source.locate()))
             if file.stored:

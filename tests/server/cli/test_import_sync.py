@@ -8,6 +8,7 @@ import pytest
 
 import memql as client
 from server.cli.options import ExitCode
+from tests.harness.document_files import create_pdf, draw
 from tests.server.cli.test_import import counts, start_command
 from tests.server.cli.test_import import memql as memql_fixture
 
@@ -76,6 +77,15 @@ def test_files_with_one_name_stay_apart(memql):
     (first / "a.md").unlink()
     assert sync(memql, first) == {"unchanged": 2, "removed": 1}
     assert list_texts(memql) == ["Hello.", "Nails.", "Slate.", "Slate.", "Tar.", "Tar.", "Tin."]
+
+
+def test_note_and_pdf_with_one_name_replace_their_common_stream(memql):
+    folder = write(memql, {"a.md": "Tin."})
+    (folder / "a.pdf").write_bytes(create_pdf(draw("Slate is heavy.", 500)))
+    memql.import_files(folder)
+    (folder / "a.pdf").write_bytes(create_pdf(draw("Slate is dark.", 500)))
+    assert sync(memql, folder) == {"adopted": 1, "added": 1}
+    assert list_texts(memql) == ["Slate is dark.", "Tin."]
 
 
 def test_what_cannot_be_read_ends_nothing(memql, monkeypatch):
