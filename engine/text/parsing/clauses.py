@@ -199,9 +199,7 @@ def _find_aspect(verb: Token, middle: Sequence[Token]) -> Aspect | None:
     if not helpers:
         if verb.lower == "been":
             return "perfect"
-        if (
-            verb.lower in ("quit", "set", "put", "cut", "hurt", "split") and verb.tag != "VBP"
-        ) or verb.lower == "quit":  # Its past looks like its present.
+        if verb.lower == "quit":  # Its past looks like its present.
             return "past"
         return "present" if verb.tag in ("VBP", "VBZ", "VB") else "past" if verb.tag in ("VBD", "VBN") else None
     first = helpers[0]

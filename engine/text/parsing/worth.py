@@ -72,7 +72,9 @@ def _find_features(clause: Clause, head: Token | None, words: Sequence[Token]) -
         preposition, action, article = head.child("prep"), head.child("acl", "relcl", "xcomp"), head.child("det")
         is_noun = head.pos == "NOUN" and head.lower not in ROLE_PREDICATES and article is not None
         features |= {
-            "specific": is_specific(head, words, is_generic=clause.aspect in ("present", "used to"))
+            "specific": is_specific(
+                head, words, is_generic=clause.aspect in ("present", "used to") and verb.lemma != "be"
+            )
             and head.lower != "like"
             and not (head.is_verb and head.lemma in TALK_VERBS),
             "goal": head.is_verb and head.lemma not in REQUEST_VERBS,
