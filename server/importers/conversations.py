@@ -1,11 +1,10 @@
 """Make the events of a conversation, with keys that are the same in every export of it."""
 
-import unicodedata
 from collections import Counter
 from collections.abc import Mapping
-from hashlib import blake2b
 from typing import Any
 
+from engine.model.item_names import digest_texts
 from server.importers.fields import clean_name
 from server.importers.lines import EventLine, Location, Skipped
 
@@ -23,7 +22,7 @@ class Conversation:
 
     def __init__(self, key: str, title: str = "") -> None:
         key = clean_name(key)
-        self.key = key if len(key) <= MAX_KEY_CHARACTERS else f"{key[:100]}…{digest(key)}"
+        self.key = key if len(key) <= MAX_KEY_CHARACTERS else f"{key[:100]}…{digest_texts(key)}"
         self.title = clean_name(title)[:MAX_TITLE_CHARACTERS]
         self._digest_counts = Counter[str]()
         self._ids: set[str] = set()
@@ -62,15 +61,9 @@ class Conversation:
 
     def create_key(self, *values: str) -> str:
         """Return a digest of these values, with a number if the conversation has had the same ones before."""
-        key = digest(*values)
+        key = digest_texts(*values)
         self._digest_counts[key] += 1
         return f"import:{key}" + (f":{count}" if (count := self._digest_counts[key]) > 1 else "")
-
-
-def digest(*texts: str) -> str:
-    """Return a digest of texts that doesn't depend on their white space, or on how their accents are composed."""
-    words = unicodedata.normalize("NFC", " ".join("\0".join(texts).split()))
-    return blake2b(words.encode(), digest_size=12).hexdigest()
 
 
 def join_paragraphs(*texts: str) -> str:

@@ -160,7 +160,10 @@ export const operations = {
       added: addedSections kept: keptSections removed: removedSections outdatedAnswers: outdatedAnswerIds notices
     }`,
   ),
-  removeDocument: mutation("removeDocument", "... on RemoveDocumentPayload { removed: removedSections outdatedAnswers: outdatedAnswerIds }"),
+  removeDocument: mutation(
+    "removeDocument",
+    "... on RemoveDocumentPayload { removed: removedSections outdatedAnswers: outdatedAnswerIds }",
+  ),
   grants: query(
     "Grants",
     "$received: Boolean, $first: Int!, $after: String",

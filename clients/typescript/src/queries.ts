@@ -10,7 +10,14 @@ import { StatementError } from "./core/runtime.js";
 import type { RequestOptions } from "./core/transport.js";
 import type { Json } from "./core/values.js";
 import { parseDocument, toFile } from "./documents.js";
-import type { Document, DocumentChange, DocumentFile, DocumentJson, DocumentOptions, Domain } from "./documents.js";
+import type {
+  Document,
+  DocumentChange,
+  DocumentFile,
+  DocumentJson,
+  DocumentOptions,
+  Domain,
+} from "./documents.js";
 import { operations } from "./operations.js";
 import { parseItem } from "./results.js";
 import type { Item, ItemJson, PageJson } from "./results.js";
@@ -72,7 +79,11 @@ export class Queries {
   }
 
   /** Stores a text in Markdown or a file as a document, or as the next version of the one with this key. */
-  async putDocument(key: string, content: string | DocumentFile, options: DocumentOptions = {}): Promise<DocumentChange> {
+  async putDocument(
+    key: string,
+    content: string | DocumentFile,
+    options: DocumentOptions = {},
+  ): Promise<DocumentChange> {
     const body = typeof content === "string" ? { text: content } : { file: await toFile(content) };
     const input = { ...options, ...body, key, domain: options.domain?.toUpperCase() };
     return this.connection.execute(operations.putDocument, { input });
@@ -86,7 +97,10 @@ export class Queries {
   }
 
   /** Forgets a document with its facts. It stays in the history. */
-  async removeDocument(key: string, options: Pick<DocumentOptions, "domain"> = {}): Promise<Pick<DocumentChange, "removed" | "outdatedAnswers">> {
+  async removeDocument(
+    key: string,
+    options: Pick<DocumentOptions, "domain"> = {},
+  ): Promise<Pick<DocumentChange, "removed" | "outdatedAnswers">> {
     const input = { ...options, key, domain: options.domain?.toUpperCase() };
     return this.connection.execute(operations.removeDocument, { input });
   }

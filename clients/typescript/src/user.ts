@@ -36,7 +36,6 @@ export type { Embedding, RememberOptions } from "./queries.js";
 /** How much these count in a search, beside its words and meaning. Default: 0. */
 export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", number>>>;
 
-
 export interface ContextOptions {
   /** Default: 1,000. */
   readonly maxTokens?: number | undefined;
@@ -396,7 +395,6 @@ export class User extends Queries {
       return this.readFiltered(operations.context, variables);
     }
   }
-
 
   private async list(
     operation: Operation,

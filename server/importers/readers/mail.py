@@ -7,7 +7,8 @@ from typing import BinaryIO
 
 from engine.clock import SystemClock
 from engine.model.documents import DOCUMENT_ROLE
-from server.importers.conversations import MAX_KEY_CHARACTERS, Conversation, digest
+from engine.model.item_names import digest_texts
+from server.importers.conversations import MAX_KEY_CHARACTERS, Conversation
 from server.importers.documents.document import Mail
 from server.importers.documents.reader_processes import convert_mail, create_time_problem
 from server.importers.lines import (
@@ -90,7 +91,7 @@ def _read_message(
 def _create_events(
     mail: Mail, location: Location, threads: dict[str, Conversation], options: ReadOptions
 ) -> Iterator[Record]:
-    key = _to_key(mail.id or digest(mail.author, mail.time or "", mail.text, mail.forwarded_text))
+    key = _to_key(mail.id or digest_texts(mail.author, mail.time or "", mail.text, mail.forwarded_text))
     stream = options.stream or (_to_key(mail.references[0]) if mail.references else key)
     thread = threads.setdefault(stream, Conversation(stream, options.stream or mail.subject))
     if mail.text or not mail.forwarded_text:
@@ -108,4 +109,4 @@ def _create_events(
 
 def _to_key(message_id: str) -> str:
     is_usable = len(message_id) < MAX_KEY_CHARACTERS - 20 and message_id.isprintable()
-    return f"mail:{message_id if is_usable else digest(message_id)}"
+    return f"mail:{message_id if is_usable else digest_texts(message_id)}"

@@ -11,7 +11,8 @@ from dataclasses import replace
 from itertools import islice
 from typing import Any
 
-from server.importers.conversations import Conversation, digest, join_paragraphs
+from engine.model.item_names import digest_texts
+from server.importers.conversations import Conversation, join_paragraphs
 from server.importers.fields import Data, convert_each, get_list, get_objects, get_text, to_object
 from server.importers.json_objects import ObjectLine
 from server.importers.jsonl import read_line
@@ -63,7 +64,7 @@ def _read_conversation(
     opens, which stays the same when the conversation goes on or the file is renamed."""
     id_ = get_text(line.data, "id", "conversation_id", "session_id", "thread_id")
     opening = list(islice(_read_spoken_texts(messages), 1 if id_ else 2))
-    key = digest(id_, *opening)
+    key = digest_texts(id_, *opening)
     opening_counts[key] += 1
     key = f"chat:{key}" + (f":{opening_counts[key]}" if opening_counts[key] > 1 else "")
     conversation = Conversation(key, get_text(line.data, "title") or id_ or "".join(opening[:1])[:60])

@@ -13,8 +13,9 @@ from dataclasses import dataclass, replace
 from datetime import datetime, time
 from pathlib import PurePosixPath
 
+from engine.model.item_names import digest_texts
 from memql.errors import Problem
-from server.importers.conversations import Conversation, digest
+from server.importers.conversations import Conversation
 from server.importers.fields import clean_name
 from server.importers.lines import Notice, Record, RefusedInputError, Skipped
 from server.importers.readers.day_periods import DAY_PERIOD, to_hour_of_day
@@ -125,7 +126,9 @@ def read_whatsapp(source: Source, options: ReadOptions) -> Iterator[Record]:
         return
     # Release 0.2.0 read only the plain messages. Its streams and events must keep their keys.
     first = next((each for each in texts if each.is_plain), texts[0])
-    chat = Conversation(options.stream or f"whatsapp:{digest(*first.identity)}", options.stream or _find_title(source))
+    chat = Conversation(
+        options.stream or f"whatsapp:{digest_texts(*first.identity)}", options.stream or _find_title(source)
+    )
     keys = {each.line: chat.create_key(*each.identity) for each in sorted(texts, key=lambda each: not each.is_plain)}
     for each in texts:
         location, sent_at = source.locate(each.line), each.moment.isoformat()

@@ -2,8 +2,8 @@
 
 import json
 
+from engine.model.item_names import digest_texts
 from server.cli.options import ExitCode
-from server.importers.conversations import digest
 from tests.harness.document_files import create_samples
 from tests.harness.import_samples import SAMPLES, TELEGRAM_CHAT, build, to_bytes
 from tests.server.cli.test_import import counts
@@ -52,7 +52,8 @@ def test_sync_adopts_an_imported_document(memql):
 def test_note_that_0_2_0_imported_is_known_and_unchanged(memql):
     """Its events have no role, and no brackets in their inline code."""
     events = [
-        {"stream": "a", "content": each, "externalKey": f"import:{digest('a', each)}"} for each in ("Tin.", "`a1`")
+        {"stream": "a", "content": each, "externalKey": f"import:{digest_texts('a', each)}"}
+        for each in ("Tin.", "`a1`")
     ]
     memql.import_files(memql.write_file("earlier.jsonl", *events))
     path = write(memql, "a.md", "Tin.\n\n`a[[1]]`")

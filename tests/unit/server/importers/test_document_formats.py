@@ -6,8 +6,8 @@ from datetime import date
 
 import pytest
 
+from engine.model.item_names import digest_texts
 from server.config.import_limits import ImportLimits
-from server.importers.conversations import digest
 from server.importers.documents.reader_processes import stop_idle_processes
 from tests.harness.document_files import (
     PASSWORD,
@@ -174,7 +174,7 @@ def test_mbox_has_threads_and_survives_a_bad_mail(line_end):
 def test_note_keeps_inline_code_and_its_key_of_0_2_0():
     (line,) = read("a.md", "Ask [[Ben]] for `prices[[1]]`.")[1]
     assert line.event["content"] == "Ask Ben for `prices[[1]]`."
-    assert line.event["externalKey"] == f"import:{digest('a', 'Ask Ben for `prices1`.')}"
+    assert line.event["externalKey"] == f"import:{digest_texts('a', 'Ask Ben for `prices1`.')}"
 
 
 def test_templates_and_old_formats_among_notes_are_counted():
