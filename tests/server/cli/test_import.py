@@ -256,7 +256,7 @@ def test_unreadable_file_is_a_usage_error(
 ) -> None:
     monkeypatch.chdir(memql.folder)
     with ZipFile("empty.zip", "w") as archive:
-        archive.writestr("chat.html", "")
+        archive.writestr("photo.png", b"\x89PNG\r\n\x1a\n\0")
     result = memql.run("import", *arguments, "--no-wait")
     assert result.exit_code == ExitCode.USAGE
     assert result.stderr.startswith(f"memql: {problem}")
