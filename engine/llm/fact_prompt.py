@@ -60,7 +60,7 @@ After a change, also return what is true since then.
 - `replaces`: `new` takes the place of `old`, such as another home, owner, amount or date.
 - `ends`: `old` is no longer true, and `new` is null.
 - `same_as`: `new` says no more and no less than `old`. Or they are two entities, by id or name, that are one;
-  the name of `new` stays, so let that be the fuller one.
+  the name of `old` stays, so let that be the fuller one.
 Ending a true fact is the worst error. A plan, an exception or an addition ends nothing, and what happened stays true.
 
 `work`: the goals that people set, the tasks that they take on or give to each other, and changes of them, in their
