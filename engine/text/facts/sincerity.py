@@ -14,7 +14,7 @@ _CONTENT = re.compile(r"\b(?!(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\b)\w", re.
 _MAX_CLAUSE_CHARACTERS = 400
 _MADE_UP = re.compile(
     r"(?:\A|[^\w\s'’]\s{0,3}|\n|\b(?:please|pls|now|just|and|so|let['’]?s|you|u|you to) )"
-    r"(?:(?:pretend|imagine|suppose|assume)(?! (?:that|it)\W*(?:[.!]|\Z)| (?:my|our) (?:surprise|shock)| how)"
+    r"(?:pretend|(?:imagine|suppose|assume)(?: that| for a moment)?(?: (?:i|im|we|you|u|this|a world)|(?=:))"
     r"|role-?play|let['’]?s say|hypothetically|act (?:as if|as though|like I))\b"
     r"|\b(?:write|draft|compose|create|make)\b[^.!?\n]{0,80}\b(?:on behalf of|in the voice of|first person"
     r"|(?:perspective|point of view) of|as (?:if|my)"

@@ -115,7 +115,9 @@ def _fits(row: PredicatePhrases, head: Token | None, rest: Sequence[Token], refe
             is_other = name is not None and (name.category in ("product", "work", "event") or not is_place(name.text))
             return (name is not None or _is_uncapitalized_name(head, rest)) and not is_other
         case "person":
-            return entity is not None and (entity.category == "person" or head.entity_type == "PERSON")
+            return entity is not None and (
+                entity.category == "person" or (entity.category, head.entity_type) == ("thing", "PERSON")
+            )
         case "employer":
             return (
                 (name is not None and not head.child("poss"))

@@ -3,6 +3,7 @@ and what others say assert nothing."""
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import takewhile
 from typing import Literal, TypeAlias
 
 from engine.text.facts import scope
@@ -76,13 +77,7 @@ def _continues(sentence: Sentence, clause: Clause, embedded: Token) -> bool:
 def _read_clause(sentence: Sentence, boundaries: Boundaries, verb: Token, previous: Clause | None) -> Clause | None:
     """Return the clause of a verb, if each word that governs or modifies it is accounted for."""
     subject = next((child for child in verb.find_children(*SUBJECTS)[::-1] if child.index < verb.index), None)
-    start = verb.index
-    while start and (
-        subject.last < start - 1 or sentence.word_at(start - 1) in ("all", "both")
-        if subject
-        else _is_middle(sentence.tokens[start - 1])
-    ):
-        start -= 1
+    start = _find_middle(sentence, subject, verb)
     middle, lead = [token for token in sentence.tokens[start : verb.index] if token.text != ","], None
     if subject and subject.lower == "who" and verb.dep == "relcl":
         subject = sentence.head(verb)
@@ -90,87 +85,74 @@ def _read_clause(sentence: Sentence, boundaries: Boundaries, verb: Token, previo
     elif subject:
         lead = boundaries.read_lead(subject.first)
     elif previous and verb.dep == "conj" and boundaries.continues(previous.end, start):
-        if (
-            any(token.dep in SUBJECTS and token.lower != "i" for token in previous.tail)
-            and verb.head != previous.verb.index
-        ) or any(token.dep == "ccomp" for token in previous.tail):
-            return None  # It may have the subject of a clause in between.
+        has_own_tense = any(token.is_verb for token in middle) or sentence.word_at(start - 1) == "but"
+        if not _shares_subject(previous, verb) or not (has_own_tense or _shares_tense(previous, verb)):
+            return None
+        shared = (each for each in previous.middle if each.index < previous.verb.index and not has_own_tense)
+        middle[:0] = (each for each in shared if each.is_verb or each.lower in scope.LIMITING_ADVERBS)
         subject, lead = previous.subject, previous.lead
-        if not any(token.is_verb for token in middle) and sentence.word_at(start - 1) != "but":
-            if verb.tag in ("VB", "VBP") and verb.lemma not in _FREQUENT_VERBS:
-                return None  # It may be a noun: "seafood and fish dishes".
-            if verb.head != previous.verb.index and not verb.child("dobj", "xcomp"):
-                return None
-            is_parallel = verb.tag == previous.verb.tag or {verb.tag, previous.verb.tag} in (
-                {"VB", "VBP"},
-                {"VBD", "VBN"},
-            )
-            if (
-                previous.is_negated
-                or not is_parallel
-                or previous.aspect in ("wish", "used to", "future")
-                or previous.is_passive
-            ):
-                return None
-            middle[:0] = (
-                token
-                for token in previous.middle
-                if token.index < previous.verb.index and (token.is_verb or token.lower in scope.LIMITING_ADVERBS)
-            )
     elif not any(token.dep in SUBJECTS for token in sentence.tokens[:start]) and not verb.child(*SUBJECTS):
         lead = boundaries.read_lead(start) if verb.dep not in ("acl", "relcl") else None
-    aspect = _find_aspect(verb, middle)
+    aspect, inner = _find_aspect(verb, middle), verb.child("xcomp")
     if lead is None or aspect is None or not _agrees(subject, verb, middle, aspect):
         return None
-    inner = verb.child("xcomp")
     if aspect == "wish" and not (verb.lemma in ("love", "like") and inner and inner.lemma not in REQUEST_VERBS):
         return None
-    if (
-        inner
-        and inner.tag == "VB"
-        and (outer_aspect := _OUTER_VERBS.get((verb.lower, aspect)))
-        and inner.index == verb.index + 2
-    ):
-        middle, verb, aspect = [*middle, *sentence.tokens[verb.index : inner.index]], inner, outer_aspect
+    if (verb.lower, aspect) in _OUTER_VERBS and inner and (inner.tag, inner.index) == ("VB", verb.index + 2):
+        middle += sentence.tokens[verb.index : inner.index]
+        verb, aspect = inner, _OUTER_VERBS[verb.lower, aspect]
     return _complete_clause(sentence, boundaries, Clause(verb, subject, tuple(middle), (), aspect, lead, 0))
+
+
+def _find_middle(sentence: Sentence, subject: Token | None, verb: Token) -> int:
+    """Return where the words between a subject and its verb begin; without a subject, its auxiliaries and adverbs."""
+    if subject:
+        start = min(subject.last + 1, verb.index)
+        return start - (sentence.word_at(start - 1) in ("all", "both"))
+    return verb.index - len([*takewhile(_is_middle, reversed(sentence.tokens[: verb.index]))])
+
+
+def _shares_subject(previous: Clause, verb: Token) -> bool:
+    """Return whether a verb after "and" has the subject of a clause, and not that of another one in its tail."""
+    has_other = any(token.dep in SUBJECTS and token.lower != "i" for token in previous.tail)
+    is_attached = verb.head == previous.verb.index
+    return (is_attached or not has_other) and all(token.dep != "ccomp" for token in previous.tail)
+
+
+def _shares_tense(previous: Clause, verb: Token) -> bool:
+    """Return whether the auxiliaries of a clause also belong to a verb after "and"."""
+    if previous.is_negated or previous.is_passive or previous.aspect in ("wish", "used to", "future"):
+        return False
+    tags = {verb.tag, previous.verb.tag}
+    may_be_noun = verb.tag in ("VB", "VBP") and verb.lemma not in _FREQUENT_VERBS  # "seafood and fish dishes"
+    is_attached = verb.head == previous.verb.index or verb.child("dobj", "xcomp") is not None
+    return (len(tags) == 1 or tags in ({"VB", "VBP"}, {"VBD", "VBN"})) and is_attached and not may_be_noun
 
 
 def _complete_clause(sentence: Sentence, boundaries: Boundaries, clause: Clause) -> Clause | None:
     """Return a clause with the words after its verb, and without harmless ones."""
-    verb, middle, end = clause.verb, [*clause.middle], boundaries.find_end(clause.verb)
+    verb, middle, end, fillers = clause.verb, [*clause.middle], boundaries.find_end(clause.verb), boundaries.fillers
     end = min(end, verb.last + 1) if verb.dep == "relcl" else end
     tail, rest = [*sentence.tokens[verb.index + 1 : end]], Lead() if verb.dep == "relcl" else boundaries.read_rest(end)
-    reason = next((number for number, token in enumerate(tail) if token.lower == "because"), None)
-    if rest is None or scope.has_doubt([token.lower for token in tail[:reason]]):
+    if rest is None or scope.has_doubt([*takewhile(lambda word: word != "because", (each.lower for each in tail))]):
         return None
-    is_shared = sentence.word_at(end) == "and" and not any(
-        each.dep in (*SUBJECTS, "aux") for each in sentence.tokens[end : end + 4]
-    )
-    if is_shared and (
-        not tail or (clause.is_negated and sentence.tokens[end + 1 :][:1] and verb.lemma not in TASTE_VERBS | {"be"})
-    ):
-        return None  # "I don't drink and drive"
+    is_whole = any(each.dep in (*SUBJECTS, "aux") for each in sentence.tokens[end : end + 4])
+    needs_both = not tail or (clause.is_negated and verb.lemma not in TASTE_VERBS | {"be"})
+    if sentence.word_at(end) == "and" and needs_both and not is_whole:
+        return None  # "I buy and sell cars", "I don't drink and drive"
     while verb.lemma == "be" and len(tail) > 1 and _is_middle(tail[0]) and not tail[0].is_verb and tail[1].text != "-":
         middle.append(tail.pop(0))
     if not scope.are_understood([token.lower for token in middle if not token.is_verb and token.tag != "TO"]):
         return None
     is_hedged = clause.lead.is_hedged or rest.is_hedged or any(token.lower == "probably" for token in middle)
-    middle = [
-        token for token in middle if token.index not in boundaries.fillers and token.lower not in scope.DROPPED_ADVERBS
-    ]
+    # In "a really old car", the article has to fit the next word.
+    degrees = {each.index - 1 for each in tail if each.pos in ("ADJ", "ADV") and each.index not in fillers}
     tail = [
-        token
-        for token in tail
-        if token.index not in boundaries.fillers
-        or (
-            sentence.head(token).pos in ("ADJ", "ADV")
-            and token.head == token.index + 1
-            and token.head not in boundaries.fillers
-        )
+        each for each in tail if each.index not in fillers or (each.index in degrees and each.head == each.index + 1)
     ]
-    return replace(
-        clause, middle=tuple(middle), tail=tuple(tail), lead=replace(clause.lead, is_hedged=is_hedged), end=end
-    )
+    middle = [each for each in middle if each.index not in fillers and each.lower not in scope.DROPPED_ADVERBS]
+    lead = replace(clause.lead, is_hedged=is_hedged)
+    return replace(clause, middle=tuple(middle), tail=tuple(tail), lead=lead, end=end)
 
 
 def _is_middle(token: Token) -> bool:

@@ -7,7 +7,7 @@ from engine.text.facts.scope import NEGATIONS
 from engine.text.facts.vocabulary import FAMILIAR_THINGS, is_possession
 from engine.text.parsing.boundaries import REASONS
 from engine.text.parsing.clauses import Clause
-from engine.text.parsing.tree import SUBJECTS, Sentence, Token
+from engine.text.parsing.tree import SUBJECTS, Sentence, Token, join_tokens
 from engine.text.parsing.vocabulary import (
     ALWAYS_VAGUE_NOUNS,
     QUANTITIES,
@@ -21,7 +21,8 @@ from engine.text.parsing.vocabulary import (
 OBJECTS = ("dobj", "attr", "acomp", "oprd", "xcomp")
 _MAX_WORDS = 32
 """Words after the verb. The parser rarely gets more of them right."""
-_MAX_MEASURE_CHARACTERS = 100
+_MAX_NOUN_WORDS, _MAX_MEASURE_CHARACTERS = 6, 100
+_EVENT_ASPECTS = ("past", "perfect", "progressive", "perfect progressive")
 _CAUSATIVE_VERBS = read_words("verbs.classes.causative")
 _EXAMPLES = frozenset("especially including like particularly specifically such".split())
 _THING_PRONOUNS = {"it": "NN", "its": "NN", "they": "NNS", "them": "NNS", "their": "NNS"}
@@ -34,16 +35,10 @@ def select_complements(sentence: Sentence, clause: Clause, known: Collection[int
 
     Words are only left out at the end, where the clause stays true without them."""
     tail, circumstances = clause.tail, clause.lead.circumstances
-    is_event = clause.aspect in ("past", "perfect", "progressive", "perfect progressive") and not clause.is_negated
-    is_event = (
-        is_event
-        and clause.verb.lemma not in ("stop", "quit", "give", "be")
-        and NEGATIONS.isdisjoint(each.lower for each in tail)
-    )
     if not stands_alone(sentence, circumstances, known):
         return None
-    for end in range(len(tail), -1, -1):
-        if end <= _MAX_WORDS and (end == len(tail) or _is_optional(sentence, clause, end, is_event=is_event)):
+    for end in range(min(len(tail), _MAX_WORDS), -1, -1):
+        if end == len(tail) or (end and _is_optional(clause, end)):
             tokens = [*tail[:end]]
             while tokens and tokens[-1].text == ",":
                 tokens.pop()
@@ -52,89 +47,72 @@ def select_complements(sentence: Sentence, clause: Clause, known: Collection[int
     return None
 
 
-def _is_optional(sentence: Sentence, clause: Clause, start: int, *, is_event: bool) -> bool:
+def _is_optional(clause: Clause, start: int) -> bool:
     """Return whether the tail from `start` on is a reason, an example, or a detail of something that happens."""
-    first, previous = clause.tail[start], clause.tail[start - 1]
-    if start and first.lower in ("that", "which", "where") and first.tag[0] == "W" and is_event and start <= 6:
-        return clause.tail[0].lower in ("a", "an", "this")
-    if not start or previous.lower in ("not", "just", "only"):
+    first, previous, words = clause.tail[start], clause.tail[start - 1], [token.lower for token in clause.tail]
+    is_reason = first.lower in REASONS and first.dep == "mark" and "as" not in words[:start]
+    if is_reason or (previous.text == "," and first.lower in _EXAMPLES):
+        return previous.lower not in ("not", "just", "only")
+    # Without a detail, a denial or an ending says more than was said.
+    is_denial = clause.is_negated or not NEGATIONS.isdisjoint(words) or clause.verb.lemma in ("stop", "quit", "give")
+    if is_denial or clause.verb.lemma == "be" or clause.aspect not in _EVENT_ASPECTS:
         return False
-    if (
-        first.lower in REASONS and first.dep == "mark" and "as" not in (each.lower for each in clause.tail[:start])
-    ) or (previous.text == "," and first.lower in _EXAMPLES):
-        return True
+    if first.lower in ("that", "which", "where") and first.tag[0] == "W" and start <= _MAX_NOUN_WORDS:
+        return words[0] in ("a", "an", "this")
     phrases = [each for each in clause.tail[start:] if each.first == first.index and each.dep in ("prep", "advcl")]
     is_detail = any(each.head == clause.verb.index for each in phrases) and first.lower not in ("of", "as", "into")
-    return is_event and (is_detail or previous.text == ",") and previous.pos in ("NOUN", "PROPN", "PUNCT", "NUM")
+    return (is_detail or previous.text == ",") and previous.pos in ("NOUN", "PROPN", "PUNCT", "NUM")
 
 
 def _is_one_clause(sentence: Sentence, clause: Clause, tokens: Sequence[Token]) -> bool:
     """Return whether the words after a verb are complete, and have no statement that runs on."""
-    last = tokens[-1] if tokens else clause.verb
+    last, text, quoted = tokens[-1] if tokens else clause.verb, join_tokens(tokens), sentence.find_quoted()
     is_stranded = last.tag in ("TO", "IN") and not any(token.dep in (*SUBJECTS, "relcl") for token in tokens)
-    is_loose = last.dep in ("intj", "dep") or (
-        last.dep in ("npadvmod", "appos") and not last.is_common and not last.entity_type
-    )
-    if is_stranded or is_loose or last.pos in ("CCONJ", "DET", "SCONJ") or last.tag == "PRP$" or last.text in "|/=":
+    is_cut = last.pos in ("CCONJ", "DET", "SCONJ") or last.tag == "PRP$" or last.text in "|/="
+    is_unknown = last.dep in ("npadvmod", "appos") and not last.is_common and not last.entity_type
+    is_open = sum(token.text in '"“”' for token in tokens) % 2 or text.count("(") != text.count(")")
+    if is_stranded or is_cut or is_unknown or is_open or last.dep in ("intj", "dep"):
         return False
-    if sum(token.text in '"“”' for token in tokens) % 2 or sum(
-        token.text.count("(") - token.text.count(")") for token in tokens
-    ):
+    verbs = (token for token in tokens if token.is_verb and token.dep not in ("aux", "auxpass", "amod"))
+    return all(verb.index in quoted or _is_subordinate(sentence, clause, verb, tokens) for verb in verbs)
+
+
+def _is_subordinate(sentence: Sentence, clause: Clause, verb: Token, tokens: Sequence[Token]) -> bool:
+    """Return whether a verb among these tokens is a part of the clause, and not what it reports or another one."""
+    head, opener = sentence.head(verb), sentence.tokens[verb.first]
+    if not clause.verb.covers(verb):
         return False
-    quoted = sentence.find_quoted()
-    for verb in (
-        token
-        for token in tokens
-        if token.is_verb and token.dep not in ("aux", "auxpass", "amod") and token.index not in quoted
-    ):
-        head, opener = sentence.head(verb), sentence.tokens[verb.first]
-        is_finite = (verb.child("aux", "auxpass") or verb).tag in ("VBD", "VBP", "VBZ", "MD")
-        is_marked = (
-            verb.dep == "relcl"
-            or opener.dep == "mark"
-            or opener.tag[0] == "W"
-            or (verb.dep == "conj" and head in tokens)
-        )
-        if verb.dep == "relcl" and opener.tag == "PRP" and verb.child("dobj", "attr", "acomp"):
-            return False  # A relative clause would lack its object.
-        is_caused = verb.dep == "ccomp" and head.lemma in _CAUSATIVE_VERBS
-        if not clause.verb.covers(verb) or (is_finite and not (is_marked or is_caused)):
-            return False
-        if (verb.dep, head) == ("ccomp", clause.verb) and not is_caused and verb.child(*SUBJECTS) and is_finite:
-            return False
-    return True
+    if verb.dep == "relcl":  # "the book I read" lacks its object.
+        return opener.tag != "PRP" or not verb.child("dobj", "attr", "acomp")
+    is_finite = (verb.child("aux", "auxpass") or verb).tag in ("VBD", "VBP", "VBZ", "MD")
+    is_caused = verb.dep == "ccomp" and head.lemma in _CAUSATIVE_VERBS
+    is_reported = (verb.dep, head) == ("ccomp", clause.verb) and verb.child(*SUBJECTS) is not None
+    is_marked = opener.dep == "mark" or opener.tag[0] == "W" or (verb.dep == "conj" and head in tokens)
+    return not is_finite or is_caused or (is_marked and not is_reported)
 
 
 def stands_alone(sentence: Sentence, tokens: Sequence[Token], known: Collection[int]) -> bool:
     """Return whether no word refers to something outside of these."""
-    for number, token in enumerate(tokens):
-        head, tags = (
-            sentence.head(token),
-            {each.tag.replace("NNP", "NN") for each in tokens[:number] if each.dep != "compound"},
-        )
-        if token.index in known or (token.dep in ("expl", "mark") and head.is_verb) or token.tag == "WDT":
-            continue
-        if token.lower == "its" and (head.pos != "NOUN" or token.dep != "poss"):
-            return False  # It stands for "it's".
-        if token.lower in _THING_PRONOUNS:
-            is_clear = _THING_PRONOUNS[token.lower] in tags and (
-                token.dep != "pobj"
-                or (head.lower in ("on", "in") and any(each.lower == "with" for each in tokens[:number]))
-            )
-        elif token.lower in ("this", "these"):  # "I found this great café" introduces it.
-            is_object = head.dep == "dobj" or sentence.head(head).lower in ("to", "at")
-            is_clear = (
-                token.dep == "det" and is_object and number < 3 and (len(head.children) > 1 or head is not tokens[-1])
-            )
-        elif (token.lower, token.dep, number) == ("that", "det", 0):
-            is_clear = head.child("compound", "relcl") is not None
-        elif token.lower in ("one", "ones"):
-            is_clear = token.dep == "nummod" or bool(token.child("prep")) or not tags.isdisjoint(("NN", "NNS"))
-        else:
-            is_clear = token.lower not in UNCLEAR_WORDS or (token.lower == "mine" and bool(token.child("det")))
-        if not is_clear:
-            return False
-    return True
+    return all(token.index in known or _is_clear(sentence, tokens, number) for number, token in enumerate(tokens))
+
+
+def _is_clear(sentence: Sentence, tokens: Sequence[Token], number: int) -> bool:
+    token, before = tokens[number], tokens[:number]
+    head, tags = sentence.head(token), {each.tag.replace("NNP", "NN") for each in before if each.dep != "compound"}
+    if (token.dep in ("expl", "mark") and head.is_verb) or token.tag == "WDT":
+        return True
+    if token.lower in _THING_PRONOUNS:
+        is_misspelt = token.lower == "its" and (head.pos, token.dep) != ("NOUN", "poss")
+        is_part = head.lower in ("on", "in") and any(each.lower == "with" for each in before)  # "with nuts on it"
+        return _THING_PRONOUNS[token.lower] in tags and (token.dep != "pobj" or is_part) and not is_misspelt
+    if token.lower in ("this", "these"):  # "I found this great café" introduces it.
+        is_object = number < 3 and (head.dep == "dobj" or sentence.head(head).lower in ("to", "at"))
+        return token.dep == "det" and is_object and (len(head.children) > 1 or head is not tokens[-1])
+    if (token.lower, token.dep, number) == ("that", "det", 0):
+        return head.child("compound", "relcl") is not None
+    if token.lower in ("one", "ones"):
+        return token.dep == "nummod" or bool(token.child("prep")) or not tags.isdisjoint(("NN", "NNS"))
+    return token.lower not in UNCLEAR_WORDS or (token.lower == "mine" and bool(token.child("det")))
 
 
 def find_meant_noun(head: Token) -> Token:

@@ -73,7 +73,7 @@ def _find_features(clause: Clause, head: Token | None, words: Sequence[Token]) -
         is_noun = head.pos == "NOUN" and head.lower not in ROLE_PREDICATES and article is not None
         features |= {
             "specific": is_specific(
-                head, words, is_generic=clause.aspect in ("present", "used to") and verb.lemma != "be"
+                head, words, is_generic=clause.aspect in ("present", "used to", "future") and verb.lemma != "be"
             )
             and head.lower != "like"
             and not (head.is_verb and head.lemma in TALK_VERBS),
