@@ -109,6 +109,7 @@ def _kuzu_type(arrow_type: Any) -> str:
 def load_tantivy(path: Path) -> float:
     """Return the CPU seconds to index the same texts with the same fields and analyzer, in one commit."""
     store = TextIndex(path, tenant=read_tenant_uid(path), limits=Limits())
+    store.load()
     documents = store.dump()
     store.close()
     builder = tantivy.SchemaBuilder()

@@ -26,6 +26,8 @@ class Projection(Protocol):
     many small ones."""
     idle_delay_ms: int | None
     """How long after its last use the store releases memory. None if it holds none that it could get back."""
+    load_delay_ms: int
+    """How long `load` is put off unless the store is needed, so that it doesn't compete with the first reads."""
 
     @property
     def position(self) -> int:
@@ -48,7 +50,8 @@ class Projection(Protocol):
         ...
 
     def load(self) -> None:
-        """Run the slow part of opening, so that reads from other stores need not wait for it. Called once, first."""
+        """Check the files against their seal, clear the store if they differ, and read what it keeps in memory. Reads
+        from other stores don't wait for this. Called first; only `clear` and `close` may be called without it."""
         ...
 
     def apply(self, records: Sequence[Record]) -> None:
@@ -78,5 +81,5 @@ class Projection(Protocol):
         ...
 
     def close(self) -> None:
-        """Seal the store, then release its files and memory."""
+        """Seal the store, then release its files and memory. Files that were never checked are left as they are."""
         ...

@@ -63,8 +63,9 @@ class ProjectionWorker(Worker):
         """Whether the store may lag, and nobody has needed it yet."""
         self._idle_at: float | None = None
         """When the store releases memory, unless it is used before."""
-        self._applied_position = projection.position
-        self._sealed_position = projection.position
+        self._is_needed = False
+        """Whether somebody has waited or asked for the store."""
+        self._applied_position = self._sealed_position = 0
         self._ready_position = journal.position
         self._phase = WorkerPhase.OPENING
         self._problem = ""
@@ -116,6 +117,7 @@ class ProjectionWorker(Worker):
 
     def _wait_for(self, is_done: Callable[[], bool], seconds: float) -> bool:
         deadline = self._clock.monotonic() + seconds
+        self._is_needed = True
         self.wake()
         while not is_done():
             remaining = deadline - self._clock.monotonic()
@@ -129,6 +131,9 @@ class ProjectionWorker(Worker):
         with self._condition:
             self._may_defer = False
             self._note_use()
+            if not self._is_needed:
+                self._is_needed = True
+                self.wake()
             if not self._is_requested and self.projection.position < self._journal.position:
                 self._is_requested = True
                 self.wake()
@@ -174,8 +179,14 @@ class ProjectionWorker(Worker):
         )
 
     def _load(self) -> None:
+        if delay := self.projection.load_delay_ms / 1000:
+            with self._condition:
+                self._condition.wait_for(lambda: self._is_needed or self._must_rebuild or self._is_closing, delay)
+                if self._must_rebuild or self._is_closing:
+                    return
         try:
             self.projection.load()
+            self._applied_position = self._sealed_position = self.projection.position
             self._plan_purge()
         except Exception as error:
             self._handle_error(error)

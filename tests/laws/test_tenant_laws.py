@@ -209,6 +209,8 @@ def test_rebuilt_graphs_equal_the_live_ones_at_every_position(steps: list[Step])
             VectorIndex(Path(folder), tenant="rebuilt", limits=LIMITS),
             TextIndex(Path(folder), tenant="rebuilt", limits=LIMITS),
         )
+        for store in new_stores:
+            store.load()
         for stored_record in tenant.journal.read_records(0, 1_000):
             record = decode_record(stored_record)
             assert isinstance(record, Record)

@@ -8,6 +8,7 @@ store that failed to apply a record is invalid until it is cleared.
 """
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from pathlib import Path
 from threading import RLock, Timer
 from typing import Any, NamedTuple, TypeAlias
@@ -20,7 +21,7 @@ import structlog
 
 from engine import tracing
 from engine.environment import GraphEngine
-from engine.journal.store_seal import StoreSeal
+from engine.journal.store_seal import StoreSeal, read_seal
 from engine.limits import Limits
 from engine.model.events import EVENTS, RelationRecorded
 from engine.model.record_format import Record
@@ -62,6 +63,12 @@ _MIN_COPIED_NODES = 10_000
 _MAX_CACHED_IDS = 200_000
 """Ids cached while the store catches up, so that a rebuild need not look them up again for its relations."""
 
+QUICK_CHECK_BYTES = 32 << 20
+"""A file up to this size is checked in some hundredths of a second, for which a query may wait."""
+
+CHECK_DELAY_MS = 10_000
+"""Time from opening until a larger file is checked, unless it is needed before. No search reads it."""
+
 
 class GraphRows(NamedTuple):
     """The result of a read, in columns, and the position that the file showed."""
@@ -99,12 +106,11 @@ class GraphStore:
         """Exists, and is sealed, while the file has stale bytes. To read this from the file would mean to open it."""
         self._lock = RLock()
         self._open_timer: Timer | None = None
-        self._is_invalid = self._is_closed = False
-        sealed_position = self._seal.restore()
-        if sealed_position is None:
-            self.clear()
-        else:
-            self._reset(sealed_position)
+        self._is_checked = self._is_closed = False
+        seal_state = read_seal(self._seal.path)
+        is_large = seal_state and sum(size for size, _ in seal_state.files.values()) > QUICK_CHECK_BYTES
+        self.load_delay_ms = CHECK_DELAY_MS if is_large and not self._is_needed else 0
+        self._reset(seal_state.position if seal_state else 0)  # For reports of progress, until `load` confirms it.
 
     def _reset(self, position: int) -> None:
         """Reset the state in memory to that of an unopened file at `position`."""
@@ -151,7 +157,13 @@ class GraphStore:
         return self._stale_marker.exists()
 
     def load(self) -> None:
-        """Do nothing: opening defers no work."""
+        """Check the file, unless that was done. It is opened when it is first used."""
+        with self._lock:
+            if self._is_checked or self._is_closed:
+                return
+            if self._seal.restore() is None:
+                self.clear()
+            self._is_checked = True
 
     def apply(self, records: Sequence[Record]) -> None:
         """Buffer the records, and write whenever the buffer is full. `settle` writes the rest."""
@@ -230,6 +242,7 @@ class GraphStore:
                 path.unlink()
             self._seal.remove()
             self._reset(0)
+            self._is_checked = True
 
     def close(self) -> None:
         """Close the store permanently and abort running reads."""
@@ -238,7 +251,7 @@ class GraphStore:
             timer.cancel()
         with self._lock:
             try:
-                if not self._is_invalid:
+                if self._is_checked and not self._is_invalid:
                     self.seal()
             finally:
                 self._file.close(is_broken=self._is_invalid)
@@ -248,6 +261,7 @@ class GraphStore:
     def open(self) -> None:
         """Open the file. If there is none, create it with the records that were applied."""
         with self._lock:
+            self.load()
             if self._is_closed:
                 raise GraphError("GRAPH_CLOSED", "the graph was closed")
             if self._is_invalid or self._file.is_open:
@@ -274,7 +288,7 @@ class GraphStore:
         finally:
             self._open_timer = None
 
-    # Reads of queries, which never wait for another thread
+    # Reads of queries, which wait for nothing but the check of a small file
 
     @property
     def written_position(self) -> int:
@@ -284,6 +298,11 @@ class GraphStore:
     @property
     def unavailability(self) -> str:
         """Why a query can't read the store now, to follow the words "the graph store"; empty if it can."""
+        if not self._is_checked and not self.load_delay_ms:
+            with suppress(OSError):  # The worker meets the same error, and reports it.
+                self.load()
+        if not self._is_checked:
+            return "is not checked yet"
         if self._is_invalid:
             return "has failed"
         if self._file.is_readable:
@@ -310,11 +329,11 @@ class GraphStore:
             return self._file.read(statement, parameters, deadline_ms, convert, waits=False)
 
     def _open_idle_file(self) -> None:
-        """Open the file, unless there is none or another thread is changing the store."""
+        """Open the file, unless there is no checked one or another thread is changing the store."""
         if not self._lock.acquire(blocking=False):
             return
         try:
-            if self.has_files:
+            if self._is_checked and self.has_files:
                 self._file.open()
         except EngineUnavailableError as error:
             raise GraphError("GRAPH_UNOPENED", str(error)) from error

@@ -108,6 +108,7 @@ class TextIndex:
 
     name = "texts"
     idle_delay_ms: int | None = None
+    load_delay_ms = 0
     has_files = True
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
@@ -124,17 +125,7 @@ class TextIndex:
             copied_files=("meta.json", ".managed.json", self._kinds_path.name),
         )
         self._reset()
-        sealed_position = self._seal.restore()
-        if sealed_position is None:
-            self.clear()
-            return
-        try:
-            with _translate_errors("opened"):
-                self._open()
-            self._position = self._applied_position = sealed_position
-        except ProjectionError:
-            # The files match the seal but cannot be opened: rebuild them from the journal like any damaged store.
-            self.clear()
+        self._is_consistent = False  # Until `load`: sealing unchecked files would declare them intact.
 
     def _reset(self) -> None:
         self._index: Index | None = None
@@ -200,6 +191,21 @@ class TextIndex:
         return bool(self._purged_segments) or any(segment["deletes"] for segment in self._segments)
 
     def load(self) -> None:
+        sealed_position = self._seal.restore()
+        if sealed_position is None:
+            self.clear()
+            return
+        try:
+            with _translate_errors("opened"):
+                self._open()
+            self._read_statistics()
+            self._position = self._applied_position = sealed_position
+            self._is_consistent = True
+        except ProjectionError:
+            # The files match the seal but cannot be opened: rebuild them from the journal like any damaged store.
+            self.clear()
+
+    def _read_statistics(self) -> None:
         """Read the traits of all texts, and count those of each audience: 0.3 s for 200,000."""
         searcher = self._snapshot.searcher
         sizes: dict[int, CorpusSize] = {}

@@ -80,6 +80,7 @@ class VectorIndex:
     """Nothing is buffered, but few small writes have a reader that waits for their vectors. With this delay, the thread
     wakes once for many of them."""
     idle_delay_ms: int | None = None
+    load_delay_ms = 0
     needs_seal = False
 
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:

@@ -55,7 +55,9 @@ def open_graph_in(
     directory: Path, world: World, *, tenant: str = "ten_a", engine: GraphEngine = ENGINE, limits: Limits | None = None
 ) -> GraphStore:
     limits = limits or Limits(small_tenant_items=0)
-    return GraphStore(directory, tenant=tenant, engine=engine, limits=limits, lookup_ids=world.ids)
+    store = GraphStore(directory, tenant=tenant, engine=engine, limits=limits, lookup_ids=world.ids)
+    store.load()
+    return store
 
 
 @pytest.fixture

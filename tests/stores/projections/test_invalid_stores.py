@@ -20,6 +20,7 @@ from engine.model.commands import Remember
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt, Record
 from engine.projections.contract import ProjectionError
+from engine.projections.graph import projection
 from engine.projections.graph.projection import GraphStore
 from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
@@ -221,6 +222,7 @@ def test_graph_store_survives_a_full_disk_at_its_creation(small_disk: Path, free
     graph = GraphStore(
         small_disk, tenant="t", engine="kuzu", limits=LIMITS, lookup_ids=lambda roots: [f"mem_{n}" for n in roots]
     )
+    graph.load()
     item = ItemRecorded("mem_1", 1, 1, 1, 0, "Memory", "ada", "user", 1, properties={"category": "tea"})
     record = Record(1, 1, "ada", "Remember", (item,))
     ballast = small_disk / "ballast"
@@ -292,3 +294,21 @@ def test_requested_rebuild_survives_failure_of_an_earlier_write(tmp_path, monkey
     is_requested.set()
     assert len(read_stores(tenant)["texts"]) == 1
     tenant.close()
+
+
+def test_large_graph_is_checked_when_it_is_needed(
+    tenant_copies: tuple[Path, Path, Path, dict[str, object]],
+    copy_tenant: Callable[[], Path],
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """A search doesn't wait for that. Until then a damaged file is neither read nor sealed."""
+    monkeypatch.setattr(projection, "QUICK_CHECK_BYTES", 0)
+    monkeypatch.setattr(projection, "CHECK_DELAY_MS", 3_600_000)
+    directory = copy_tenant()
+    shutil.copy(tenant_copies[2] / "graph.kuzu", directory)
+    tenant = open_undamaged(directory)
+    hits = tenant.read_sync(lambda view: search_text(view, "tea river", limit=50), ADMIN, ReadOptions(stores=["texts"]))
+    assert isinstance(hits, list)
+    assert tenant.stores.graph.unavailability == "is not checked yet"
+    tenant.close()
+    assert open_and_read_stores(directory) == tenant_copies[3]

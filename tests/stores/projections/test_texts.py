@@ -463,6 +463,13 @@ def test_damaged_file_invalidates_the_index(tmp_path: Path) -> None:
     assert open_index(tmp_path, tenant="another").position == 0
 
 
+def test_unchecked_files_are_not_sealed(tmp_path: Path) -> None:
+    create_index(tmp_path, item(1, "amber")).close()
+    seal = (tmp_path / "text.seal").read_bytes()
+    TextIndex(tmp_path, tenant="t", limits=Limits()).close()
+    assert (tmp_path / "text.seal").read_bytes() == seal
+
+
 def test_failed_commit_is_not_sealed(tmp_path: Path) -> None:
     """Closing the index keeps the last seal. The error mentions neither Tantivy nor the owner of the lock."""
     store = create_index(tmp_path, item(1, "amber"))
