@@ -84,6 +84,7 @@ def consolidate(context: StepContext, batch: Batch) -> InTurns[None]:
     flag_noise(context, batch)
     yield from embed_events(context, batch)
     yield from parse_events(context, batch)
+    yield from find_similar_memories(context, batch)
     is_long = sum(len(each.text) for each in batch.texts) > TURN_CHARACTERS
     for step in CONSOLIDATION_STEPS:
         if is_long and step in _SLOW_STEPS:
@@ -223,7 +224,6 @@ def _fact_progress(context: StepContext, batch: Batch, stream: int) -> dict[str,
 
 CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     propose_tasks,
-    find_similar_memories,
     find_new_names,
     read_own_names,
     merge_own_entities,

@@ -1,11 +1,16 @@
 """Owners take turns in consolidation. The embedder writes for other owners while it works, so nothing is timed."""
 
+import threading
+
 import pytest
 from structlog.testing import capture_logs
 
 from engine.lifecycle.backlog import AwaitedEvents
 from engine.model.commands import EraseItem
+from engine.projections.vectors.projection import VectorIndex
+from engine.projections.worker import ProjectionWorker
 from tests.harness.hash_embedder import HashEmbedder
+from tests.harness.waiting import MAX_SECONDS
 from tests.harness.worlds.consolidation import ADA, BO, World
 
 LONG_TEXT = " ".join(f"Plank number {number} is dry." for number in range(600))
@@ -77,3 +82,27 @@ def test_repeated_lines_of_a_log_are_embedded_once(world):
     world.record("\n".join([*lines, "10:01:00 ERROR disk full", *lines]))
     world.memory_texts()
     assert world.embedder.calls == [[lines[0], "10:01:00 ERROR disk full"]]
+
+
+def test_batch_outlasts_a_slow_step_of_the_vector_store(world, monkeypatch):
+    """The store is busy until a wait for it has timed out, as when it first imports Lance."""
+    has_timed_out = threading.Event()
+    apply, wait = VectorIndex.apply, ProjectionWorker.wait
+
+    def apply_late(store, records):
+        has_timed_out.wait(MAX_SECONDS)
+        apply(store, records)
+
+    def note_timeout(worker, position, seconds):
+        if not (is_ready := wait(worker, position, seconds)):
+            has_timed_out.set()
+        return is_ready
+
+    monkeypatch.setattr(VectorIndex, "apply", apply_late)
+    monkeypatch.setattr(ProjectionWorker, "wait", note_timeout)
+    with capture_logs() as lines:
+        world.record("I live in Porto.")
+        assert world.memory_texts() == ["I live in Porto."]
+    assert has_timed_out.is_set()
+    assert "consolidation paused" not in str(lines)
+    assert world.embedder.calls == [["I live in Porto."]]
