@@ -35,18 +35,20 @@ class StoreSeal:
 
     `base` and `pattern` select the files of the store. `copied_files` names small files that the store changes in
     place; the seal keeps a copy of them. `file_format` is the format of the files; a seal with another format is not
-    restored.
+    restored. `optional_files` names files that the store can compute again: one that differs is deleted alone.
     """
 
     def __init__(
-        self, path: Path, *, tenant: str, file_format: str, base: Path, pattern: str, copied_files: Iterable[str] = ()
-    ) -> None:
+        self, path: Path, *, tenant: str, file_format: str, base: Path, pattern: str, copied_files: Iterable[str] = (),
+        optional_files: Iterable[str] = (),
+    ) -> None:  # fmt: skip
         self.path = path
         self.tenant = tenant
         self.file_format = file_format
         self.base = base
         self.pattern = pattern
         self.copied_files = frozenset(copied_files)
+        self.optional_files = frozenset(optional_files)
         self._digest_cache: dict[str, tuple[tuple[int, int, int], str]] = {}
 
     def files(self) -> dict[str, Path]:
@@ -84,7 +86,9 @@ class StoreSeal:
         for name, (size, digest) in seal_state.files.items():
             path = present.get(name)
             if path is None or path.stat().st_size != size or self._digest(name, path)[1] != digest:
-                return None
+                if Path(name).name not in self.optional_files:
+                    return None
+                (self.base / name).unlink(missing_ok=True)
         for name, path in present.items():
             if name not in seal_state.files and name not in seal_state.copies:
                 path.unlink()

@@ -8,11 +8,22 @@ import hashlib
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
+from pathlib import Path
 from typing import NamedTuple, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
-from tantivy import DocAddress, Document, FieldType, Query, SchemaBuilder, Searcher, TextAnalyzerBuilder, Tokenizer
+from tantivy import (
+    DocAddress,
+    Document,
+    FieldType,
+    Index,
+    Query,
+    SchemaBuilder,
+    Searcher,
+    TextAnalyzerBuilder,
+    Tokenizer,
+)
 
 from engine.projections.texts.bm25 import COUNTED_OCCURRENCES
 from engine.projections.texts.terms import tokenize
@@ -31,10 +42,12 @@ SHARED = 0
 """The audience of the organization's items."""
 _FILLER = "×"
 """The term for other occurrences: they count toward the length. No word contains this character."""
+WRITER_HEAP_BYTES = 15_000_000
+"""Memory budget of a writer; Tantivy accepts no less."""
 PAGE_SIZE = 20_000
 """Range of dense ids per page when all documents are read."""
 
-# One field for all kinds, so that their scores can be compared. All fields are stored: a purge copies documents.
+# One field for all kinds, so that their scores can be compared.
 SCHEMA = (
     SchemaBuilder()
     .add_integer_field("dense", stored=True, indexed=True, fast=True)
@@ -49,6 +62,16 @@ SCHEMA = (
     .build()
 )
 TERM_SPLITTER = TextAnalyzerBuilder(Tokenizer.whitespace()).build()
+
+
+def open_index(folder: Path) -> Index:
+    """Open the index in a folder, or create it if there is none."""
+    folder.mkdir(parents=True, exist_ok=True)
+    index = Index(SCHEMA, path=str(folder))
+    index.register_tokenizer("terms", TERM_SPLITTER)
+    # Otherwise Tantivy starts a thread per tenant that watches the folder for commits, which we make ourselves.
+    index.config_reader("manual")
+    return index
 
 
 class Passage(NamedTuple):
@@ -126,9 +149,10 @@ def find_documents(searcher: Searcher, query: Query, expected_count: int) -> lis
     return hits
 
 
-def read_pages(searcher: Searcher) -> Iterator[list[DocAddress]]:
-    """Yield the addresses of all documents, some thousands at a time. The passages of a version are on one page."""
+def read_pages(searcher: Searcher, first_dense: int = 0) -> Iterator[list[DocAddress]]:
+    """Yield the addresses of all documents from a dense id on, some thousands at a time. The passages of a version are
+    on one page."""
     last = searcher.search(Query.all_query(), 1, count=False, order_by_field="dense").hits
-    for start in range(0, last[0][0] + 1 if last else 0, PAGE_SIZE):
+    for start in range(first_dense, last[0][0] + 1 if last else 0, PAGE_SIZE):
         page = Query.range_query(SCHEMA, "dense", FieldType.Integer, start, start + PAGE_SIZE, include_upper=False)
         yield [address for _, address in find_documents(searcher, page, min(2 * PAGE_SIZE, searcher.num_docs))]

@@ -5,25 +5,23 @@ people often search. A long text is several documents, one for each passage: as 
 question, since BM25 divides by the length.
 
 Only an erasure deletes documents. No search finds them from then on, but Tantivy keeps them in the files of their
-segments until it happens to merge these. A purge therefore moves the other documents out of those segments.
+segments until it happens to merge these. A purge therefore rewrites those segments.
 
 User input is never parsed by Tantivy's query language, which can address any field. It is split into words like a
 document, and any of the words may match.
 """
 
 import shutil
-import threading
 from collections.abc import Iterator, Sequence, Set
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
-from typing import Any
 from weakref import WeakKeyDictionary
 
 import numpy as np
 import orjson
 from numpy.typing import NDArray
-from tantivy import DocAddress, Index, IndexWriter, Occur, Query
+from tantivy import Index, IndexWriter, Occur, Query
 
 from engine.journal.store_seal import StoreSeal
 from engine.limits import Limits
@@ -31,10 +29,11 @@ from engine.model.events import Event, ItemErased, ItemRecorded, KindDeclared, V
 from engine.model.record_format import Record
 from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess
 from engine.projections.contract import ProjectionError
+from engine.projections.texts import checkpoint
 from engine.projections.texts.documents import (
     SCHEMA,
     SHARED,
-    TERM_SPLITTER,
+    WRITER_HEAP_BYTES,
     DenseIds,
     DocumentNumbers,
     Passage,
@@ -42,12 +41,13 @@ from engine.projections.texts.documents import (
     audience_of,
     create_document,
     find_documents,
-    read_field,
+    open_index,
     read_numbers,
     read_pages,
     select_values,
 )
 from engine.projections.texts.granted_texts import GrantedTexts, find_granted_texts
+from engine.projections.texts.segment_rewrite import REWRITE_FOLDER, Segment, SegmentRewrite, read_segments
 from engine.projections.texts.snapshot import AudienceSizes, CorpusSize, TextSnapshot, count_documents
 from engine.projections.texts.text_traits import TextTraits
 from engine.projections.texts.word_query import WordQuery
@@ -55,15 +55,10 @@ from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_pa
 from memql.catalog.catalog import Catalog, Kind
 
 FORMAT = "tantivy 0.27, 9"
-WRITER_HEAP_BYTES = 15_000_000
-"""Memory budget of a writer; Tantivy accepts no less."""
 MAX_PENDING_CHARACTERS = 16_000_000
 """Characters committed at once: a thousand documents of maximum length would be six times as much."""
-PURGE_STEP_DOCUMENTS = 2_000
-"""Documents that a purge moves in one commit. New texts wait for it, about a tenth of a second."""
-_MERGE_POLL_SECONDS = 0.02
-_MAX_MERGE_POLLS = 3_000
-"""How often a purge looks whether a merge has ended, before it blocks until then."""
+PURGE_STEP_SECONDS = 0.02
+"""Time for which a step of a purge waits for the rewrite of a segment, and new texts wait for the step."""
 
 
 def searchable_text(catalog: Catalog, item: ItemRecorded) -> str:
@@ -123,6 +118,7 @@ class TextIndex:
             base=folder,
             pattern="text/*",
             copied_files=("meta.json", ".managed.json", self._kinds_path.name),
+            optional_files=(checkpoint.FILE_NAME,),
         )
         self._reset()
         self._is_consistent = False  # Until `load`: sealing unchecked files would declare them intact.
@@ -130,11 +126,12 @@ class TextIndex:
     def _reset(self) -> None:
         self._index: Index | None = None
         self._snapshot = _empty_snapshot()
-        self._segments: list[dict[str, Any]] = []
+        self._segments: list[Segment] = []
         """The segments of the snapshot in their order, as Tantivy lists them."""
-        self._purged_segments: dict[str, int] = {}
-        """The segments of the running purge, each with the number of its documents that are moved."""
-        self._merge_polls = 0
+        self._unpurged_ids: set[str] = set()
+        """The segments that the running purge has yet to rewrite."""
+        self._rewrite: SegmentRewrite | None = None
+        self._checkpoint = checkpoint.StatisticsCheckpoint(self._folder)
         self._writer: IndexWriter | None = None
         """The writer of the last commit, until the index is sealed."""
         self._traits = TextTraits()
@@ -154,26 +151,17 @@ class TextIndex:
         if self._kinds_path.exists():
             for name, text in orjson.loads(self._kinds_path.read_bytes()).items():
                 self._catalog = self._catalog.with_kind(Kind(name, "", None, text, {}, is_declared=True))
+        if (self._folder / REWRITE_FOLDER).exists():
+            shutil.rmtree(self._folder / REWRITE_FOLDER)
         if (self._folder / "meta.json").exists():
-            self._publish(self._open_index(), {})
-
-    def _open_index(self) -> Index:
-        """Open the index, or create it if there is none."""
-        self._folder.mkdir(parents=True, exist_ok=True)
-        index = Index(SCHEMA, path=str(self._folder))
-        index.register_tokenizer("terms", TERM_SPLITTER)
-        # Otherwise Tantivy starts a thread per tenant that watches the folder for commits, which we make ourselves.
-        index.config_reader("manual")
-        return index
-
-    def _read_segments(self) -> list[dict[str, Any]]:
-        segments: list[dict[str, Any]] = orjson.loads((self._folder / "meta.json").read_bytes())["segments"]
-        return segments
+            index = open_index(self._folder)
+            self._traits, sizes = self._checkpoint.load(index.searcher())
+            self._publish(index, sizes)
 
     def _publish(self, index: Index, sizes: AudienceSizes) -> None:
         """Let reads use the last commit."""
         # Before the reload: a merge that ends in between can only remove deleted documents.
-        self._segments = self._read_segments()
+        self._segments = read_segments(self._folder)
         index.reload()
         self._index, self._snapshot = index, TextSnapshot(index.searcher(), sizes, self.has_stale_bytes)
 
@@ -183,12 +171,11 @@ class TextIndex:
 
     @property
     def needs_seal(self) -> bool:
-        """Not during a purge, which seals whenever that needs no wait for a merge."""
-        return self._writer is not None and not self._purged_segments
+        return self._writer is not None
 
     @property
     def has_stale_bytes(self) -> bool:
-        return bool(self._purged_segments) or any(segment["deletes"] for segment in self._segments)
+        return bool(self._rewrite) or any(segment["deletes"] for segment in self._segments)
 
     def load(self) -> None:
         sealed_position = self._seal.restore()
@@ -198,23 +185,11 @@ class TextIndex:
         try:
             with _translate_errors("opened"):
                 self._open()
-            self._read_statistics()
             self._position = self._applied_position = sealed_position
             self._is_consistent = True
         except ProjectionError:
             # The files match the seal but cannot be opened: rebuild them from the journal like any damaged store.
             self.clear()
-
-    def _read_statistics(self) -> None:
-        """Read the traits of all texts, and count those of each audience: 0.3 s for 200,000."""
-        searcher = self._snapshot.searcher
-        sizes: dict[int, CorpusSize] = {}
-        with _translate_errors("read"):
-            for addresses in read_pages(searcher):
-                documents = read_numbers(searcher, addresses)
-                self._traits.add(documents)
-                count_documents(sizes, documents)
-        self._snapshot = TextSnapshot(searcher, sizes, self.has_stale_bytes)
 
     def apply(self, records: Sequence[Record]) -> None:
         for record in records:
@@ -270,7 +245,7 @@ class TextIndex:
         self._pending_documents, self._pending_characters = [], 0
         self._erased_roots, self._erased_versions = set(), set()
         self._position = self._applied_position
-        if has_erased and self.needs_seal:
+        if has_erased:
             self.seal()  # A segment that has lost all documents is no longer listed, but its files may be left.
 
     @contextmanager
@@ -279,10 +254,9 @@ class TextIndex:
         afterwards: Tantivy merges segments after a commit, and deletes sealed files."""
         self._is_consistent = False
         with _translate_errors("written"):
-            index = self._index or self._open_index()
-            if self.needs_seal:
-                self._close_writer()
-            writer, sizes = self._writer or index.writer(WRITER_HEAP_BYTES, 1), dict(self._snapshot.sizes)
+            index = self._index or open_index(self._folder)
+            self._close_writer()
+            writer, sizes = index.writer(WRITER_HEAP_BYTES, 1), dict(self._snapshot.sizes)
             yield writer, sizes
             writer.commit()
             self._publish(index, sizes)
@@ -300,6 +274,9 @@ class TextIndex:
         writer.delete_documents_by_query(query)
         self._traits.remove(documents.dense)
         count_documents(sizes, documents, -1)
+        self._checkpoint.remove()
+        if self._rewrite:
+            self._rewrite.erased_versions += documents.dense.tolist()
 
     def _close_writer(self) -> None:
         """Wait until the segments of the last commit are merged. Creating the next writer takes 0.3 ms, while those of
@@ -311,49 +288,28 @@ class TextIndex:
             self._publish(self._index, self._snapshot.sizes)
 
     def purge(self) -> bool:
-        """Move some documents out of the segments that have deleted ones. Tantivy removes a segment without any."""
-        if self._purged_segments and self._is_merging():
-            return False
+        """Rewrite the segments that have deleted documents, one after the other."""
+        with _translate_errors("purged"):
+            if self._rewrite and not self._rewrite.wait(PURGE_STEP_SECONDS):
+                return False
+            self.seal()
+            if self._rewrite:
+                self._install(self._rewrite)
+            else:
+                self._unpurged_ids = {segment["segment_id"] for segment in self._segments if segment["deletes"]}
+            segment = next((each for each in self._segments if each["segment_id"] in self._unpurged_ids), None)
+            self._rewrite = SegmentRewrite(self._folder, segment) if segment else None
+        return self._rewrite is None
+
+    def _install(self, rewrite: SegmentRewrite) -> None:
+        """Let reads use a rewritten segment, without what was erased in the meantime."""
+        self._is_consistent, self._rewrite = False, None
+        rewrite.install()
+        self._index = open_index(self._folder)
+        with self._write() as (writer, _):
+            if rewrite.erased_versions:
+                writer.delete_documents_by_query(select_values("dense", rewrite.erased_versions))
         self.seal()
-        stale_ids = [segment["segment_id"] for segment in self._segments if segment["deletes"]]
-        progress = self._purged_segments or dict.fromkeys(stale_ids, 0)
-        self._purged_segments = {id_: progress[id_] for id_ in stale_ids if id_ in progress}
-        if dense_ids := self._take_purged_versions():
-            searcher, versions = self._snapshot.searcher, select_values("dense", dense_ids)
-            with self._write() as (writer, _):
-                writer.delete_documents_by_query(versions)
-                for _, address in find_documents(searcher, versions, len(dense_ids)):
-                    writer.add_document(searcher.doc(address))
-        return not self._purged_segments
-
-    def _is_merging(self) -> bool:
-        """Wait a moment, and return whether Tantivy is writing a merged segment. The moved documents cause merges that
-        take seconds, for which new texts must not wait."""
-        if self._writer is None:
-            return False
-        threading.Event().wait(_MERGE_POLL_SECONDS)
-        with _translate_errors("written"):
-            self._writer.garbage_collect_files()
-            listed_ids = {segment["segment_id"].replace("-", "") for segment in self._read_segments()}
-            has_unlisted = any(path.stem not in listed_ids for path in self._folder.glob("*.idx"))
-        self._merge_polls = self._merge_polls + 1 if has_unlisted else 0
-        return 0 < self._merge_polls < _MAX_MERGE_POLLS
-
-    def _take_purged_versions(self) -> list[int]:
-        """Return the versions for the next step of the running purge."""
-        searcher, numbers = self._snapshot.searcher, set()
-        addresses: list[DocAddress] = []
-        for number, segment in enumerate(self._segments):
-            if (start := self._purged_segments.get(segment["segment_id"])) is not None:
-                end = min(segment["max_doc"], start + PURGE_STEP_DOCUMENTS - len(addresses))
-                addresses += [DocAddress(number, document) for document in range(start, end)]
-                self._purged_segments[segment["segment_id"]] = end
-                numbers.add(number)
-        # Some of these documents are deleted: they were erased, or moved with another passage of their version.
-        versions = select_values("dense", read_field(searcher, "dense", addresses).tolist())
-        hits = find_documents(searcher, versions, len(addresses))
-        remaining = [address for _, address in hits if address.segment_ord in numbers]
-        return sorted(set(read_field(searcher, "dense", remaining).tolist()))
 
     def seal(self) -> None:
         self.settle()
@@ -367,17 +323,23 @@ class TextIndex:
             if kinds:
                 self._folder.mkdir(parents=True, exist_ok=True)
                 self._kinds_path.write_bytes(orjson.dumps(kinds))
+            self._checkpoint.update(self._traits, self._snapshot.sizes, self._snapshot.searcher.num_docs)
             self._seal.write(self._position)
 
     def release_memory(self) -> None:
         """Do nothing: the index is mapped into memory, and its writer is closed after each commit."""
 
     def clear(self) -> None:
+        if self._rewrite:
+            self._rewrite.wait(None)
         self._reset()
         self._seal.remove()
         shutil.rmtree(self._folder, ignore_errors=True)
 
     def close(self) -> None:
+        if self._rewrite:
+            self._rewrite.discard()
+            self._rewrite = None
         # After an interrupted commit the last seal stays, and opening restores that state.
         if self._is_consistent:
             self.seal()

@@ -1,7 +1,7 @@
 """How much of each text is questions, how many names it has, and how many passages and words, in memory: every
 search needs this of many versions, and it never changes."""
 
-from typing import TypeVar
+from typing import BinaryIO, TypeVar
 
 import numpy as np
 from numpy.typing import NDArray
@@ -46,6 +46,20 @@ class TextTraits:
     def remove(self, dense_ids: DenseIds) -> None:
         for values in (self._question_percents, self._name_counts, self._passage_counts, self._word_counts):
             values[dense_ids] = 0
+
+    def find_end(self) -> int:
+        """Return the dense id after that of the last text."""
+        return int(np.flatnonzero(self._passage_counts).max(initial=-1)) + 1
+
+    def write(self, file: BinaryIO) -> None:
+        length = self.find_end() + 1
+        for values in (self._question_percents, self._name_counts, self._passage_counts, self._word_counts):
+            np.save(file, values[:length])
+
+    def read(self, file: BinaryIO) -> None:
+        """Replace all traits by those that `write` has written."""
+        self._question_percents, self._name_counts = np.load(file), np.load(file)
+        self._passage_counts, self._word_counts = np.load(file), np.load(file)
 
     def question_shares(self, dense_ids: DenseIds) -> Scores:
         """Return how much of each version is questions, from 0 to 1."""

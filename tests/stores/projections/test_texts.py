@@ -21,7 +21,7 @@ from engine.limits import Limits
 from engine.model.events import CatalogSet, Event, ItemErased, ItemRecorded, ItemRetired, KindDeclared
 from engine.model.record_format import Record
 from engine.projections.contract import Projection, ProjectionError
-from engine.projections.texts import projection
+from engine.projections.texts import checkpoint, projection
 from engine.projections.texts.projection import TextIndex
 from tests.harness.files import read_files
 from tests.harness.repository import ROOT
@@ -494,6 +494,59 @@ def test_clear_deletes_all_documents_and_files(tmp_path: Path) -> None:
     assert len(store.dump()) == 50
 
 
+# The checkpoint
+
+CHECKPOINT_ITEMS = items(1, ["Amber?", "We met Ada in the grove.", "Birch is old. " * 100, "dune", "Which fjord?"])
+CHECKPOINT_FIXTURE = Path(__file__).with_name("statistics-1.arrays")
+"""The checkpoint of the first four of these."""
+
+
+def read_statistics(store: TextIndex) -> list[object]:
+    readers = store.question_shares, store.name_counts, store.passage_counts, store._traits.word_counts
+    return [store.position, store._snapshot.sizes, *(read(np.arange(9)).tolist() for read in readers)]
+
+
+@pytest.fixture
+def checkpointed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> TextIndex:
+    """A sealed index whose checkpoint lacks the last text."""
+    monkeypatch.setattr(checkpoint, "MAX_LATER_DOCUMENTS", 2)
+    store = create_index(tmp_path, *CHECKPOINT_ITEMS[:4])
+    store.seal()
+    store.apply(records_of(*CHECKPOINT_ITEMS))
+    store.seal()
+    return store
+
+
+@pytest.mark.parametrize("state", ["intact", "missing", "torn", "changed"])
+def test_statistics_are_the_same_with_and_without_a_checkpoint(
+    checkpointed: TextIndex, tmp_path: Path, state: str
+) -> None:
+    """One that differs from the seal is deleted, and the index is kept."""
+    path = tmp_path / "text" / checkpoint.FILE_NAME
+    content = path.read_bytes()
+    assert content == CHECKPOINT_FIXTURE.read_bytes()
+    path.unlink()
+    if state != "missing":
+        path.write_bytes({"intact": content, "torn": content[:200], "changed": content[:-1] + b"\1"}[state])
+    store = open_index(tmp_path)
+    assert path.exists() == (state == "intact")
+    assert read_statistics(store) == read_statistics(checkpointed)
+    assert_same_index(store, checkpointed)
+
+
+def test_erasure_reaches_the_checkpoint(checkpointed: TextIndex, tmp_path: Path) -> None:
+    """Also one by a release that seals the file without knowing it."""
+    checkpointed.apply(records_of(erasure(2), after=5))
+    checkpointed.settle()
+    create_index(tmp_path / "rebuilt", *CHECKPOINT_ITEMS, erasure(2)).close()
+    path = tmp_path / "text" / checkpoint.FILE_NAME
+    assert path.read_bytes() == (tmp_path / "rebuilt/text" / path.name).read_bytes()
+    path.write_bytes(CHECKPOINT_FIXTURE.read_bytes())
+    checkpointed.seal()
+    assert read_statistics(open_index(tmp_path)) == read_statistics(checkpointed)
+    assert not path.exists()
+
+
 # Erasure
 
 
@@ -526,21 +579,35 @@ def test_erased_text_is_in_no_file(tmp_path: Path) -> None:
     assert_same_index(store, create_index(tmp_path / "rebuilt", *remaining_events))
 
 
-def test_purge_runs_in_steps_and_continues_after_a_restart(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """Texts are added and erased between its steps, and long ones have passages in several steps."""
-    monkeypatch.setattr(projection, "PURGE_STEP_DOCUMENTS", 10)
+@pytest.mark.parametrize("ending", ["continued", "merged", "closed", "crashed"])
+def test_purge_runs_in_steps_and_continues_after_a_restart(tmp_path: Path, ending: str) -> None:
+    """Texts are added and erased while their segment is rewritten, which a merge may also remove meanwhile."""
     events: list[Event] = [*items(1, random_texts(50, max_words=300)), item(51, "xylophone")]
     store = create_index(tmp_path / "live", *events)
-    new_events = [erasure(51), item(52, "amber zanzibar"), erasure(3), erasure(52)]
+    (old_segment,) = (path.stem for path in tmp_path.rglob("*.idx"))
+    store.apply(records_of(erasure(51), after=store.position))
+    assert not store.purge()
+    new_events = [item(52, "amber zanzibar"), erasure(3), erasure(52)]
+    new_events += items(53, random_texts(9 if ending == "merged" else 1))
     for event in new_events:
         store.apply(records_of(event, after=store.position))
-        assert not store.purge()
-    store.close()
-    store = open_index(tmp_path / "live")
+        store.seal()
+    if ending == "closed":
+        store.close()
+    if ending in ("closed", "crashed"):
+        assert not store._rewrite or store._rewrite.wait(None)
+        store = open_index(tmp_path / "live")
     assert store.has_stale_bytes
-    purge(store)
+    while store.has_stale_bytes:
+        store.purge()
+        assert not {3, 51, 52} & {row[0] for row in store.dump()}
     assert not any(trace in content for trace in (b"xylophon", b"zanzibar") for content in file_contents(tmp_path))
-    assert_same_index(store, create_index(tmp_path / "rebuilt", *events, *new_events))
+    segments = {path.stem for path in tmp_path.rglob("*.idx")}
+    assert old_segment not in segments
+    assert len(segments) == store._snapshot.searcher.num_segments
+    rebuilt_store = create_index(tmp_path / "rebuilt", *events, erasure(51), *new_events)
+    assert_same_index(store, rebuilt_store)
+    assert_same_index(open_index(tmp_path / "live"), rebuilt_store)
 
 
 def test_text_erased_before_its_commit_is_never_written(tmp_path: Path) -> None:
