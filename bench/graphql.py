@@ -4,9 +4,11 @@
 
 The schema has all its limits, and the items are stored in a real tenant. In process: `schema.execute` and the encoding
 of its result, compared with converting the rows to dicts and encoding them with orjson. The times to load the rows and
-to create the objects are reported separately. Over HTTP: a MemQL server on the loopback interface, compared with a
-Starlette application with one route that returns the same data. This measures the process CPU time of the server, first
-without storage (the rows are loaded once), then with storage in both: with the cache of versions, and without it.
+to create the objects are reported separately, and so is the time with graphql-core's executor in place of MemQL's.
+
+Over HTTP: a MemQL server on the loopback interface, compared with a Starlette application with one route that returns
+the same data. This measures the process CPU time of the server, first without storage (the rows are loaded once), then
+with storage in both: with the cache of versions, and without it.
 """
 
 import argparse
@@ -35,6 +37,7 @@ from starlette.applications import Starlette
 from starlette.requests import Request
 from starlette.responses import Response
 from starlette.routing import Route
+from strawberry.schema.schema import StrawberryGraphQLCoreExecutionContext
 
 from bench.harness.measure import CLOCK, print_line, random_text, report_ratio, temporary_directory
 from engine.environment import Environment
@@ -54,7 +57,7 @@ from server.graphql.connections.cursors import PageCursor, format_cursor
 from server.graphql.connections.field_loaders import FIELD_LOADERS
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import Context
-from server.graphql.schema import make_schema
+from server.graphql.schema import Schema, make_schema
 from server.http.app import make_app_from_settings
 
 ROWS, HUBS, RELATIONS = 1_000, 50, 20
@@ -236,15 +239,17 @@ async def median_cpu_ms(runs: int, *functions: Callable[[], Awaitable[object]]) 
 
 async def benchmark_in_process(path: Path, runs: int) -> None:
     tenant, schema = open_tenant(path), make_schema(RequestLimits())
+    core_schema = make_schema(RequestLimits())
+    core_schema.execution_context_class = StrawberryGraphQLCoreExecutionContext
     gc.set_threshold(200_000, 50, 100)  # as in the server
 
-    async def execute(query: str, context: Any) -> bytes:
+    async def execute(query: str, context: Any, schema: Schema = schema) -> bytes:
         result = await schema.execute(query, context_value=context)
         assert not result.errors, result.errors
         return orjson.dumps({"data": result.data})
 
-    async def execute_with_storage(query: str) -> bytes:
-        return await execute(query, RecordingContext(tenant))
+    async def execute_with_storage(query: str, schema: Schema = schema) -> bytes:
+        return await execute(query, RecordingContext(tenant), schema)
 
     async def run_handler(name: str, rows: LoadedRows) -> bytes:
         return create_response(name, rows)
@@ -264,10 +269,17 @@ async def benchmark_in_process(path: Path, runs: int) -> None:
             runs, partial(execute, query, CachedContext(recording_context.result)), partial(run_handler, name, rows)
         )
         report_ratio(name, graphql_ms, baseline_ms, MAX_RATIOS.get(name, 2.0), "ms")
-        load_ms, total_ms = await median_cpu_ms(
-            runs // 3, partial(load_from_storage, name), partial(execute_with_storage, query)
+        assert await execute_with_storage(query, core_schema) == response
+        load_ms, total_ms, core_ms = await median_cpu_ms(
+            runs // 3,
+            partial(load_from_storage, name),
+            partial(execute_with_storage, query),
+            partial(execute_with_storage, query, core_schema),
         )
         print_line(f"    loading the rows: {load_ms:.2f} ms; the complete request with storage: {total_ms:.2f} ms")
+        print_line(
+            f"    the same with graphql-core's executor: {core_ms:.2f} ms, {core_ms / total_ms:.1f} times as long"
+        )
     (typename_ms,) = await median_cpu_ms(runs * 10, partial(execute, "{ __typename }", None))
     report_ratio("{ __typename } with every limit", typename_ms, 0.15, 1.0, "ms")
     tenant.close()
