@@ -20,6 +20,7 @@ second."""
 UNITS = 1 << 16
 """Units in the sum of all weights of a query. The rounding errors of Tantivy's 24 bits stay far below half a unit."""
 _SATURATION = [(K1 + 1) * count / (count + K1) for count in (0, *COUNTED_OCCURRENCES)]
+_GAINS = [more - fewer for fewer, more in pairwise(_SATURATION)]
 
 
 def inverse_frequency(document_frequency: int, document_count: int) -> float:
@@ -30,10 +31,7 @@ def inverse_frequency(document_frequency: int, document_count: int) -> float:
 def divide_weights(weights: Mapping[str, float]) -> tuple[float, dict[str, list[int]]]:
     """Return the unit for the weights of these words, and the units that each counted occurrence of each word adds."""
     unit = math.fsum(weights.values()) * _SATURATION[-1] / UNITS
-    return unit, {
-        word: [max(round(weight * (more - fewer) / unit), 1) for fewer, more in pairwise(_SATURATION)]
-        for word, weight in weights.items()
-    }
+    return unit, {word: [round(weight * gain / unit) or 1 for gain in _GAINS] for word, weight in weights.items()}
 
 
 def length_factors(lengths: NDArray[np.int64], mean_length: float) -> NDArray[np.float64]:

@@ -4,17 +4,16 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 
 import numpy as np
-from tantivy import Occur, Query, Searcher
+from tantivy import Query, Searcher
 
 from engine.projections.columns.shared_access import SharedAccess, isin_sorted
-from engine.projections.texts.documents import SCHEMA, DenseIds, audience_of, find_documents, read_field, select_values
+from engine.projections.texts.documents import DenseIds, audience_of, read_field, select_values
+from engine.projections.texts.selection import TERMS_PER_SEARCH, Selection
 from engine.projections.texts.snapshot import CorpusSize, TextSnapshot, add_sizes
 from engine.projections.texts.text_traits import TextTraits
 
 _DOCUMENTS_PER_VALUE = 20
 """Each value in a filter costs as much as this many documents that pass it, of which few have a word of the query."""
-_WORDS_PER_SEARCH = 24
-"""Bits of a score in single precision."""
 _MIN_CACHED_FREQUENCY = 100
 """Documents of the index that have a word, from which its count is kept. Counting a rarer one costs little."""
 
@@ -33,28 +32,21 @@ class GrantedTexts:
         """Return how many of the documents have each word."""
         frequencies = {word: searcher.doc_freq("words", word) for word in words}
         counts = self._search_words(
-            searcher, [word for word in frequencies if frequencies[word] and word not in self._counts]
+            searcher, [(word, each) for word, each in frequencies.items() if each and word not in self._counts]
         )
         self._counts.update(
             {word: count for word, count in counts.items() if frequencies[word] >= _MIN_CACHED_FREQUENCY}
         )
         return {word: counts.get(word) or self._counts.get(word, 0) for word in frequencies}
 
-    def _search_words(self, searcher: Searcher, words: Sequence[str]) -> dict[str, int]:
-        """Count many words by one search, in which each is a bit of the score."""
+    def _search_words(self, searcher: Searcher, words: Sequence[tuple[str, int]]) -> dict[str, int]:
+        """Count many words, each given with its frequency in the index, by few searches."""
         counts: dict[str, int] = {}
-        for start in range(0, len(words), _WORDS_PER_SEARCH):
-            bits = {word: 1 << index for index, word in enumerate(words[start : start + _WORDS_PER_SEARCH])}
-            terms = [
-                Query.const_score_query(Query.term_query(SCHEMA, "words", word, "basic"), bit)
-                for word, bit in bits.items()
-            ]
-            has_any = Query.boolean_query([(Occur.Should, term) for term in terms])
-            query = Query.boolean_query([(Occur.Must, self.filter), (Occur.Must, has_any)])
-            hits = find_documents(searcher, query, _MIN_CACHED_FREQUENCY * len(bits))
-            is_granted = isin_sorted(read_field(searcher, "dense", [address for _, address in hits]), self.dense_ids)
-            scores = np.array([score for score, _ in hits], np.int64)[is_granted]
-            counts |= {word: int(np.count_nonzero(scores & bit)) for word, bit in bits.items()}
+        for start in range(0, len(words), TERMS_PER_SEARCH):
+            terms = words[start : start + TERMS_PER_SEARCH]
+            addresses, has_term = Selection(self.filter, self.filtered_count).find_terms(searcher, terms)
+            is_granted = isin_sorted(read_field(searcher, "dense", addresses), self.dense_ids)
+            counts.update(zip(dict(terms), has_term[is_granted].sum(axis=0).tolist(), strict=True))
         return counts
 
 

@@ -21,7 +21,7 @@ from engine.limits import Limits
 from engine.model.events import CatalogSet, Event, ItemErased, ItemRecorded, ItemRetired, KindDeclared
 from engine.model.record_format import Record
 from engine.projections.contract import Projection, ProjectionError
-from engine.projections.texts import checkpoint, projection
+from engine.projections.texts import checkpoint, projection, selection, word_query
 from engine.projections.texts.projection import TextIndex
 from tests.harness.files import read_files
 from tests.harness.repository import ROOT
@@ -311,6 +311,32 @@ def test_scores_depend_on_the_visible_documents_alone(tmp_path: Path, own_count:
             results.append([query.full_score, *map(list, hits), list(query.scores(np.arange(1, 31)))])
         assert results[0] == results[1]
     assert together.query("zephyr", {"ann"}).search(mask=None, limit=5)[0].tolist() == []
+
+
+@pytest.mark.parametrize("max_listed", [50, 1_000])
+def test_shortcuts_of_a_search_change_no_hit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, max_listed: int) -> None:
+    """Frequent words are skipped through, and documents without rare words left out. Users write in turns."""
+    monkeypatch.setattr(word_query, "MAX_LISTED_DOCUMENTS", max_listed)
+    monkeypatch.setattr(word_query, "_MASK_ROWS_PER_DOCUMENT", 10)
+    rng = np.random.default_rng(5)
+    texts = [" ".join(f"w{n % 500}" for n in rng.zipf(1.3, rng.integers(1, 20))) for _ in range(6_000)]
+    events = items(1, texts)
+    for event in events:
+        event.owner = f"user {event.dense % 40}"
+    store, dense_ids = create_index(tmp_path, *events), np.arange(6_001)
+
+    def search_all(fetched_count: int) -> Iterator[object]:
+        for owners, mask in ((None, dense_ids % 3 > 0), ({"user 7"}, dense_ids % 80 == 7)):
+            for text in texts[:80]:
+                query = store.query(text, owners)
+                yield [each[:10].tolist() for each in query.search(mask=mask, limit=fetched_count)]
+                yield query.full_score, query.scores(dense_ids[7::400]).tolist(), query.passages(47)[1].tolist()
+                yield query.find_newest(set(text.split()), 5).tolist()
+
+    results = list(search_all(10))
+    monkeypatch.setattr(selection, "CLAUSE_COST", 10**9)
+    monkeypatch.setattr(word_query, "TERMS_PER_SEARCH", 0)
+    assert results == list(search_all(6_000))
 
 
 def test_equal_scores_are_ordered_by_dense_id(tmp_path: Path) -> None:
