@@ -91,7 +91,7 @@ def verified_numbers(rows: Sequence[Row], columns: Sequence[str]) -> NDArray[np.
     return numbers[:, :-1] if is_valid else None
 
 
-def _check_numbers(rows: Sequence[Row], columns: Sequence[str]) -> None:
+def check_numbers(rows: Sequence[Row], columns: Sequence[str]) -> None:
     """Raise `JournalError` if the numbers of a row do not match their checksum."""
     if len(rows) >= _MIN_ARRAY_ROWS and verified_numbers(rows, columns) is not None:
         return
@@ -118,7 +118,7 @@ def decode_items(rows: Sequence[Row], name_of: Callable[[int], str]) -> list[Ite
     """Return the states of these rows, after verifying their checksums. `name_of` returns the name with a number."""
     if not rows:
         return []
-    _check_numbers(rows, ITEM_COLUMNS)
+    check_numbers(rows, ITEM_COLUMNS)
     *numbers, _, ids, bodies = zip(*rows, strict=True)
     try:
         if list(map(content_checksum, ids, bodies)) != list(numbers[-1]):
@@ -174,7 +174,7 @@ def _decode_content(body: bytes | None) -> tuple[tuple[str, ...], dict[str, Valu
 
 def decode_relations(rows: Sequence[Row], name_of: Callable[[int], str]) -> list[RelationState]:
     """Return the states of these rows, after verifying their checksums. `name_of` returns the name with a number."""
-    _check_numbers(rows, RELATION_COLUMNS)
+    check_numbers(rows, RELATION_COLUMNS)
     states = []
     for row in rows:
         (

@@ -17,6 +17,7 @@ from engine.journal.index_rows import (
     ITEM_COLUMNS,
     RELATION_COLUMNS,
     WEIGHT_COLUMN,
+    check_numbers,
     content_checksum,
     decode_contents,
     decode_items,
@@ -227,8 +228,9 @@ class ItemIndex:
 
     def _update_numbers(self, table: str, key: str, number: int, **changes: int) -> None:
         columns = ITEM_COLUMNS if table == "items" else RELATION_COLUMNS
-        row = self.db.execute(f"SELECT {', '.join(columns)} FROM {table} WHERE {key} = ?", (number,)).fetchone()
-        numbers = dict(zip(columns, row, strict=True)) | changes
+        row = self.db.execute(f"SELECT {', '.join(columns)}, sum FROM {table} WHERE {key} = ?", (number,)).fetchone()
+        check_numbers([row], columns)  # A new checksum would hide the damage.
+        numbers = dict(zip(columns, row[:-1], strict=True)) | changes
         bits = [float_bits(value) if name == "weight" else value for name, value in numbers.items()]
         setting = ", ".join(f"{name} = ?" for name in changes)
         self.db.execute(

@@ -27,12 +27,13 @@ from engine.live.live_queries import LiveQueries
 from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import RelationState
-from engine.projections.columns.adjacency import Adjacency
+from engine.projections.columns.checkpoint import open_columns
+from engine.projections.columns.checkpoint_writer import CheckpointWriter
 from engine.projections.columns.column_file import ColumnFile
 from engine.projections.columns.column_writer import ColumnWriter
 from engine.projections.columns.property_cache import PropertyColumns
 from engine.projections.columns.statistics import StatisticsCollector
-from engine.projections.columns.visibility import Columns, Scope
+from engine.projections.columns.visibility import Scope
 from engine.projections.contract import Projection
 from engine.projections.stores import STORES, Stores
 from engine.projections.texts.property_text import PropertyTextIndex
@@ -86,8 +87,8 @@ class Tenant:
         self._masks_secrets = environment.mask_stored_secrets
         self.log = log
         self.journal = journal = log.journal
-        self.columns = Columns(index, journal.position)
-        self.adjacency = Adjacency(index, self.columns, journal.position)
+        opened_columns = open_columns(directory, journal, index)
+        self.columns, self.adjacency = opened_columns.columns, opened_columns.adjacency
         column_file = ColumnFile(directory, journal.uid.hex(), self.columns)
         self.properties = PropertyColumns(self.columns, column_file, self.limits)
         self.relation_cache: VersionCache[RelationState] = VersionCache(self.columns, self.limits.relation_memory)
@@ -95,6 +96,7 @@ class Tenant:
         self.committer = Committer(log, index, self.columns, self.adjacency, environment, self._on_commit)
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
         self._column_writer = ColumnWriter(journal, self.columns, column_file, lambda: self.catalog, self.limits)
+        self.checkpoint_writer = CheckpointWriter(directory, journal, opened_columns, self.committer.paused)
         self.stores = Stores.open(directory, journal.uid.hex(), environment, self._ids)
         self.property_text_index = PropertyTextIndex(self.limits)
         self.graph_layouts = LayoutCache(self.limits.graph_layouts)
@@ -172,6 +174,7 @@ class Tenant:
         if has_erased:
             self.slow_queries.clear()
         self._column_writer.notify(has_erased=has_erased)
+        self.checkpoint_writer.notify()
         self._record_source.add(records)
         for worker in self._workers.values():
             worker.notify()
@@ -266,6 +269,7 @@ class Tenant:
         is_purged = all(worker.wait_until_purged(position, seconds) for worker in workers)
         is_purged = is_purged and self.committer.truncate_log()
         try:
+            self.checkpoint_writer.purge()
             discard_erased_rollback_copy(self.directory, self.journal)
             sync_directories(self.directory)  # The stores don't sync the deletion of their files.
         except OSError:
@@ -323,7 +327,7 @@ class Tenant:
     def _report_damage(self, error: Exception) -> Refusal:
         """Mark the journal as damaged, so that its index is rebuilt when the tenant is next opened."""
         (self.directory / REPAIR_MARKER).touch()
-        self.needs_repair = True
+        self.needs_repair, self.checkpoint_writer.is_enabled = True, False
         log.error("journal cannot be read", tenant=self.name, problem=str(error), exc_info=error)
         message = "this tenant's journal is damaged; nothing was changed"
         return unavailable("JOURNAL_DAMAGED", message, f"retry; if that fails: memql verify --tenant {self.name}")
@@ -467,6 +471,7 @@ class Tenant:
             with suppress(RefusedError):  # So that the next start does not take them for missed erasures.
                 self.search_counts.flush()
         self._column_writer.close()
+        self.checkpoint_writer.close()
         if (marker := self.directory / PURGE_MARKER).exists() and "files" not in self.purge_files():
             marker.unlink()
         for worker in self._workers.values():

@@ -1,5 +1,4 @@
-"""The cache of the graph store: relations in memory, as compressed sparse rows (CSR) for both directions, plus a small
-delta of recent relations.
+"""The cache of the graph store: relations in memory, as columns with an index for each direction.
 
 Expanding from many start nodes takes half a millisecond here and fifty milliseconds in Cypher.
 """
@@ -16,11 +15,22 @@ from engine.journal.item_index import ItemIndex
 from engine.model.events import RelationRecorded, RelationRetired, RelationsErased
 from engine.model.record_format import Record
 from engine.model.state import NEVER
-from engine.projections.columns.visibility import Columns, Mask, Numbers, Scope, isin_codes, load_numbers
+from engine.projections.columns.array_file import Arrays
+from engine.projections.columns.end_index import MAX_UNSORTED_ROWS, EndIndex
+from engine.projections.columns.visibility import (
+    Columns,
+    Mask,
+    Numbers,
+    Scope,
+    Table,
+    double_capacity,
+    isin_codes,
+    load_table,
+)
 from memql.catalog.catalog import LASTING
 
 Direction = Literal["out", "in", "any"]
-_COLUMN_TYPES = {
+_COLUMN_TYPES: dict[str, type[np.generic]] = {
     "source": np.int64,
     "target": np.int64,
     "kind": np.int32,
@@ -31,10 +41,9 @@ _COLUMN_TYPES = {
     "valid_from": np.int64,
     "valid_to": np.int64,
 }
+_FAR_ENDS: dict[Direction, str] = {"out": "target", "in": "source"}
 BLOCK_ROWS = 65_536
 """Relations that are read at once when all are: their columns fit in the processor's cache."""
-_MAX_DELTA_ROWS = 4_096
-"""Relations that may stay outside the compressed rows: scanning this many costs some ten microseconds."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,26 +59,6 @@ class RelationSteps:
 
 _NO_ROWS = np.empty(0, np.int64)
 _NO_STEPS = RelationSteps(_NO_ROWS, _NO_ROWS, _NO_ROWS, np.empty(0, np.float64))
-
-
-@dataclass(frozen=True, slots=True)
-class _CompressedRows:
-    """Row numbers of relations sorted by one end: those of root r are `rows[starts[r]:starts[r + 1]]`. Holds all rows
-    below `end_row`."""
-
-    starts: Numbers
-    rows: Numbers
-    end_row: int
-
-    def rows_of(self, roots: Numbers) -> Numbers:
-        roots = roots[roots < len(self.starts) - 1]
-        begins = self.starts[roots]
-        lengths = self.starts[roots + 1] - begins
-        ends = np.cumsum(lengths)
-        if not len(ends) or not ends[-1]:
-            return np.empty(0, np.int64)
-        rows: Numbers = self.rows[np.repeat(begins - ends + lengths, lengths) + np.arange(ends[-1])]
-        return rows
 
 
 @dataclass(frozen=True, slots=True)
@@ -94,24 +83,26 @@ class _BlockBounds:
         )
 
 
+def _load_relations(index: ItemIndex) -> Table:
+    table = load_table(index.db, "relations", RELATION_COLUMNS, _COLUMN_TYPES)
+    is_erased = table.arrays["erased"] = np.zeros(len(table.arrays["root"]), np.bool_)
+    is_erased[[row for (row,) in index.db.execute("SELECT row FROM relations WHERE length(body) = 0")]] = True
+    return table
+
+
 class Adjacency:
     """Every version of every relation by row number, as of `position`. Only the committer's thread writes it."""
 
-    def __init__(self, index: ItemIndex, columns: Columns, position: int) -> None:
-        numbers = load_numbers(index.db, "relations", RELATION_COLUMNS)
+    def __init__(
+        self, index: ItemIndex, columns: Columns, position: int, checkpoint: Table | None = None,
+        ends: dict[str, EndIndex] | None = None,
+    ) -> None:  # fmt: skip
         self.position = position
-        self.count = len(numbers) + 1
         self._columns = columns
-        self._arrays: dict[str, NDArray[Any]] = {}
-        for name, dtype in _COLUMN_TYPES.items():
-            column = np.zeros(max(1024, self.count * 5 // 4), dtype)
-            values = numbers[:, RELATION_COLUMNS.index(name)]
-            column[1 : self.count] = values.view(np.float64) if name == "weight" else values
-            self._arrays[name] = column
-        self._arrays["erased"] = np.zeros(len(self._arrays["root"]), np.bool_)
-        erased_rows = index.db.execute("SELECT row FROM relations WHERE length(body) = 0").fetchall()
-        self._arrays["erased"][[row for (row,) in erased_rows]] = True
-        self._out, self._in = self._compress()
+        table = checkpoint or _load_relations(index)
+        self.count, self._arrays = table.count, table.arrays
+        self.ends = ends or {end: EndIndex.build(self.column(end)) for end in ("source", "target")}
+        """Replaced instead of changed, since reads run concurrently."""
         self._bounds: dict[int, _BlockBounds] = {}
         self._block_changes: dict[int, int] = {}
         """How often relations of a block have ended or were erased."""
@@ -120,14 +111,10 @@ class Adjacency:
         """Return the column `name`, one value per row number."""
         return self._arrays[name][: self.count]
 
-    def _compress(self) -> tuple[_CompressedRows, _CompressedRows]:
-        return self._compress_by("source"), self._compress_by("target")
-
-    def _compress_by(self, end: str) -> _CompressedRows:
-        ends = self._arrays[end][1 : self.count]
-        rows = np.argsort(ends, kind="stable").astype(np.int64) + 1
-        counts = np.bincount(ends, minlength=self._columns.count + 1)
-        return _CompressedRows(np.concatenate([[0], np.cumsum(counts)]).astype(np.int64), rows, self.count)
+    def snapshot(self) -> Arrays:
+        """Return all columns, with copies of those that later records change."""
+        arrays = {name: self.column(name) for name in self._arrays}
+        return arrays | {name: arrays[name].copy() for name in ("died", "erased")}
 
     def apply(self, record: Record) -> None:
         """Add the relations of a committed record, and mark those that it ends."""
@@ -140,13 +127,12 @@ class Adjacency:
                 case RelationsErased():
                     self._erase_relations(event.roots)
         self.position = record.position
-        if self.count - self._out.end_row > max(_MAX_DELTA_ROWS, self.count // 16):
-            self._out, self._in = self._compress()
+        if self.count - self.ends["source"].end_row > MAX_UNSORTED_ROWS:
+            self.ends = {end: index.extend(self.column(end)) for end, index in self.ends.items()}
 
     def _add_relation(self, event: RelationRecorded, position: int) -> None:
         if event.row >= len(self._arrays["root"]):
-            for name, array in self._arrays.items():
-                self._arrays[name] = np.concatenate([array, np.zeros(len(array), array.dtype)])
+            double_capacity(self._arrays)
         arrays = self._arrays
         arrays["source"][event.row] = event.source
         arrays["target"][event.row] = event.target
@@ -163,18 +149,22 @@ class Adjacency:
 
     def _erase_relations(self, roots: Sequence[int]) -> None:
         """Hide these relations from all reads, unless they show provenance."""
-        rows = np.flatnonzero(np.isin(self.column("root"), roots))
+        rows = self.versions(roots)
         lasting_codes = [self._columns.codes[kind] for kind in LASTING if kind in self._columns.codes]
         self._arrays["erased"][rows] = ~isin_codes(self._arrays["kind"][rows], lasting_codes)
         for block in np.unique(rows // BLOCK_ROWS).tolist():
             self._block_changes[block] = self._block_changes.get(block, 0) + 1
 
+    def versions(self, roots: Sequence[int] | Numbers) -> Numbers:
+        """Return the rows of all versions of these relations, ascending. The ends of a relation never change."""
+        first_rows = np.asarray(roots, np.int64)
+        rows = self._find_rows(np.unique(self._arrays["source"][first_rows[first_rows < self.count]]), "out")
+        return np.sort(rows[np.isin(self._arrays["root"][rows], first_rows)])
+
     def rows_at(self, roots: Numbers) -> Numbers:
         """Return all versions of the relations that start or end at these identities, regardless of visibility, without
         erased ones."""
-        delta = np.arange(self._out.end_row, self.count)
-        is_at_root = np.isin(self._arrays["source"][delta], roots) | np.isin(self._arrays["target"][delta], roots)
-        rows = np.unique(np.concatenate([self._out.rows_of(roots), self._in.rows_of(roots), delta[is_at_root]]))
+        rows = np.union1d(self._find_rows(roots, "out"), self._find_rows(roots, "in"))
         remaining_rows: Numbers = rows[~self._arrays["erased"][rows]]
         return remaining_rows
 
@@ -198,16 +188,8 @@ class Adjacency:
 
     def _find_rows(self, roots: Numbers, direction: Direction) -> Numbers:
         """Return all versions of the relations from these identities, or to them if `direction` is "in"."""
-        csr, near_end = (self._out, "source") if direction == "out" else (self._in, "target")
-        count = self.count
-        rows = csr.rows_of(roots)
-        if csr.end_row < count:
-            # The last value stands for items beyond: while a record is applied, its relations precede its items.
-            is_start = np.zeros(self._columns.count + 1, np.bool_)
-            is_start[roots[roots < len(is_start) - 1]] = True
-            delta = np.flatnonzero(is_start.take(self._arrays[near_end][csr.end_row : count], mode="clip"))
-            rows = np.concatenate([rows, delta + csr.end_row])
-        return rows
+        end = "source" if direction == "out" else "target"
+        return self.ends[end].find(self.column(end), roots)
 
     def find_adjacent(self, scope: Scope, roots: Numbers, kind: str, max_relations: int) -> tuple[Numbers, Numbers]:
         """Return for each identity the visible version to which a visible relation of this kind leads, and the one from
@@ -330,12 +312,9 @@ class Adjacency:
     def connections_of(self, root: int, max_relations: int) -> frozenset[tuple[int, int]] | None:
         """Return all relations that the identity has or ever had, regardless of visibility, as distinct pairs: the code
         of the kind and the root of the other end. None if there are more than `max_relations`."""
-        count = self.count
         connections: set[tuple[int, int]] = set()
-        for csr, near_end, far_end in ((self._out, "source", "target"), (self._in, "target", "source")):
-            rows = csr.rows_of(np.array([root]))
-            delta = np.arange(csr.end_row, count)
-            rows = np.concatenate([rows, delta[self._arrays[near_end][delta] == root]])
+        for direction, far_end in _FAR_ENDS.items():
+            rows = self._find_rows(np.array([root]), direction)
             if len(rows) > max_relations:
                 return None
             connections.update(
@@ -348,12 +327,7 @@ class Adjacency:
     ) -> list[tuple[int, int]]:
         """Return the row number and the other end of the current relations of `kind` from or to `root`, regardless of
         visibility. Decisions on commands use it."""
-        csr, near_end, far_end = (
-            (self._out, "source", "target") if direction == "out" else (self._in, "target", "source")
-        )
-        rows = csr.rows_of(np.array([root]))
-        delta = np.arange(csr.end_row, self.count)
-        rows = np.concatenate([rows, delta[self._arrays[near_end][delta] == root]])
+        rows, far_end = self._find_rows(np.array([root]), direction), _FAR_ENDS[direction]
         code = self._columns.codes.get(kind, -1)
         is_current = (self._arrays["died"][rows] == NEVER) & ~self._arrays["erased"][rows]
         rows = rows[(self._arrays["kind"][rows] == code) & is_current]

@@ -22,6 +22,7 @@ from engine.model.local_time import MAX_CLOCK_SKEW
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.model.state import NEVER
+from engine.projections.columns.array_file import Arrays, capacity_for
 from engine.projections.columns.grouped_rows import GroupedRows
 from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, isin_sorted
 
@@ -53,22 +54,35 @@ _MIN_ROWS_PER_OWN_ROW = 8
 """Reading a row by its number takes as long as a pass over this many."""
 
 
-def load_numbers(db: sqlite3.Connection, table: str, names: Sequence[str]) -> NDArray[np.int64]:
-    """Return all numbers of a table of the index, one row per table row, after verifying their checksums.
+@dataclass(frozen=True, slots=True)
+class Table:
+    """Columns by name, of which the first `count` rows are in use. The others are zeros."""
 
-    A weight is returned as the bits of its float.
-    """
-    (count,) = db.execute(f"SELECT count(*) FROM {table}").fetchone()
-    numbers, start = np.empty((count, len(names)), np.int64), 0
+    count: int
+    arrays: dict[str, NDArray[Any]]
+
+
+def load_table(
+    db: sqlite3.Connection, table: str, names: Sequence[str], types: Mapping[str, type[np.generic]]
+) -> Table:
+    """Return those columns of a table of the index that have one of `types`, after verifying the checksums of the rows.
+    `names` are all its columns of numbers."""
+    (count,) = db.execute(f"SELECT count(*) + 1 FROM {table}").fetchone()
+    arrays, start = {name: np.zeros(capacity_for(count), dtype) for name, dtype in types.items()}, 1
     cursor = db.execute(f"SELECT {', '.join(names)}, sum FROM {table} ORDER BY {names[0]}")
     while rows := cursor.fetchmany(_ROWS_PER_FETCH):
-        if (chunk := verified_numbers(rows, names)) is None or start + len(rows) > count:
+        end = start + len(rows)
+        if (numbers := verified_numbers(rows, names)) is None or end > count:
             raise JournalError(f"rows of {table} do not match their checksums")
-        numbers[start : start + len(rows)] = chunk
-        start += len(rows)
-    if not np.array_equal(numbers[:start, 0], np.arange(1, count + 1)):
+        if not np.array_equal(numbers[:, 0], np.arange(start, end)):
+            break
+        for name, array in arrays.items():
+            values = numbers[:, names.index(name)]
+            array[start:end] = values.view(np.float64) if name == "weight" else values
+        start = end
+    if start != count:
         raise JournalError(f"rows of {table} are missing")
-    return numbers
+    return Table(count, arrays)
 
 
 def isin_codes(column: NDArray[Any], codes: Sequence[int]) -> Mask:
@@ -87,8 +101,32 @@ def visible_owners(principal: Principal) -> frozenset[str] | None:
     return None if principal.admin else frozenset({principal.id, *principal.owners})
 
 
-def _double_capacity(column: NDArray[Any]) -> NDArray[Any]:
-    return np.concatenate([column, np.zeros(len(column), column.dtype)])
+def double_capacity(arrays: dict[str, NDArray[Any]]) -> None:
+    """Replace each array by one of twice its length. The new half takes no memory until it is written."""
+    for name, array in arrays.items():
+        larger = np.zeros(2 * len(array), array.dtype)
+        larger[: len(array)] = array
+        arrays[name] = larger
+
+
+def _load_items(index: ItemIndex, codes: Mapping[str, int]) -> Table:
+    """Read the columns of all versions from the index, and compute those that it lacks."""
+    table = load_table(index.db, "items", ITEM_COLUMNS, _COLUMN_TYPES)
+    columns, roots = table.arrays, table.arrays["root"]
+    is_first = roots == np.arange(len(roots))
+    newest = columns["newest_version"] = np.where(is_first, roots, 0)  # by root
+    previous = columns["previous_version"] = np.zeros_like(roots)
+    for dense in np.flatnonzero(~is_first[: table.count]).tolist():
+        previous[dense], newest[roots[dense]] = newest[roots[dense]], dense
+    columns["erased"] = np.zeros(len(roots), np.bool_)
+    columns["erased"][[dense for (dense,) in index.db.execute("SELECT dense FROM items WHERE body IS NULL")]] = True
+    valid_from, is_entity = columns["valid_from"], columns["kind"] == codes.get("Entity", -1)
+    recorded_at, is_event = columns["recorded_at"], columns["kind"] == codes.get("Event", -1)
+    is_ahead = is_event & (recorded_at < valid_from) & (valid_from <= recorded_at + MAX_CLOCK_SKEW)
+    columns["exists_from"] = np.select(
+        [is_entity & (valid_from <= recorded_at), is_ahead], [np.int64(_ALWAYS), recorded_at], valid_from
+    )
+    return table
 
 
 class Columns:
@@ -102,33 +140,17 @@ class Columns:
     whose time is only a little ahead of the server's clock exists from when it was recorded.
     """
 
-    def __init__(self, index: ItemIndex, position: int) -> None:
-        numbers = load_numbers(index.db, "items", ITEM_COLUMNS)
+    def __init__(self, index: ItemIndex, position: int, checkpoint: Table | None = None) -> None:
         self.position = position
-        self.count = len(numbers) + 1
         self._index = index
-        self._columns: dict[str, NDArray[Any]] = {}
-        for name, dtype in _COLUMN_TYPES.items():
-            column = np.zeros(max(1024, self.count * 5 // 4), dtype)
-            column[1 : self.count] = numbers[:, ITEM_COLUMNS.index(name)]
-            self._columns[name] = column
-        size = len(self._columns["root"])
-        self._newest_version = np.zeros(size, np.int64)  # by root
-        self._previous_version = np.zeros(size, np.int64)  # by dense id
-        self._link_versions(np.arange(1, self.count))
-        erased_rows = index.db.execute("SELECT dense FROM items WHERE body IS NULL").fetchall()
-        self.erased_dense_ids = {dense for (dense,) in erased_rows}
-        self._erased_versions = np.array(sorted(self.erased_dense_ids), np.int64)
-        self.erasure_count = 0
-        """Records since the start that erased content: caches must not hold it any longer."""
         self.names = index.read_names()
         self.codes = {name: code for code, name in self.names.items()}
-        valid_from, is_entity = self._columns["valid_from"], self._columns["kind"] == self.codes.get("Entity", -1)
-        recorded_at, is_event = self._columns["recorded_at"], self._columns["kind"] == self.codes.get("Event", -1)
-        is_ahead = is_event & (recorded_at < valid_from) & (valid_from <= recorded_at + MAX_CLOCK_SKEW)
-        self._columns["exists_from"] = np.select(
-            [is_entity & (valid_from <= recorded_at), is_ahead], [np.int64(_ALWAYS), recorded_at], valid_from
-        )
+        table = checkpoint or _load_items(index, self.codes)
+        self.count, self._columns = table.count, table.arrays
+        self._erased_versions = np.flatnonzero(self.column("erased"))
+        self.erased_dense_ids: set[int] = set(self._erased_versions.tolist())
+        self.erasure_count = 0
+        """Records since the start that erased content: caches must not hold it any longer."""
         self.author_codes = set(np.flatnonzero(np.bincount(self.column("author"))).tolist()) - {0}
         """All authors that items ever had. Copy it before iterating: the committer's thread adds to it."""
         self.state = index.state_values()
@@ -146,6 +168,11 @@ class Columns:
     def column(self, name: str) -> NDArray[Any]:
         """Return the column `name`, one value per dense id."""
         return self._columns[name][: self.count]
+
+    def snapshot(self) -> Arrays:
+        """Return all columns, with copies of those that later records change."""
+        arrays = {name: self.column(name) for name in self._columns}
+        return arrays | {name: arrays[name].copy() for name in ("died", "author", "erased", "newest_version")}
 
     def expected_rows(self, dense_ids: Sequence[int]) -> Numbers:
         """Return the numbers that the index has for these versions if they are current, as `ITEM_COLUMNS`. The last
@@ -179,10 +206,7 @@ class Columns:
         """Append the versions of these events. Their dense ids are consecutive."""
         first, count = events[0].dense, len(events)
         while first + count > len(self._columns["root"]):
-            for name, column in self._columns.items():
-                self._columns[name] = _double_capacity(column)
-            self._newest_version = _double_capacity(self._newest_version)
-            self._previous_version = _double_capacity(self._previous_version)
+            double_capacity(self._columns)
         for event in events:
             self._set_version(event, record)
         self.count = first + count
@@ -212,8 +236,8 @@ class Columns:
         if event.previous and columns["died"][event.previous] == NEVER:
             columns["died"][event.previous] = record.position
         if root != dense:
-            self._previous_version[dense] = self._newest_version[root]
-        self._newest_version[root] = dense
+            columns["previous_version"][dense] = columns["newest_version"][root]
+        columns["newest_version"][root] = dense
 
     def _erase_items(self, events: Sequence[ItemErased | VersionsErased]) -> None:
         """Mark the erased versions, and clear their authors: their names may have been erased with them."""
@@ -224,6 +248,7 @@ class Columns:
         self._erased_versions = np.union1d(self._erased_versions, dense_ids)
         authors = np.unique(self._columns["author"][dense_ids]).tolist()
         self._columns["author"][dense_ids] = 0
+        self._columns["erased"][dense_ids] = True
         if erased_codes := (self.names.keys() & authors) - self._index.read_names(authors).keys():
             names, codes = dict(self.names), dict(self.codes)  # Readers may iterate over the old ones.
             for code in erased_codes:
@@ -239,21 +264,12 @@ class Columns:
             mask[erased] = False
         return mask
 
-    def _link_versions(self, dense_ids: Numbers) -> None:
-        """Make these versions the newest ones of their identities. Their dense ids must ascend."""
-        roots = self._columns["root"][dense_ids]
-        first = roots == dense_ids
-        self._newest_version[roots[first]] = dense_ids[first]
-        for root, dense in zip(roots[~first].tolist(), dense_ids[~first].tolist(), strict=True):
-            self._previous_version[dense] = self._newest_version[root]
-            self._newest_version[root] = dense
-
     def newest_versions(self, roots: Numbers, position: int) -> Numbers:
         """Return, for each identity, its newest version recorded at or before `position` (0: none)."""
-        newest, born = self._newest_version, self._columns["born"]
+        newest, born = self._columns["newest_version"], self._columns["born"]
         versions: Numbers = np.where(roots < len(newest), newest.take(roots, mode="clip"), 0)
         while (is_later := born[versions] > position).any():
-            versions[is_later] = self._previous_version[versions[is_later]]
+            versions[is_later] = self._columns["previous_version"][versions[is_later]]
         return versions
 
     def code(self, name: str) -> int:
@@ -283,7 +299,7 @@ class Columns:
             indexes, current = indexes[active_rows], current[active_rows]
             index_parts.append(indexes)
             version_parts.append(current)
-            current = self._previous_version[current]
+            current = self._columns["previous_version"][current]
         root_indexes, dense_ids = np.concatenate(index_parts), np.concatenate(version_parts)
         order = np.lexsort((dense_ids, root_indexes))
         return root_indexes[order], dense_ids[order]
