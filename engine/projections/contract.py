@@ -9,10 +9,19 @@ from collections.abc import Sequence
 from typing import Protocol
 
 from engine.model.record_format import Record
+from memql.compiler import Store
 
 
 class ProjectionError(Exception):
     """A store could not apply a committed record. The message is written by MemQL and contains no text of the store."""
+
+
+class StoreDamagedError(ProjectionError):
+    """A file of a store doesn't match its checksum. Reads may raise this too."""
+
+    def __init__(self, store: Store) -> None:
+        super().__init__(f"a file of `{store}` is damaged")
+        self.store = store
 
 
 class Projection(Protocol):

@@ -10,9 +10,6 @@ NEAR_CALL = StoreCall("adjacency", "NEAR follows relations from bound items")
 PROPERTY_WORDS_CALL = StoreCall("columns", "the words of other properties than the text are indexed in memory")
 
 _PRODUCT_CALL = StoreCall("columns", "all qualifying vectors in memory are compared, which is faster than LanceDB")
-_READ_CALL = StoreCall(
-    "vectors", "the vectors exceed `vector_memory`, so those to score are read from LanceDB", "take_offsets($rows)"
-)
 _SEARCH_REASON = "LanceDB finds the nearest of many vectors; those that don't qualify are left out afterwards"
 _SEARCH_QUERY = f'search($vector).distance_type("l2").nprobes({INITIAL_PROBES}).limit($candidates)'
 
@@ -30,10 +27,8 @@ def describe_vector_search(view: ReadView, model: str, width: int, mask: Mask) -
     """Return the calls that find the nearest vectors among the versions of the mask."""
     calls = []
     for plan in view.stores.vectors.plan_search(model, width, mask):
-        if plan.method == "search":
+        if plan.parts:
             calls.append(StoreCall("vectors", _SEARCH_REASON, _SEARCH_QUERY))
-        if plan.method and plan.is_on_disk:
-            calls.append(_READ_CALL)
-        if len(plan.memory_offsets):
+        if len(plan.exact_offsets):
             calls.append(_PRODUCT_CALL)
     return calls

@@ -34,7 +34,7 @@ from engine.projections.columns.column_writer import ColumnWriter
 from engine.projections.columns.property_cache import PropertyColumns
 from engine.projections.columns.statistics import StatisticsCollector
 from engine.projections.columns.visibility import Scope
-from engine.projections.contract import Projection
+from engine.projections.contract import Projection, StoreDamagedError
 from engine.projections.stores import STORES, Stores
 from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.worker import ProjectionWorker
@@ -349,6 +349,13 @@ class Tenant:
                 index = ItemIndex(db, self._names)
                 shared = self.grants.find_access(principal, self.clock.now(), index)  # Never by the time of the read.
                 yield self._create_view(self.columns.scope(position, principal, valid_at, shared), index)
+        except StoreDamagedError as error:
+            log.error("store failed", tenant=self.name, store=error.store, problem=str(error))
+            self.rebuild([error.store])
+            message = f"{error}, and is being rebuilt"
+            raise RefusedError(
+                unavailable("STORE_REBUILDING", message, "retry in a moment", is_temporary=True)
+            ) from error
         except JOURNAL_READ_ERRORS as error:
             raise RefusedError(self._report_damage(error)) from error
 

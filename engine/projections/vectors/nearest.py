@@ -69,8 +69,11 @@ def masked_offsets(dense_ids: DenseIds, mask: Mask | None) -> Offsets:
     """Return the offsets whose dense id is in the mask. Rows added after the mask was computed are not in it."""
     if mask is None:
         return np.arange(len(dense_ids))
-    if _MAX_SPARSE_SHARE * len(dense_ids) > np.count_nonzero(mask):
-        return locate_rows(dense_ids, np.flatnonzero(mask))[0]
+    if not len(dense_ids):
+        return np.empty(0, np.intp)
+    part = mask[dense_ids[0] : dense_ids[-1] + 1]
+    if _MAX_SPARSE_SHARE * len(dense_ids) > np.count_nonzero(part):
+        return locate_rows(dense_ids, part.nonzero()[0] + dense_ids[0])[0]
     return np.flatnonzero(mask[dense_ids[: np.searchsorted(dense_ids, len(mask))]])
 
 
@@ -106,6 +109,9 @@ def _lowest_score(dense_ids: DenseIds, scores: Scores, limit: int) -> float:
 
 
 def merge_hits(one: Hits, other: Hits, limit: int) -> Hits:
+    """Return the best of two rankings, each of at most `limit` hits."""
+    if not len(one[0]) or not len(other[0]):
+        return one if len(one[0]) else other
     return rank_hits(np.concatenate([one[0], other[0]]), np.concatenate([one[1], other[1]]), limit)
 
 
@@ -113,18 +119,18 @@ def find_nearest(dense_ids: DenseIds, rows: UnitVectors, query: Query, offsets: 
     """Return the `limit` versions with the highest cosines among the rows at these ascending offsets. A fast float32
     product selects them, and `exact_cosines` scores and ranks them."""
     single_precision = query.astype(np.float32)
-    if len(offsets) == len(dense_ids):
-        rough = rows @ single_precision
-    elif 4 * len(offsets) > len(dense_ids):
-        rough = (rows @ single_precision)[offsets]
+    if len(offsets) <= limit:
+        return rank_hits(dense_ids[offsets], exact_cosines(rows, offsets, query), limit)
+    first, end = offsets[0], offsets[-1] + 1
+    if 4 * len(offsets) > end - first:
+        rough = (rows[first:end] @ single_precision)[offsets - first]
     else:
         rough = np.empty(len(offsets), np.float32)
         for start in range(0, len(offsets), _ROWS_PER_PRODUCT):
             rough[start : start + _ROWS_PER_PRODUCT] = (
                 rows[offsets[start : start + _ROWS_PER_PRODUCT]] @ single_precision
             )
-    if len(offsets) > limit:
-        offsets = offsets[rough >= _lowest_score(dense_ids[offsets], rough, limit) - _MAX_ROUNDING_ERROR]
+    offsets = offsets[rough >= _lowest_score(dense_ids[offsets], rough, limit) - _MAX_ROUNDING_ERROR]
     return rank_hits(dense_ids[offsets], exact_cosines(rows, offsets, query), limit)
 
 

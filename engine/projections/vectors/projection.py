@@ -3,34 +3,32 @@
 Each version with an embedding is one row: dense id, root and unit vector, so that a dot product is the cosine. A long
 text has a row for each of its passages, and its cosine is that of the nearest one.
 
-The vectors of one model and width form a space, and each space is stored in a Lance table. The rows of a space ascend
-by dense id. Vectors that were added to older versions are therefore in a space of their own, and reads combine the two.
-The vectors of single sentences, which only contexts read, have two more.
-As long as a tenant's vectors fit `limits.vector_memory` they are also in memory; of larger spaces only the newest rows
-are. Few qualifying rows are all compared. Among many, Lance's index (IVF_SQ) selects candidates. Scores are always
-exact: the index only decides which rows are scored.
+The vectors of one model and width form a space, which is stored in a mapped file. The rows of a space ascend by dense
+id. Vectors that were added to older versions are therefore in a space of their own, and reads combine the two. The
+vectors of single sentences, which only contexts read, have two more.
 
-Tables are compacted, indexed and purged by a thread of their own, since that takes seconds. Meanwhile the old files
-answer, and new rows stay in memory.
+Few qualifying rows are all compared. Among many, Lance's index selects candidates. Scores are always exact: the index
+only decides which rows are scored.
 """
 
 import shutil
-import threading
 from collections import defaultdict
-from collections.abc import Callable, Mapping, Sequence
-from concurrent.futures import Future, ThreadPoolExecutor, wait
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import replace
-from functools import partial
 from itertools import compress
 from pathlib import Path
 
 import numpy as np
+import orjson
 from numpy.typing import NDArray
 
 from engine.journal.store_seal import StoreSeal
 from engine.limits import Limits
 from engine.model.events import ItemErased, ItemRecorded, VectorRecorded, VersionsErased
 from engine.model.record_format import Record
+from engine.projections.columns.shared_access import isin_sorted
+from engine.projections.contract import StoreDamagedError
+from engine.projections.vectors.index_builder import IndexBuilder
 from engine.projections.vectors.nearest import (
     NO_HITS,
     DenseIds,
@@ -43,9 +41,22 @@ from engine.projections.vectors.nearest import (
     merge_hits,
     rank_newest_first,
 )
-from engine.projections.vectors.snapshot import PassageRows, SearchPlan, read_passage_rows
+from engine.projections.vectors.snapshot import (
+    PassageRows,
+    SearchPlan,
+    SpaceSnapshot,
+    check_rows,
+    cosines,
+    find_similar_versions,
+    passage_cosines,
+    plan_search,
+    read_passage_rows,
+    read_rows,
+    read_vectors,
+    search_snapshot,
+)
 from engine.projections.vectors.space import Space
-from engine.projections.vectors.table import FORMAT, REWRITTEN_FILE, Table, translate_errors
+from engine.projections.vectors.vector_file import FORMAT, FileState
 from memql.errors import Refusal, invalid
 
 
@@ -65,8 +76,7 @@ ADDED = "\0added"
 """Suffix of the model's name for the space of vectors that were added later."""
 SENTENCES = "\0sentences"
 """Suffix of the model's name under which the vectors of single sentences are read."""
-MAX_UNSTORED_ROWS = 50_000
-"""New rows of a space that wait in memory during maintenance. Further records wait until it is complete."""
+_STATE_FILE = "spaces.json"
 _PURGE_STEP_SECONDS = 0.02
 _BACKLOG_VECTORS = 250
 """New vectors in one step from which more are probably waiting."""
@@ -86,53 +96,48 @@ class VectorIndex:
     def __init__(self, folder: Path, *, tenant: str, limits: Limits) -> None:
         self._folder = folder / "vectors"
         self._limits = limits
+        self._tenant = tenant
+        # The seal has the state of the spaces, by which each checks its own files.
         self._seal = StoreSeal(
-            folder / "vectors.seal",
-            tenant=tenant,
-            file_format=FORMAT,
-            base=folder,
-            pattern="vectors/**/*",
-            copied_files=(REWRITTEN_FILE,),
-        )
+            folder / "vectors.seal", tenant=tenant, file_format=FORMAT, base=self._folder, pattern=_STATE_FILE,
+            copied_files=(_STATE_FILE,),
+        )  # fmt: skip
         # Replaced instead of changed when a space is added, since reads run concurrently.
         self._spaces: Mapping[tuple[str, int], Space] = {}
         self._position = 0
         self._is_consistent = True
         self._is_loaded = False
-        self._has_backlog = False
-        self._maintenance: Future[None] | None = None
-        """The last maintenance, until its outcome was seen. No file is written by others while it runs."""
-        self._is_purging = False
-        """Whether that maintenance has all rows that were erased when the running purge began."""
-        self._write_lock = threading.Lock()
-        sealed_position = self._seal.restore()
-        if sealed_position is None:
-            self.clear()
-        else:
-            self._position = sealed_position
+        self._builder = IndexBuilder()
 
     def load(self) -> None:
-        """Read the vectors. This is not done when the tenant is opened, because importing Lance takes two seconds."""
-        if not self._is_loaded:
-            with translate_errors("opened"):
-                self._open()
-            self._is_loaded = True
+        """Map the vectors. Those that fit in memory are checked now, and the others when they are read."""
+        try:
+            if (position := self._seal.restore()) is None:
+                raise StoreDamagedError("vectors")
+            path = self._folder / _STATE_FILE
+            for state in orjson.loads(path.read_bytes()) if path.exists() else ():
+                self._add_space(FileState(**state))
+            self._remove_unused_files()
+            self._limit_memory()
+            for space in self._spaces.values():
+                if space.is_resident:
+                    check_rows(space.snapshot)
+        except (FileNotFoundError, StoreDamagedError):
+            self.clear()
+        else:
+            self._position, self._is_loaded = position, True
 
-    def _open(self) -> None:
-        for path in sorted(self._folder.glob("*.lance")):
-            if any(path.glob("_versions/*.manifest")):
-                table = Table(self._folder, path.stem)
-                self._add_space(table.model, table.width, table)
-            else:
-                # Created after the seal: restoring it removed the files and left the folders.
+    def _remove_unused_files(self) -> None:
+        used_paths = {self._folder / _STATE_FILE}
+        used_paths.update(path for space in self._spaces.values() if space.file.state.row_count for path in space.paths)
+        for path in set(self._folder.glob("*")) - used_paths:
+            if path.is_dir():
                 shutil.rmtree(path)
-        room = self._limits.vector_memory
-        for space in sorted(self._spaces.values(), key=lambda space: space.size):
-            room -= space.size
-            space.load(is_resident=room >= 0)
+            else:
+                path.unlink()
 
-    def _add_space(self, model: str, width: int, table: Table | None = None) -> Space:
-        space = Space(self._folder, model, width, self._limits.vector_index_rows, table)
+    def _add_space(self, state: FileState) -> Space:
+        space = Space(self._folder, self._tenant, state, self._limits.vector_index_rows)
         self._spaces = {**self._spaces, (space.model, space.width): space}
         return space
 
@@ -146,7 +151,7 @@ class VectorIndex:
 
     @property
     def has_stale_bytes(self) -> bool:
-        return self._is_purging or any(space.has_erased_rows for space in self._spaces.values())
+        return any(space.has_unpurged_rows for space in self._spaces.values())
 
     def apply(self, records: Sequence[Record]) -> None:
         new_events: dict[tuple[str, int], list[ItemRecorded | VectorRecorded]] = defaultdict(list)
@@ -170,119 +175,86 @@ class VectorIndex:
                     erased_versions.update(event.versions)
             position = record.position
         self._is_consistent = False
-        with self._write_lock:
-            for (model, width), events in sorted(new_events.items()):
-                remaining_events = [
-                    event for event in events if event.root not in erased_roots and event.dense not in erased_versions
-                ]
-                if model.endswith(ADDED) and (first := self._spaces.get((model.removesuffix(ADDED), width))):
-                    # A vector that adds the sentences repeats the passages.
-                    is_new = ~np.isin([event.dense for event in remaining_events], first.dense_ids)
-                    remaining_events = list(compress(remaining_events, is_new))
-                if remaining_events:
-                    space = self._spaces.get((model, width)) or self._add_space(model, width)
-                    space.extend(_select_ascending(remaining_events, space.last_dense))
-            for space in self._spaces.values() if erased_roots or erased_versions else ():
-                space.erase(np.array(sorted(erased_roots), np.int64), np.array(sorted(erased_versions), np.int64))
-        self._position, self._has_backlog = position, sum(map(len, new_events.values())) >= _BACKLOG_VECTORS
-        with translate_errors("written"):
-            self._store_batches()
+        if any(space.file.is_damaged for space in self._spaces.values()):
+            raise StoreDamagedError("vectors")
+        for (model, width), events in sorted(new_events.items()):
+            remaining_events = [
+                event for event in events if event.root not in erased_roots and event.dense not in erased_versions
+            ]
+            if model.endswith(ADDED) and (first := self._spaces.get((model.removesuffix(ADDED), width))):
+                # A vector that adds the sentences repeats the passages.
+                is_new = ~isin_sorted(np.array([event.dense for event in remaining_events]), first.dense_ids)
+                remaining_events = list(compress(remaining_events, is_new))
+            if remaining_events:
+                space = self._spaces.get((model, width)) or self._add_space(FileState(model, width))
+                space.extend(_select_ascending(remaining_events, space.last_dense))
+        for space in self._spaces.values() if erased_roots or erased_versions else ():
+            space.erase(np.array(sorted(erased_roots), np.int64), np.array(sorted(erased_versions), np.int64))
+        self._position = position
+        self._builder.has_backlog = sum(map(len, new_events.values())) >= _BACKLOG_VECTORS
+        if full_spaces := [space for space in self._spaces.values() if space.has_full_batch]:
+            self._store(full_spaces)
         self._is_consistent = True
 
-    def _store_batches(self) -> None:
-        """Append the rows of the spaces that have collected enough, and begin maintenance if that has become due."""
-        if any(space.unstored_count >= MAX_UNSTORED_ROWS for space in self._spaces.values()):
-            self._purge_completely()
-        if not self._may_write():
-            return
-        full_spaces = [space for space in self._spaces.values() if space.has_full_batch(has_backlog=self._has_backlog)]
-        for space in full_spaces:
+    def _store(self, spaces: Iterable[Space]) -> None:
+        """Append the new rows of these spaces to their files, and begin to index them if that is due."""
+        grown_spaces = [space for space in spaces if len(space.snapshot.vectors)]
+        for space in grown_spaces:
             space.store()
         self._limit_memory()
-        if any(self._needs_optimization(space) for space in full_spaces):
-            self._start_maintenance()
-
-    def _needs_optimization(self, space: Space) -> bool:
-        return space.needs_optimization(has_backlog=self._has_backlog)
+        if grown_spaces:
+            self._builder.has_failed = False
+            self._builder.start(self._spaces.values())
 
     def _limit_memory(self) -> None:
-        """Unload the largest spaces to disk until the others fit in memory."""
-        while True:
-            resident = [space for space in self._spaces.values() if space.is_resident]
-            if sum(space.size for space in resident) <= self._limits.vector_memory:
-                return
-            max(resident, key=lambda space: space.size).unload()
+        """Let the smallest spaces stay in memory, and the others share the rest of it."""
+        spaces, room = sorted(self._spaces.values(), key=lambda space: space.size), self._limits.vector_memory
+        while spaces and spaces[0].size <= room:
+            room -= spaces[0].size
+            spaces.pop(0).file.max_bytes = None
+        for space in spaces:
+            space.file.max_bytes = room // len(spaces)
 
     def settle(self) -> None:
-        """Begin maintenance that a backlog has delayed. Rows are visible as soon as they are applied."""
-        had_backlog, self._has_backlog = self._has_backlog, False
-        if had_backlog and any(map(self._needs_optimization, self._spaces.values())):
-            self.seal()
+        """Begin to index what a backlog has delayed. Rows are visible as soon as they are applied."""
+        if self._builder.has_backlog:
+            self._builder.has_backlog = False
+            self._builder.start(self._spaces.values())
 
     def seal(self) -> None:
-        """Seal the store, unless maintenance or a purge is due, which ends with a seal. Until then the last one holds:
-        the files don't say which rows are erased, so the erasure must be applied again after a crash."""
-        with translate_errors("written"):
-            if self._may_write():
-                self._start_maintenance()
+        """Seal the store, unless a purge is due, which ends with a seal. Until then the last one holds: the files don't
+        say which rows are erased, so the erasure must be applied again after a crash."""
+        if self.has_stale_bytes:
+            return
+        self._is_consistent = False
+        self._store(self._spaces.values())
+        for space in self._spaces.values():
+            space.file.sync()  # Otherwise a power failure could cause a rebuild days later, when a row is first read.
+        if self.has_files:
+            states = [space.file.state for space in self._spaces.values()]
+            (self._folder / _STATE_FILE).write_bytes(orjson.dumps(states))
+        self._seal.write(self._position)
+        self._is_consistent = True
 
     def purge(self) -> bool:
-        """Begin to rewrite the tables with erased rows, or wait a moment for the end of that."""
-        with translate_errors("written"):
-            if not self._finish_maintenance(_PURGE_STEP_SECONDS):
-                return False
-            if self._is_purging:
-                self._is_purging = False
-                return True
-            for space in self._spaces.values():
-                space.purge_memory()
-            if self.has_stale_bytes:
-                self._is_purging = True
-                self._start_maintenance()
-            return not self._is_purging
-
-    def _purge_completely(self) -> None:
-        self._finish_maintenance(None)
-        while self.has_stale_bytes:
-            self.purge()
-
-    def _may_write(self) -> bool:
-        return self._finish_maintenance(0) and not self.has_stale_bytes
-
-    def _start_maintenance(self) -> None:
-        """Bring all rows to disk and seal the store: at once, or in the background if a table needs maintenance."""
+        """Overwrite the erased rows, or wait a moment for a part of the index that is being built with them."""
+        if not self._builder.pause(_PURGE_STEP_SECONDS):
+            return False
+        self._is_consistent = False
         for space in self._spaces.values():
-            if not space.has_erased_rows:
-                space.store()
-        spaces = [space for space in self._spaces.values() if space.has_erased_rows or self._needs_optimization(space)]
-        if not spaces:
-            self._seal.write(self._position)
-            return
-        executor = ThreadPoolExecutor(1, "maintain-vectors")
-        steps = [space.plan_maintenance(self._write_lock) for space in spaces]
-        self._maintenance = executor.submit(self._maintain, steps, self._position)
-        executor.shutdown(wait=False)
-
-    def _maintain(self, steps: Sequence[Callable[[], None]], position: int) -> None:
-        for step in steps:
-            step()
-        self._seal.write(position)
-
-    def _finish_maintenance(self, seconds: float | None) -> bool:
-        """Wait up to `seconds` for running maintenance, and raise its error. Return whether none is running."""
-        if maintenance := self._maintenance:
-            if not wait([maintenance], seconds).done:
-                return False
-            self._maintenance = None
-            maintenance.result()
+            if space.has_unpurged_rows:
+                space.purge()
+        self.seal()
+        self._remove_unused_files()
+        self._builder.resume()
         return True
 
     def release_memory(self) -> None:
-        """Do nothing: reads need the vectors in memory."""
+        """Do nothing: the system takes mapped pages back when it needs them."""
 
     def clear(self) -> None:
-        self._abandon_maintenance()
-        self._spaces = {}
+        self._builder.pause(None)
+        self._spaces, self._builder = {}, IndexBuilder()
         self._position = 0
         self._is_consistent = self._is_loaded = True
         self._seal.remove()
@@ -292,18 +264,14 @@ class VectorIndex:
         # After an interrupted record, or if never loaded, the last seal stays, and opening restores that state.
         try:
             if self._is_consistent and self._is_loaded:
-                with translate_errors("written"):
-                    self._purge_completely()
-                    self._start_maintenance()
-                    self._finish_maintenance(None)
+                while self.has_stale_bytes:
+                    self.purge()
+                self.seal()
+                self.settle()
+                self._builder.wait(None)
         finally:
-            self._abandon_maintenance()
+            self._builder.pause(None)
             self._spaces = {}
-
-    def _abandon_maintenance(self) -> None:
-        """Wait for the end of running maintenance, whatever its outcome."""
-        wait([self._maintenance] if self._maintenance else [])
-        self._maintenance, self._is_purging = None, False
 
     # Reads
 
@@ -320,7 +288,7 @@ class VectorIndex:
         get it in this order, so those before the last added one are done."""
         for (name, _), space in self._spaces.items():
             if name == model:
-                dense_ids = dense_ids[~np.isin(dense_ids, space.dense_ids)]
+                dense_ids = dense_ids[~isin_sorted(dense_ids, space.dense_ids)]
             elif name == model + ADDED:
                 dense_ids = dense_ids[dense_ids > space.last_dense]
         return dense_ids
@@ -352,12 +320,32 @@ class VectorIndex:
         spaces, direction = spaces_and_query
         hits = NO_HITS
         for space in spaces if limit > 0 else ():
-            hits = merge_hits(hits, space.search(direction, mask, limit), limit)
+            snapshot = space.snapshot
+            plan = self._plan_indexed(space, snapshot, mask)
+            hits = merge_hits(hits, search_snapshot(snapshot, direction, plan, limit), limit)
         return hits
+
+    def _plan_indexed(self, space: Space, snapshot: SpaceSnapshot, mask: Mask | None) -> SearchPlan:
+        """Plan a search, and begin to build the parts of the index that it misses."""
+        builder, plan = self._builder, plan_search(snapshot, mask, space.min_indexed_rows)
+        if len(plan.exact_offsets) >= space.min_indexed_rows and not space.file.is_damaged:
+            space.needs_index, builder.has_backlog = True, False
+            builder.start(self._spaces.values())
+        return plan
+
+    def _find_similar_in(
+        self, space: Space, queries: UnitVectors, mask: Mask | None, min_cosine: float, limit: int
+    ) -> list[Hits]:
+        snapshot = space.snapshot
+        # In memory, one product for all queries costs less than the index for each.
+        plan = plan_search(snapshot, mask, np.inf) if space.is_resident else self._plan_indexed(space, snapshot, mask)
+        return find_similar_versions(snapshot, queries, plan, min_cosine, limit)
 
     def plan_search(self, model: str, width: int, mask: Mask | None) -> list[SearchPlan]:
         """Return how `search` would search each space."""
-        return [space.plan_search(mask) for space in self._combined_spaces(model, width)]
+        return [
+            plan_search(space.snapshot, mask, space.min_indexed_rows) for space in self._combined_spaces(model, width)
+        ]
 
     def find_similar(
         self, model: str, queries: UnitVectors, *, mask: Mask | None, min_cosine: float, limit: int
@@ -365,7 +353,7 @@ class VectorIndex:
         """Return, for each query (a unit vector), the `limit` versions with the highest cosine above `min_cosine`.
         Cosines are rounded to four decimals, and equal ones are ordered newest first."""
         spaces = self._combined_spaces(model, queries.shape[1])
-        hits_by_space = [space.find_similar(queries, mask, min_cosine, limit) for space in spaces]
+        hits_by_space = [self._find_similar_in(space, queries, mask, min_cosine, limit) for space in spaces]
         if len(spaces) < 2:
             return hits_by_space[0] if spaces else [NO_HITS for _ in queries]
         return [
@@ -382,7 +370,7 @@ class VectorIndex:
         spaces, direction = spaces_and_query
         scores = np.zeros(len(dense_ids), np.float32)
         for space in spaces:
-            scores += space.scores(direction, dense_ids)
+            scores += cosines(space.snapshot, direction, dense_ids)
         return scores
 
     def unit_vectors(
@@ -392,7 +380,10 @@ class VectorIndex:
         those without one. For a long text, it is that of the passage nearest to the query, or the mean of all passages
         without a query."""
         precise_query = None if query is None else query.astype(np.float64)
-        parts = [space.unit_vectors(dense_ids, precise_query) for space in self._combined_spaces(model, width)]
+        parts = [
+            read_vectors(space.snapshot, dense_ids, precise_query, width)
+            for space in self._combined_spaces(model, width)
+        ]
         if not parts:
             return np.zeros((len(dense_ids), width), np.float32)
         return parts[0] if len(parts) == 1 else parts[0] + parts[1]
@@ -401,22 +392,27 @@ class VectorIndex:
         """Return the first character of each passage of a version, and its cosine with the query (a unit vector). A
         text that was embedded as a whole is one passage."""
         for space in self._combined_spaces(model, len(query)):
-            passages = space.passage_cosines(query.astype(np.float64), dense)
+            passages = passage_cosines(space.snapshot, query.astype(np.float64), dense)
             if len(passages[0]):
                 return passages
         return np.empty(0, np.intp), np.empty(0, np.float32)
 
     def passage_rows(self, model: str, width: int, dense_ids: DenseIds) -> PassageRows:
         """Return the vectors of all passages of these versions."""
-        read = partial(read_passage_rows, dense_ids=dense_ids, width=width)
-        parts = [space.read(read) for space in self._combined_spaces(model, width)]
+        parts = [read_passage_rows(space.snapshot, dense_ids) for space in self._combined_spaces(model, width)]
         if not parts:
             return PassageRows(np.empty(0, np.intp), np.empty(0, np.intp), np.empty((0, width), np.float32))
         return parts[0] if len(parts) == 1 else PassageRows(*map(np.concatenate, zip(*parts, strict=True)))
 
     def dump(self) -> list[tuple[int, str, bytes]]:
         """Return dense id, model and bytes of every row, sorted. Tests compare a store with its rebuilt copy by it."""
-        return sorted(row for space in self._spaces.values() for row in space.dump())
+        snapshots = [(space.model, space.snapshot) for space in self._spaces.values()]
+        return sorted(
+            (dense, model, vector.tobytes())
+            for model, snapshot in snapshots
+            for offsets, vectors in read_rows(snapshot)
+            for dense, vector in zip(snapshot.dense_ids[offsets].tolist(), vectors, strict=True)
+        )
 
     def _resolve_query(self, model: str, query: NDArray[np.float32]) -> tuple[list[Space], Query] | Refusal:
         """Return the spaces for the query, and the query as a unit vector."""
@@ -425,8 +421,7 @@ class VectorIndex:
         if not 0 < length < np.inf:
             return invalid("NO_DIRECTION", "the query vector is zero or not finite", "vector")
         spaces = self._combined_spaces(model, len(vector))
-        widths = [width for name, width in self.spaces() if name == model]
-        if not spaces and widths:
+        if not spaces and (widths := [width for name, width in self.spaces() if name == model]):
             expected = " or ".join(map(str, widths))
             message = f"the query vector has {len(vector)} numbers; those of `{model}` have {expected}"
             return invalid("WRONG_WIDTH", message, "vector", "embed the query with the same model")

@@ -2,12 +2,12 @@
 
 from collections.abc import Iterator
 from dataclasses import dataclass
-from itertools import chain
-from typing import Literal, NamedTuple
+from typing import NamedTuple
 
 import numpy as np
 
-from engine.projections.contract import ProjectionError
+from engine.projections.columns.shared_access import isin_sorted
+from engine.projections.vectors.index_parts import IndexPart
 from engine.projections.vectors.nearest import (
     NO_HITS,
     DenseIds,
@@ -25,13 +25,13 @@ from engine.projections.vectors.nearest import (
     masked_offsets,
     mean_direction,
     merge_hits,
-    rank_hits,
     rank_newest_first,
 )
-from engine.projections.vectors.table import ROWS_PER_BATCH, Table
+from engine.projections.vectors.vector_file import VectorFile
 
-MAX_FETCHED_ROWS = 2_000
-"""Up to this many qualifying rows are read from disk and scored, at 10 µs each; for more, the index is searched."""
+ROWS_PER_BATCH = 16_384
+_SAMPLE = (np.arange(1_024) * (5**0.5 - 1) / 2) % 1
+"""Places from 0 to 1 that are evenly spread and have no period, as the rows of a mask may have."""
 INITIAL_PROBES = 28
 """Partitions of the index that a search reads first: a quarter of those of all vectors that fit in memory. Of real
 embeddings, a fifth finds 96 % of the nearest, and a third 99 %."""
@@ -42,13 +42,13 @@ OVERSAMPLING = 1.5
 @dataclass(frozen=True, slots=True)
 class SpaceSnapshot:
     """An immutable state of a space. `dense_ids` and `passages` are those of all rows, ascending. The first
-    `disk_count` rows are only in `table`, at the same offsets; `vectors` has the vectors of the others. The rows of the
-    `erased` versions wait for a purge, and no read returns them."""
+    `disk_count` rows are in `file`, and `vectors` has the others. No read returns rows of the `erased` versions."""
 
     dense_ids: DenseIds
     passages: Passages
     vectors: UnitVectors
-    table: Table | None
+    file: VectorFile
+    parts: tuple[IndexPart, ...]
     erased: DenseIds
 
     @property
@@ -57,107 +57,105 @@ class SpaceSnapshot:
 
 
 class SearchPlan(NamedTuple):
-    """How the qualifying rows are searched: those at `table_offsets` by `method` in the first `table_count` rows of the
-    table, and the others, at `memory_offsets`, by a product in memory. A `search` of Lance selects candidates; a `read`
-    returns all qualifying rows."""
+    """How the rows of `mask` are searched. Lance selects candidates in `parts`, each given with the share of its rows
+    that qualify. The qualifying rows outside of them, at `exact_offsets`, are all compared."""
 
-    method: Literal["search", "read"] | None
-    table_count: int
-    table_offsets: Offsets
-    memory_offsets: Offsets
-    is_on_disk: bool
-    """Whether the rows of the table are not in memory too."""
-
-    def count_candidates(self, limit: int) -> int:
-        """Return how many rows Lance's search is asked for first: it doesn't know which of them qualify."""
-        return int(OVERSAMPLING * limit * self.table_count / len(self.table_offsets)) + 16
+    mask: Mask | None
+    parts: list[tuple[IndexPart, float]]
+    exact_offsets: Offsets
 
 
 def plan_search(snapshot: SpaceSnapshot, mask: Mask | None, min_indexed_rows: float) -> SearchPlan:
-    """Return how to search the rows of a mask. Lance's index is used for rows that are in memory too if at least
-    `min_indexed_rows` of them qualify."""
-    offsets = masked_offsets(snapshot.dense_ids, mask)
-    if len(snapshot.erased):
-        offsets = offsets[~np.isin(snapshot.dense_ids[offsets], snapshot.erased)]
-    table_count = snapshot.disk_count
-    uses_index = not table_count and len(offsets) >= min_indexed_rows
-    if snapshot.table and uses_index:
-        table_count = snapshot.table.indexed_count
-    table_offsets, memory_offsets = np.split(offsets, [np.searchsorted(offsets, table_count)])
-    method: Literal["search", "read"] = "search" if uses_index or len(table_offsets) > MAX_FETCHED_ROWS else "read"
-    return SearchPlan(
-        method if len(table_offsets) else None, table_count, table_offsets, memory_offsets, bool(snapshot.disk_count)
-    )
+    """Return how to search the rows of a mask: by the index if at least `min_indexed_rows` of its rows qualify."""
+    samples = [(part, (_SAMPLE * (part.end - part.start)).astype(np.intp) + part.start) for part in snapshot.parts]
+    parts = [(part, float(_qualifies(snapshot, mask, offsets).mean())) for part, offsets in samples if part.is_usable]
+    parts = [(part, share) for part, share in parts if share]
+    if sum(share * (part.end - part.start) for part, share in parts) < min_indexed_rows:
+        parts = []
+    starts, ends = [0, *(part.end for part, _ in parts)], [*(part.start for part, _ in parts), len(snapshot.dense_ids)]
+    gaps = [_select_rows(snapshot, mask, start, end) for start, end in zip(starts, ends, strict=True)]
+    return SearchPlan(mask, parts, np.concatenate(gaps))
+
+
+def _qualifies(snapshot: SpaceSnapshot, mask: Mask | None, offsets: Offsets) -> Mask:
+    dense_ids = snapshot.dense_ids[offsets]
+    qualifies = ~isin_sorted(dense_ids, snapshot.erased)
+    if mask is not None:
+        qualifies &= dense_ids < len(mask)
+        qualifies[qualifies] = mask[dense_ids[qualifies]]
+    return qualifies
+
+
+def _select_rows(snapshot: SpaceSnapshot, mask: Mask | None, start: int, end: int) -> Offsets:
+    offsets = masked_offsets(snapshot.dense_ids[start:end], mask) + start
+    return offsets[_qualifies(snapshot, None, offsets)] if len(snapshot.erased) else offsets
+
+
+def _read_batches(snapshot: SpaceSnapshot, offsets: Offsets) -> Iterator[tuple[DenseIds, UnitVectors, Offsets]]:
+    """Yield the rows at these ascending offsets without copying them: dense ids, vectors, and offsets into both."""
+    disk_count = snapshot.disk_count
+    stored = offsets[: offsets.searchsorted(disk_count)]
+    for start in range(0, len(stored), ROWS_PER_BATCH):
+        batch = stored[start : start + ROWS_PER_BATCH]
+        yield snapshot.dense_ids, snapshot.file.read(batch, snapshot.dense_ids), batch
+    if len(stored) < len(offsets):
+        yield snapshot.dense_ids[disk_count:], snapshot.vectors, offsets[len(stored) :] - disk_count
+
+
+def check_rows(snapshot: SpaceSnapshot) -> None:
+    """Raise `StoreDamagedError` if a stored row is damaged."""
+    for _ in _read_batches(snapshot, np.arange(snapshot.disk_count)):
+        pass
 
 
 def search_snapshot(snapshot: SpaceSnapshot, query: Query, plan: SearchPlan, limit: int) -> Hits:
-    start = plan.table_count
-    vectors = snapshot.vectors[start - snapshot.disk_count :]
-    hits = find_nearest(snapshot.dense_ids[start:], vectors, query, plan.memory_offsets - start, limit)
-    return merge_hits(hits, _search_table(snapshot, query, plan, limit), limit) if plan.method else hits
+    offsets, hits = plan.exact_offsets, NO_HITS
+    if plan.parts:
+        candidates = (_find_candidates(snapshot, query, plan.mask, part, share, limit) for part, share in plan.parts)
+        hits = _compare_rows(snapshot, query, np.concatenate(list(candidates)), limit)
+    return merge_hits(hits, _compare_rows(snapshot, query, offsets, limit), limit)
+
+
+def _compare_rows(snapshot: SpaceSnapshot, query: Query, offsets: Offsets, limit: int) -> Hits:
+    hits = NO_HITS
+    for dense_ids, vectors, batch in _read_batches(snapshot, offsets):
+        hits = merge_hits(hits, find_nearest(dense_ids, vectors, query, batch, limit), limit)
+    return hits
+
+
+def _find_candidates(
+    snapshot: SpaceSnapshot, query: Query, mask: Mask | None, part: IndexPart, share: float, limit: int
+) -> Offsets:
+    """Return qualifying rows of a part, ascending, that include the nearest ones. Lance doesn't know which qualify, so
+    it returns twice as many in each round, until enough do. If only distant rows do, all of these are returned."""
+    count, probes = int(OVERSAMPLING * limit / share) + 16, INITIAL_PROBES
+    while 4 * count < part.end - part.start and (offsets := part.search(query, count, probes)) is not None:
+        offsets = np.sort(offsets[_qualifies(snapshot, mask, offsets)])
+        if np.count_nonzero(np.diff(snapshot.dense_ids[offsets])) >= limit:
+            return offsets
+        count, probes = 2 * count, 2 * probes
+    return _select_rows(snapshot, mask, part.start, part.end)
 
 
 def find_similar_versions(
-    snapshot: SpaceSnapshot, queries: UnitVectors, mask: Mask | None, min_cosine: float, limit: int
+    snapshot: SpaceSnapshot, queries: UnitVectors, plan: SearchPlan, min_cosine: float, limit: int
 ) -> list[Hits]:
-    """Return the hits of each query. Rows in memory are compared exactly: one product serves all queries."""
-    plan, start = plan_search(snapshot, mask, np.inf), snapshot.disk_count
-    memory_offsets = plan.memory_offsets - start
-    hits = find_similar(snapshot.dense_ids[start:], snapshot.vectors, queries, memory_offsets, min_cosine, limit)
-    if plan.method is None:
-        return hits
-    if plan.method == "read":
-        dense_ids, rows = snapshot.dense_ids[plan.table_offsets], _read_rows(snapshot, plan.table_offsets)
-        table_hits = find_similar(dense_ids, rows, queries, np.arange(len(rows)), min_cosine, limit)
-    else:
-        table_hits = [_search_table(snapshot, query.astype(np.float64), plan, 3 * limit) for query in queries]
-    return [
-        rank_newest_first(np.concatenate([one, other]), np.concatenate([scores, other_scores]), min_cosine, limit)
-        for (one, scores), (other, other_scores) in zip(table_hits, hits, strict=True)
+    """Return the hits of each query. For rows that are compared exactly, one product serves all queries."""
+    results = [
+        find_similar(dense_ids, vectors, queries, batch, min_cosine, limit)
+        for dense_ids, vectors, batch in _read_batches(snapshot, plan.exact_offsets)
     ]
-
-
-def _search_table(snapshot: SpaceSnapshot, query: Query, plan: SearchPlan, limit: int) -> Hits:
-    """Return the nearest of the qualifying rows of the table. Lance's search returns twice as many candidates in each
-    round, until enough of them qualify. If only distant rows do, all qualifying ones are scored."""
-    assert snapshot.table
-    dense_ids, qualifying = snapshot.dense_ids, plan.table_offsets
-    candidate_count, probes = plan.count_candidates(limit), INITIAL_PROBES
-    while plan.method == "search" and 4 * candidate_count < plan.table_count:
-        candidates, passages = snapshot.table.search(query, candidate_count, probes)
-        offsets = np.sort(np.searchsorted(dense_ids, candidates) + passages[:, 0])
-        offsets = offsets[qualifying.take(np.searchsorted(qualifying, offsets), mode="clip") == offsets]
-        if len(np.unique(dense_ids[offsets])) > limit:
-            return rank_hits(dense_ids[offsets], _row_cosines(snapshot, query, offsets), limit)
-        candidate_count, probes = 2 * candidate_count, 2 * probes
-    if not snapshot.disk_count:
-        return find_nearest(dense_ids, snapshot.vectors, query, qualifying, limit)
-    if len(qualifying) <= MAX_FETCHED_ROWS:
-        return rank_hits(dense_ids[qualifying], _row_cosines(snapshot, query, qualifying), limit)
-    best, start = NO_HITS, 0
-    for chunk_ids, vectors in snapshot.table.scan("dense", "vector"):
-        first, last = np.searchsorted(qualifying, [start, start + len(chunk_ids)])
-        best = merge_hits(best, find_nearest(chunk_ids, vectors, query, qualifying[first:last] - start, limit), limit)
-        start += len(chunk_ids)
-    return best
-
-
-def _read_rows(snapshot: SpaceSnapshot, offsets: Offsets) -> UnitVectors:
-    """Return the vectors on disk at these ascending offsets."""
-    assert snapshot.table
-    found_ids, vectors = snapshot.table.read_rows(offsets)
-    if not np.array_equal(found_ids, snapshot.dense_ids[offsets]):
-        raise ProjectionError("the vectors on disk are out of order")
-    return vectors
-
-
-def _read_cosines(snapshot: SpaceSnapshot, query: Query, offsets: Offsets) -> Scores:
-    """Return the exact cosines of the rows on disk at these ascending offsets."""
-    scores = np.empty(len(offsets), np.float32)
-    for start in range(0, len(offsets), MAX_FETCHED_ROWS):
-        vectors = _read_rows(snapshot, offsets[start : start + MAX_FETCHED_ROWS])
-        scores[start : start + MAX_FETCHED_ROWS] = exact_cosines(vectors, np.arange(len(vectors)), query)
-    return scores
+    if plan.parts:
+        plan = plan._replace(exact_offsets=plan.exact_offsets[:0])
+        results.append([search_snapshot(snapshot, query.astype(np.float64), plan, 3 * limit) for query in queries])
+    elif len(results) < 2:
+        return results[0] if results else [NO_HITS for _ in queries]
+    return [
+        rank_newest_first(
+            np.concatenate([ids for ids, _ in hits]), np.concatenate([scores for _, scores in hits]), min_cosine, limit
+        )
+        for hits in zip(*results, strict=True)
+    ]
 
 
 def cosines(snapshot: SpaceSnapshot, query: Query, dense_ids: DenseIds) -> Scores:
@@ -172,9 +170,8 @@ def _row_cosines(snapshot: SpaceSnapshot, query: Query, offsets: Offsets) -> Sco
     scores = np.empty(len(offsets), np.float32)
     in_memory = offsets >= snapshot.disk_count
     scores[in_memory] = exact_cosines(snapshot.vectors, offsets[in_memory] - snapshot.disk_count, query)
-    if snapshot.table and not in_memory.all():
-        distinct, places = np.unique(offsets[~in_memory], return_inverse=True)
-        scores[~in_memory] = _read_cosines(snapshot, query, distinct)[places]
+    if len(stored := offsets[~in_memory]):
+        scores[~in_memory] = exact_cosines(snapshot.file.read(stored, snapshot.dense_ids), stored, query)
     return scores
 
 
@@ -185,7 +182,7 @@ def _locate(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> tuple[Offsets, Offs
 
 def _replace_erased(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> DenseIds:
     """Return the dense ids with 0, which no version has, in place of erased ones."""
-    return np.where(np.isin(dense_ids, snapshot.erased), 0, dense_ids) if len(snapshot.erased) else dense_ids
+    return np.where(isin_sorted(dense_ids, snapshot.erased), 0, dense_ids) if len(snapshot.erased) else dense_ids
 
 
 def _locate_nearest(snapshot: SpaceSnapshot, query: Query, dense_ids: DenseIds) -> tuple[Offsets, Offsets]:
@@ -215,9 +212,9 @@ class PassageRows(NamedTuple):
     vectors: UnitVectors
 
 
-def read_passage_rows(snapshot: SpaceSnapshot, dense_ids: DenseIds, width: int) -> PassageRows:
+def read_passage_rows(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> PassageRows:
     offsets, indexes = _locate(snapshot, dense_ids)
-    return PassageRows(indexes, snapshot.passages[offsets, 1].astype(np.intp), _row_vectors(snapshot, offsets, width))
+    return PassageRows(indexes, snapshot.passages[offsets, 1].astype(np.intp), _row_vectors(snapshot, offsets))
 
 
 def read_vectors(snapshot: SpaceSnapshot, dense_ids: DenseIds, query: Query | None, width: int) -> UnitVectors:
@@ -227,7 +224,7 @@ def read_vectors(snapshot: SpaceSnapshot, dense_ids: DenseIds, query: Query | No
     versions, indexes = np.unique(dense_ids, return_inverse=True)
     rows = np.zeros((len(versions), width), np.float32)
     offsets, owners = _locate(snapshot, versions) if query is None else _locate_nearest(snapshot, query, versions)
-    vectors = _row_vectors(snapshot, offsets, width)
+    vectors = _row_vectors(snapshot, offsets)
     rows[owners] = vectors
     for owner in np.flatnonzero(np.bincount(owners) > 1).tolist():
         rows[owner] = mean_direction(vectors[owners == owner])
@@ -235,38 +232,35 @@ def read_vectors(snapshot: SpaceSnapshot, dense_ids: DenseIds, query: Query | No
 
 
 def _copy_single_rows(snapshot: SpaceSnapshot, dense_ids: DenseIds) -> UnitVectors | None:
-    """Return what `read_vectors` does, or None if vectors are on disk or one of these versions has several passages.
+    """Return what `read_vectors` does, or None if one of these versions has several passages.
     Every search reads hundreds of vectors, so they are copied only once."""
     last = len(snapshot.dense_ids) - 1
-    if snapshot.disk_count or last < 0:
+    if last < 0:
         return None
     offsets = np.minimum(np.searchsorted(snapshot.dense_ids, dense_ids), last)
     is_missing = snapshot.dense_ids[offsets] != _replace_erased(snapshot, dense_ids)
     has_passages = snapshot.passages[np.minimum(offsets + 1, last), 0] > 0
     if (has_passages & ~is_missing).any():
         return None
-    rows = snapshot.vectors[offsets]
+    rows = _row_vectors(snapshot, offsets)
     rows[is_missing] = 0
     return rows
 
 
-def _row_vectors(snapshot: SpaceSnapshot, offsets: Offsets, width: int) -> UnitVectors:
+def _row_vectors(snapshot: SpaceSnapshot, offsets: Offsets) -> UnitVectors:
     in_memory = offsets >= snapshot.disk_count
     if in_memory.all():
         return snapshot.vectors[offsets - snapshot.disk_count]
-    rows = np.empty((len(offsets), width), np.float32)
+    stored = np.minimum(offsets, snapshot.disk_count - 1)
+    rows = snapshot.file.read(stored, snapshot.dense_ids)[stored]
     rows[in_memory] = snapshot.vectors[offsets[in_memory] - snapshot.disk_count]
-    distinct, places = np.unique(offsets[~in_memory], return_inverse=True)
-    rows[~in_memory] = _read_rows(snapshot, distinct)[places]
     return rows
 
 
-def remaining_rows(snapshot: SpaceSnapshot) -> Iterator[tuple[Offsets, UnitVectors]]:
-    """Yield the offsets and vectors of all rows that are not erased, in order, some thousands at a time."""
-    is_remaining, start = ~np.isin(snapshot.dense_ids, snapshot.erased), 0
-    disk_chunks = snapshot.table.scan("vector", limit=snapshot.disk_count) if snapshot.table else ()
-    memory_chunks = np.split(snapshot.vectors, range(ROWS_PER_BATCH, len(snapshot.vectors), ROWS_PER_BATCH))
-    for vectors in chain((vectors for (vectors,) in disk_chunks), memory_chunks):
-        offsets = np.flatnonzero(is_remaining[start : start + len(vectors)])
-        yield offsets + start, vectors[offsets]
-        start += len(vectors)
+def read_rows(snapshot: SpaceSnapshot, offsets: Offsets | None = None) -> Iterator[tuple[Offsets, UnitVectors]]:
+    """Yield offsets with their vectors, some thousands at a time; by default those of all rows that are not erased."""
+    if offsets is None:
+        offsets = _select_rows(snapshot, None, 0, len(snapshot.dense_ids))
+    for start in range(0, len(offsets), ROWS_PER_BATCH):
+        batch = offsets[start : start + ROWS_PER_BATCH]
+        yield batch, _row_vectors(snapshot, batch)

@@ -1,4 +1,4 @@
-"""A vector space: the vectors of one tenant with the same model and width, in memory, on disk, or partly in each.
+"""A vector space: the vectors of one tenant with the same model and width, in a mapped file, and the newest in memory.
 
 Each version has a row for its text, or several for the passages of a long text.
 
@@ -7,8 +7,8 @@ that every row they see is in memory or on disk.
 """
 
 import threading
-from collections.abc import Callable, Sequence
-from contextlib import AbstractContextManager
+from collections.abc import Sequence
+from dataclasses import replace
 from pathlib import Path
 from typing import Generic, TypeVar
 
@@ -17,36 +17,25 @@ from numpy.typing import NDArray
 
 from engine.model.events import ItemRecorded, VectorRecorded
 from engine.projections.contract import ProjectionError
+from engine.projections.vectors.index_parts import IndexPart, find_due_ranges, open_parts
 from engine.projections.vectors.nearest import (
     DenseIds,
-    Hits,
-    Mask,
-    Offsets,
-    Query,
-    Scores,
-    UnitVectors,
     locate_rows,
     normalize,
 )
 from engine.projections.vectors.snapshot import (
-    SearchPlan,
     SpaceSnapshot,
-    cosines,
-    find_similar_versions,
-    passage_cosines,
-    plan_search,
-    read_vectors,
-    remaining_rows,
-    search_snapshot,
+    read_rows,
 )
-from engine.projections.vectors.table import BACKLOG_FACTOR, Rows, Table, translate_errors
+from engine.projections.vectors.vector_file import FileState, VectorFile
 
 APPEND_ROWS = 1_000
-"""Rows collected for one append to disk: each append costs 3 ms, a fragment and a version."""
+"""Rows collected for one append to disk, after which the file is mapped again."""
 MIN_INDEXED_DISK_ROWS = 20_000
-"""Rows on disk from which an index pays off: a flat search of this many costs 25 ms, a search by index at least 5."""
+"""Rows from which the index pays off if they have to be mapped first, because their space exceeds the memory."""
 
-T = TypeVar("T")
+_NO_IDS: DenseIds = np.empty(0, np.int64)
+
 Scalar = TypeVar("Scalar", bound=np.generic)
 
 
@@ -73,32 +62,42 @@ class _GrowingArray(Generic[Scalar]):
 
 
 class Space:
-    """All vectors are in memory if `is_resident`; otherwise only those that are not in the table or its index yet. From
-    `min_indexed_rows` rows on, the table has an index although they are in memory."""
+    """The space whose files have this `state`. It is searched by an index if `min_indexed_rows` rows qualify."""
 
-    def __init__(self, folder: Path, model: str, width: int, min_indexed_rows: int, table: Table | None = None) -> None:
-        self.model = model
-        self.width = width
-        self.is_resident = table is None
-        self._folder = folder
+    def __init__(self, folder: Path, tenant: str, state: FileState, min_indexed_rows: int) -> None:
+        self.model, self.width = state.model, state.width
+        self._folder, self._tenant = folder, tenant
         self._min_indexed_rows = min_indexed_rows
-        self._table = table
-        self._dense_ids = _GrowingArray(np.empty(0, np.int64))
-        self._roots = _GrowingArray(np.empty(0, np.int64))
-        self._passages = _GrowingArray(np.empty((0, 2), np.int32))
+        self._publish_lock = threading.Lock()
+        self.needs_index = True
+        """False from a purge until a search misses the parts that it deleted. Where users search only their own
+        memories, each erasure would otherwise cost an index that nobody reads."""
+        self.snapshot: SpaceSnapshot
+        self._open(state)
+
+    def _open(self, state: FileState) -> None:
+        self.file = VectorFile(self._folder, self._tenant, state)
+        no_rows = _NO_IDS, _NO_IDS, np.empty((0, 2), np.int32), _NO_IDS
+        dense_ids, roots, passages, self._erased = self.file.restore() if state.row_count else no_rows
+        self._dense_ids, self._roots = _GrowingArray(dense_ids), _GrowingArray(roots)
+        self._passages = _GrowingArray(passages)
         self._vectors = self._no_vectors()
-        self._erased: DenseIds = np.empty(0, np.int64)
-        self._files_lock = threading.Lock()
-        if table:
-            for dense, root, passage in table.scan("dense", "root", "passage"):
-                self._dense_ids.extend(dense)
-                self._roots.extend(root)
-                self._passages.extend(passage)
-            steps, is_first = np.diff(self._dense_ids.rows), self._passages.rows[1:, 0] == 0
-            if np.any(steps < 0) or np.any((steps > 0) != is_first):
-                raise ProjectionError("the vectors on disk are out of order")
-        self._stored_count = self.count
+        self._unpurged, self._erased_count = _NO_IDS, len(locate_rows(dense_ids, self._erased)[0])
+        self._parts = open_parts(self._folder / state.name, self._tenant, dense_ids, self._erased)
         self._publish()
+
+    @property
+    def paths(self) -> list[Path]:
+        return [*self.file.paths, *(path for part in self._parts for path in part.paths)]
+
+    @property
+    def is_resident(self) -> bool:
+        """Whether all its vectors may stay in memory."""
+        return self.file.max_bytes is None
+
+    @property
+    def min_indexed_rows(self) -> int:
+        return self._min_indexed_rows if self.is_resident else min(self._min_indexed_rows, MIN_INDEXED_DISK_ROWS)
 
     @property
     def last_dense(self) -> int:
@@ -107,16 +106,15 @@ class Space:
     @property
     def remaining_count(self) -> int:
         """Rows that are not erased."""
-        snapshot = self._snapshot
-        return len(snapshot.dense_ids) - len(locate_rows(snapshot.dense_ids, snapshot.erased)[0])
+        return self.count - self._erased_count
 
     @property
-    def has_erased_rows(self) -> bool:
-        return bool(len(self._erased))
+    def has_unpurged_rows(self) -> bool:
+        return bool(len(self._unpurged))
 
     @property
     def dense_ids(self) -> DenseIds:
-        """The versions that have vectors here, ascending; one for each passage."""
+        """The versions that have or had vectors here, ascending; one for each passage."""
         return self._dense_ids.rows
 
     @property
@@ -125,46 +123,14 @@ class Space:
 
     @property
     def size(self) -> int:
-        """Bytes of all its vectors, in memory or on disk."""
+        """Bytes of all its vectors."""
         return self.count * self.width * 4
 
     @property
-    def unstored_count(self) -> int:
-        """Rows that are only in memory."""
-        return self.count - self._stored_count
-
-    def has_full_batch(self, *, has_backlog: bool) -> bool:
-        """Return whether enough rows have collected to append them."""
-        is_delayed = has_backlog and self._stored_count >= MIN_INDEXED_DISK_ROWS
-        return self.unstored_count >= APPEND_ROWS * (BACKLOG_FACTOR if is_delayed else 1)
+    def has_full_batch(self) -> bool:
+        return len(self._vectors.rows) >= APPEND_ROWS
 
     # Writing
-
-    def load(self, *, is_resident: bool) -> None:
-        """Load the vectors of the table that belong in memory."""
-        self.is_resident = is_resident
-        if self._table and (count := self._stored_count - (start := self._first_row_in_memory())):
-            rows, offset = np.empty((count, self.width), np.float32), 0
-            for (vector,) in self._table.scan("vector", offset=start, limit=count):
-                rows[offset : offset + len(vector)] = vector
-                offset += len(vector)
-            self._vectors = _GrowingArray(rows)
-        self._publish()
-
-    def unload(self) -> None:
-        """Store all vectors on disk and release the memory."""
-        self.is_resident = False
-        self.store()
-
-    def _first_row_in_memory(self) -> int:
-        if self.is_resident or not self._table:
-            return 0
-        return self._table.indexed_count or self._stored_count
-
-    def _release_vectors(self) -> None:
-        """Release the vectors that no longer belong in memory."""
-        if (count := self.count - self._first_row_in_memory()) < len(rows := self._vectors.rows):
-            self._vectors = _GrowingArray(rows[len(rows) - count :].copy())
 
     def extend(self, events: Sequence[ItemRecorded | VectorRecorded]) -> None:
         """Append the vectors of these events."""
@@ -188,129 +154,81 @@ class Space:
         self._publish()
 
     def store(self) -> None:
-        """Append the rows that are only in memory to the table. None of them must be erased."""
-        if new_count := self.unstored_count:
-            ids = self._dense_ids.rows[-new_count:], self._roots.rows[-new_count:]
-            rows: Rows = *ids, self._passages.rows[-new_count:], self._vectors.rows[-new_count:]
-            if self._table:
-                self._table.append(rows)
-            else:
-                self._table = Table.create(self._folder, self.model, self.width, [rows], generation=0)
-            self._stored_count = self.count
-        self._release_vectors()
-        self._publish()
-
-    def erase(self, roots: DenseIds, versions: DenseIds) -> None:
-        """Hide the rows of these items and of these single versions from all reads."""
-        is_erased = np.isin(self._roots.rows, roots) | np.isin(self.dense_ids, versions)
-        self._erased = np.union1d(self._erased, self.dense_ids[is_erased])
-        self._publish()
-
-    def purge_memory(self) -> None:
-        """Remove the erased rows, unless the table has one of them."""
-        if self.has_erased_rows and np.searchsorted(self.dense_ids, self._erased[0]) >= self._stored_count:
-            self._remove_rows(self._erased)
+        """Append the rows that are only in memory to the file."""
+        if len(vectors := self._vectors.rows):
+            new = slice(-len(vectors), None)
+            self.file.append(self.dense_ids[new], self._roots.rows[new], self._passages.rows[new], vectors)
+            self._vectors = self._no_vectors()
             self._publish()
 
-    def _remove_rows(self, versions: DenseIds) -> None:
-        is_remaining = ~np.isin(self.dense_ids, versions)
-        self._vectors = _GrowingArray(self._vectors.rows[is_remaining[self._snapshot.disk_count :]])
-        self._dense_ids = _GrowingArray(self._dense_ids.rows[is_remaining])
-        self._roots = _GrowingArray(self._roots.rows[is_remaining])
-        self._passages = _GrowingArray(self._passages.rows[is_remaining])
-        self._erased = np.setdiff1d(self._erased, versions)
+    def erase(self, roots: DenseIds, versions: DenseIds) -> None:
+        """Hide the rows of these items and of these single versions from all reads. Those in memory are removed."""
+        is_erased, stored_count = np.isin(self._roots.rows, roots), self.file.state.row_count
+        is_erased[locate_rows(self.dense_ids, versions)[0]] = True
+        stored = np.setdiff1d(self.dense_ids[:stored_count][is_erased[:stored_count]], self._erased)
+        self._erased, self._unpurged = np.union1d(self._erased, stored), np.union1d(self._unpurged, stored)
+        self._erased_count += len(locate_rows(self.dense_ids, stored)[0])
+        is_erased[:stored_count] = False
+        if is_erased.any():
+            self._vectors = _GrowingArray(self._vectors.rows[~is_erased[stored_count:]])
+            self._dense_ids = _GrowingArray(self.dense_ids[~is_erased])
+            self._roots = _GrowingArray(self._roots.rows[~is_erased])
+            self._passages = _GrowingArray(self._passages.rows[~is_erased])
+        self._publish()
 
-    # Maintenance
+    def purge(self) -> None:
+        """Remove the erased rows from the files, while no part is being built."""
+        offsets, _ = locate_rows(self.dense_ids, self._unpurged)
+        for part in self._parts:
+            if offsets.searchsorted(part.start) < offsets.searchsorted(part.end):
+                self.needs_index = False
+                self._replace_part(part.start, None)
+        if 2 * self.remaining_count < self.count:
+            self._compact()
+        else:
+            self.file.erase(self._unpurged, offsets)
+            self._unpurged = _NO_IDS
 
-    def needs_optimization(self, *, has_backlog: bool) -> bool:
-        table, count = self._table, self._stored_count
-        needs_index = self._needs_index(count)
-        return bool(table and table.needs_optimization(count, needs_index=needs_index, has_backlog=has_backlog))
+    def _compact(self) -> None:
+        """Continue with new files that have no erased rows. The old ones are no longer among `paths`."""
+        state = FileState(self.model, self.width, self.file.state.generation + 1)
+        file = VectorFile(self._folder, self._tenant, state)
+        for offsets, vectors in read_rows(self.snapshot):
+            file.append(self.dense_ids[offsets], self._roots.rows[offsets], self._passages.rows[offsets], vectors)
+        file.sync()
+        self._open(file.state)
 
-    def _needs_index(self, count: int) -> bool:
-        return count >= max(self._min_indexed_rows if self.is_resident else MIN_INDEXED_DISK_ROWS, 1)
+    def find_unindexed(self, *, has_backlog: bool) -> list[range]:
+        """Return the ranges of rows that need a new part of the index."""
+        count = self.snapshot.disk_count
+        if not self.needs_index or count < self.min_indexed_rows:
+            return []
+        return find_due_ranges(self._parts, count, has_backlog=has_backlog)
 
-    def plan_maintenance(self, write_lock: AbstractContextManager[object]) -> Callable[[], None]:
-        """Return a function that replaces the table by an optimized one with all present rows that are not erased. It
-        takes long, and may run in another thread: it holds `write_lock` only to replace the table. Rows may be added
-        and erased meanwhile, but neither stored nor removed."""
-        old_table, snapshot, roots = self._table, self._snapshot, self._roots.rows
-        assert old_table
+    def build_part(self, rows: range) -> None:
+        """Index a range of rows. This takes seconds, and may run in another thread during anything but a purge."""
+        snapshot, prefix = self.snapshot, self._folder / self.file.state.name
+        if any(part.start == rows.start and not part.is_usable for part in self._parts):
+            self._replace_part(rows.start, None)  # The new one may have its name.
+        part = IndexPart(prefix, self._tenant, rows, snapshot.dense_ids, snapshot.erased)
+        if len(part.offsets):
+            part.build(self.width, (vectors for _, vectors in read_rows(snapshot, part.offsets)))
+        self._replace_part(rows.start, part)
 
-        def create_table() -> Table:
-            rows = (
-                (snapshot.dense_ids[offsets], roots[offsets], snapshot.passages[offsets], vectors)
-                for offsets, vectors in remaining_rows(snapshot)
-            )
-            return Table.create(self._folder, self.model, self.width, rows, old_table.generation + 1)
-
-        def maintain() -> None:
-            with self._files_lock:
-                table = create_table()
-                count = table.count()
-                if self._needs_index(count):
-                    table.create_index()
-                with write_lock:
-                    if len(snapshot.erased):
-                        self._remove_rows(snapshot.erased)
-                    self._table, self._stored_count = table, count
-                    self._release_vectors()
-                    self._publish()
-            old_table.remove()
-
-        return maintain
+    def _replace_part(self, start: int, part: IndexPart | None) -> None:
+        with self._publish_lock:
+            parts: dict[int, IndexPart | None] = {each.start: each for each in self._parts}
+            old_part, parts[start] = parts.get(start), part
+            self._parts = tuple(each for _, each in sorted(parts.items()) if each)
+            self.snapshot = replace(self.snapshot, parts=self._parts)
+        if old_part:
+            old_part.remove()
 
     def _no_vectors(self) -> _GrowingArray[np.float32]:
         return _GrowingArray(np.empty((0, self.width), np.float32))
 
     def _publish(self) -> None:
-        self._snapshot = SpaceSnapshot(
-            self.dense_ids, self._passages.rows, self._vectors.rows, self._table, self._erased
-        )
-
-    # Reading
-
-    def read(self, work: Callable[[SpaceSnapshot], T]) -> T:
-        """Return the result of `work` on the current snapshot. If it fails because maintenance has deleted files, wait
-        for the new table and run it again."""
-        try:
-            return work(self._snapshot)
-        except (RuntimeError, OSError, ValueError):
-            with self._files_lock, translate_errors("read"):
-                return work(self._snapshot)
-
-    def plan_search(self, mask: Mask | None) -> SearchPlan:
-        return plan_search(self._snapshot, mask, self._min_indexed_rows)
-
-    def search(self, query: Query, mask: Mask | None, limit: int) -> Hits:
-        return self.read(
-            lambda snapshot: search_snapshot(
-                snapshot, query, plan_search(snapshot, mask, self._min_indexed_rows), limit
+        with self._publish_lock:
+            self.snapshot = SpaceSnapshot(
+                self.dense_ids, self._passages.rows, self._vectors.rows, self.file, self._parts, self._erased
             )
-        )
-
-    def find_similar(self, queries: UnitVectors, mask: Mask | None, min_cosine: float, limit: int) -> list[Hits]:
-        return self.read(lambda snapshot: find_similar_versions(snapshot, queries, mask, min_cosine, limit))
-
-    def scores(self, query: Query, dense_ids: DenseIds) -> Scores:
-        """Return the cosines of these rows, in their order; 0 for rows without a vector in this space."""
-        return self.read(lambda snapshot: cosines(snapshot, query, dense_ids))
-
-    def unit_vectors(self, dense_ids: DenseIds, query: Query | None) -> UnitVectors:
-        """Return the vectors of these versions, in their order; zeros for those without one in this space. For a long
-        text, it is that of the passage nearest to the query, or the mean of all passages without a query."""
-        return self.read(lambda snapshot: read_vectors(snapshot, dense_ids, query, self.width))
-
-    def passage_cosines(self, query: Query, dense: int) -> tuple[Offsets, Scores]:
-        """Return the first character of each passage of a version, and its cosine."""
-        return self.read(lambda snapshot: passage_cosines(snapshot, query, dense))
-
-    def dump(self) -> list[tuple[int, str, bytes]]:
-        """Return dense id, model and bytes of each row, passage by passage."""
-        return self.read(
-            lambda snapshot: [
-                (dense, self.model, vector.tobytes())
-                for offsets, vectors in remaining_rows(snapshot)
-                for dense, vector in zip(snapshot.dense_ids[offsets].tolist(), vectors, strict=True)
-            ]
-        )

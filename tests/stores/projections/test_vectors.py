@@ -1,6 +1,7 @@
 """The vector index: exact search in memory, approximate search on disk, recovery after crashes, and erasure."""
 
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -17,7 +18,8 @@ from numpy.typing import ArrayLike, NDArray
 from engine.limits import Limits
 from engine.model.events import Event, ItemErased, ItemRecorded, Vector
 from engine.model.record_format import Record
-from engine.projections.contract import Projection, ProjectionError
+from engine.projections.contract import Projection, ProjectionError, StoreDamagedError
+from engine.projections.vectors import index_parts
 from engine.projections.vectors.projection import VectorIndex
 from engine.projections.vectors.table import Table
 from memql.errors import Refusal
@@ -379,13 +381,14 @@ def test_kill_restores_the_last_seal(tmp_path: Path, killed_at: int, is_purged: 
     assert open_index(tmp_path).dump() == rebuilt_store.dump()
 
 
-def test_damaged_file_invalidates_the_index(tmp_path: Path) -> None:
+@pytest.mark.parametrize("pattern", ["*.vectors", "*.rows"])
+def test_damaged_file_invalidates_the_index(tmp_path: Path, pattern: str) -> None:
     """One changed bit is enough. The index of another tenant is invalid too."""
     store = open_index(tmp_path)
     store.apply(records_of(*items(1, random_vectors(50, 8))))
     store.close()
     assert open_index(tmp_path).position == 50
-    data = next((tmp_path / "vectors").rglob("data/*.lance"))
+    data = next((tmp_path / "vectors").glob(pattern))
     data.write_bytes(bytes([data.read_bytes()[0] ^ 1]) + data.read_bytes()[1:])
     store = open_index(tmp_path)
     assert (store.position, store.dump()) == (0, [])
@@ -447,6 +450,8 @@ def large_index(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Array]:
     store = open_index(folder, memory=0)
     records = records_of(*items(1, vectors))
     store.apply(records[:30_000])
+    store.close()
+    store = open_index(folder, memory=0)
     store.apply(records[30_000:])
     store.close()
     return folder, vectors
@@ -528,35 +533,124 @@ def test_erased_vectors_are_in_no_file(tmp_path: Path, memory: int) -> None:
     assert open_index(tmp_path, memory).dump() == store.dump()
 
 
-@pytest.mark.parametrize("memory", [1 << 28, 0])
-def test_records_are_applied_during_a_purge(tmp_path: Path, memory: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    """What they erase is left to the next purge, and is never written to a table meanwhile."""
-    vectors, may_continue, create_table = random_vectors(3_000, 24), threading.Event(), Table.create
+def find_traces(folder: Path, vectors: Array) -> list[bool]:
+    """Return for each vector whether a file has it, in single or in half precision."""
+    contents, rows = list(file_contents(folder)), [(v / np.linalg.norm(v.astype(float))).astype("<f4") for v in vectors]
+    return [
+        any(row[4:16].astype(dtype).tobytes() in content for content in contents for dtype in ("<f4", "<f2"))
+        for row in rows
+    ]
+
+
+def open_indexed(folder: Path) -> VectorIndex:
+    store = VectorIndex(folder, tenant="t", limits=Limits(vector_index_rows=500))
+    store.load()
+    return store
+
+
+def list_parts(store: VectorIndex) -> list[tuple[int, int]]:
+    return [(part.start, part.end) for plan in store.plan_search("m", 24, None) for part, _ in plan.parts]
+
+
+@pytest.fixture
+def three_parts(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Array:
+    """The vectors of a closed store whose index has three parts."""
+    monkeypatch.setattr(index_parts, "PART_ROWS", 1_000)
+    vectors, store = random_vectors(3_100, 24), open_indexed(tmp_path)
+    store.apply(records_of(*items(1, vectors)))
+    store.close()
+    return vectors
+
+
+def test_purge_deletes_only_the_parts_with_erased_rows(tmp_path: Path, three_parts: Array) -> None:
+    """Searches find the same without them, and have them built again."""
+    store, query = open_indexed(tmp_path), three_parts[1_499]
+    assert find_traces(next(tmp_path.glob("vectors/*-1000-2000.lance")), query[None]) == [True]
+    store.apply(records_of(erasure(1_500), after=3_100))
+    purge(store)
+    assert list_parts(store) == [(0, 1_000), (2_000, 3_000)]
+    expected = nearest_ids({n: v for n, v in enumerate(three_parts, 1) if n != 1_500}, query, 10)
+    assert dense_ids_of(store.search("m", query, mask=None, limit=10)) == expected
+    store.close()
+    store = open_indexed(tmp_path)
+    assert len(list_parts(store)) == 3
+    assert dense_ids_of(store.search("m", query, mask=None, limit=10)) == expected
+    assert find_traces(tmp_path, three_parts[[1_499, 1_500]]) == [False, True]
+
+
+def test_part_from_before_an_erasure_is_deleted(tmp_path: Path, three_parts: Array, tmp_path_factory) -> None:
+    """A power failure can bring deleted files back."""
+    copy = tmp_path_factory.mktemp("copy") / "vectors"
+    shutil.copytree(tmp_path / "vectors", copy, ignore=shutil.ignore_patterns("*.vectors", "*.rows"))
+    store = open_indexed(tmp_path)
+    store.apply(records_of(erasure(7), after=3_100))
+    store.close()
+    shutil.copytree(copy, tmp_path / "vectors", dirs_exist_ok=True)
+    assert list_parts(open_indexed(tmp_path)) == [(1_000, 2_000), (2_000, 3_000)]
+    assert find_traces(tmp_path, three_parts[[6]]) == [False]
+
+
+def test_damaged_part_does_not_answer_and_is_built_again(tmp_path: Path, three_parts: Array) -> None:
+    path = max(tmp_path.glob("vectors/*-0-1000.lance/_indices/*/*"), key=lambda path: path.stat().st_size)
+    path.write_bytes(bytes(20_000) + path.read_bytes()[20_000:])
+    expected = nearest_ids(dict(enumerate(three_parts, 1)), three_parts[5], 10)
+    for part_count in (2, 3):
+        store = open_indexed(tmp_path)
+        assert dense_ids_of(store.search("m", three_parts[5], mask=None, limit=10)) == expected
+        assert len(list_parts(store)) == part_count
+        assert dense_ids_of(store.search("m", three_parts[5], mask=None, limit=10)) == expected
+        store.close()
+
+
+def test_large_space_checks_a_row_when_it_is_read(tmp_path: Path) -> None:
+    vectors, store = random_vectors(50, 8), open_index(tmp_path)
+    store.apply(records_of(*items(1, vectors)))
+    store.close()
+    path = next(tmp_path.glob("vectors/*.vectors"))
+    content = path.read_bytes()
+    path.write_bytes(content[36:72] + content[36:])  # The first row is now an intact copy of the second.
+    store = open_index(tmp_path, memory=0)
+    assert dense_ids_of(store.search("m", vectors[9], mask=np.arange(51) > 1, limit=1)) == [10]
+    with pytest.raises(StoreDamagedError):
+        store.search("m", vectors[9], mask=None, limit=1)
+
+
+def test_file_shrinks_when_most_rows_are_erased(tmp_path: Path) -> None:
+    vectors, store = random_vectors(100, 24), open_index(tmp_path)
+    store.apply(records_of(*items(1, vectors)))
+    store.seal()
+    for roots, row_count in ((range(1, 41), 100), (range(41, 71), 30)):
+        store.apply(records_of(*map(erasure, roots), after=store.position))
+        store.close()
+        store = open_index(tmp_path)
+        assert [path.stat().st_size for path in tmp_path.glob("vectors/*.vectors")] == [row_count * 100]
+        assert [row[0] for row in store.dump()] == list(range(roots.stop, 101))
+        assert find_traces(tmp_path, vectors) == [dense >= roots.stop for dense in range(1, 101)]
+
+
+def test_purge_waits_for_a_part_that_is_being_built(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Records are applied meanwhile."""
+    vectors, barrier, create_table = random_vectors(3_000, 24), threading.Barrier(2, timeout=60), Table.create
     records = records_of(
         *items(1, vectors[:1_500]), erasure(5), *items(1_501, vectors[1_500:]), *map(erasure, (6, 2_000))
     )
-    store = open_index(tmp_path / "live", memory)
+    monkeypatch.setattr(Table, "create", lambda *values: [barrier.wait(), barrier.wait()] and create_table(*values))
+    store = open_indexed(tmp_path / "live")
     store.apply(records[:1_500])
+    store.settle()
+    barrier.wait()
     store.apply(records[1_500:1_501])
-    monkeypatch.setattr(Table, "create", lambda *arguments: may_continue.wait(60) and create_table(*arguments))
     assert not store.purge()
     store.apply(records[1_501:])
     assert dense_ids_of(store.search("m", vectors[2_500], mask=None, limit=1)) == [2_501]
-    may_continue.set()
-    while not store.purge():
-        pass
+    barrier.wait()
+    purge(store)
     monkeypatch.undo()
-
-    def find_traces() -> list[bool]:
-        rows = [(v / np.linalg.norm(v.astype(float))).astype("<f4").tobytes()[16:64] for v in vectors[[4, 5, 1_999]]]
-        return [any(row in content for content in file_contents(tmp_path)) for row in rows]
-
-    assert find_traces() == [False, True, False]
+    assert find_traces(tmp_path, vectors[[4, 5, 1_999, 7]]) == [False, False, False, True]
     store.close()
-    assert find_traces() == [False, False, False]
     rebuilt_store = open_index(tmp_path / "rebuilt")
     rebuilt_store.apply(records)
-    assert open_index(tmp_path / "live", memory).dump() == rebuilt_store.dump()
+    assert open_index(tmp_path / "live").dump() == rebuilt_store.dump()
 
 
 def test_erasing_the_only_vector_empties_its_space(tmp_path: Path) -> None:
@@ -572,7 +666,7 @@ def test_erasing_the_only_vector_empties_its_space(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_searches_continue_while_files_are_replaced(tmp_path: Path) -> None:
-    """A search whose files are deleted runs again. It never fails, and never returns erased vectors."""
+    """A search whose index is deleted compares the rows instead. It never fails, and never returns erased vectors."""
     vectors = clustered_vectors(21_000, 8, cluster_count=20)
     store = open_index(tmp_path, memory=0)
     store.apply(records_of(*items(1, vectors[:20_500])))

@@ -134,21 +134,20 @@ def test_plans_name_the_stores_that_are_called(
 
 @pytest.mark.parametrize(
     ("limits", "methods"),
-    [({}, []), ({"vector_index_rows": 300}, ["search"]), ({"vector_memory": 0}, ["take_offsets"])],
+    [({}, []), ({"vector_index_rows": 300}, ["search"]), ({"vector_memory": 0}, [])],
 )
 def test_plans_name_lance_only_if_it_is_called(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, limits: dict[str, int], methods: list[str]
 ) -> None:
-    """Vectors in memory are compared there, unless many qualify."""
+    """All vectors are compared, unless many qualify."""
     vectors = np.random.default_rng(1).normal(size=(700, 8)).astype(np.float32)
     with closing(open_tenant(tmp_path, **limits)) as tenant:
         memories = [Remember(text="tea", embedding=Embedding(model="m", vector=row.tobytes())) for row in vectors]
         tenant.write_batch([(memory, None) for memory in memories], ANN)
         assert tenant.wait_for_stores(60)
     called: set[str] = set()
-    for name, method in (("search", "search"), ("read_rows", "take_offsets")):
-        function = getattr(Table, name)
-        monkeypatch.setattr(Table, name, lambda *values, f=function, m=method: called.add(m) or f(*values))
+    search = Table.search
+    monkeypatch.setattr(Table, "search", lambda *values: called.add("search") or search(*values))
     text = f"SEARCH m:Memory SIMILAR TO {vectors[0].tolist()}, MATCHES 'Teas and cups' RETURN m.id"
     with closing(Tenant.open("t", tmp_path, Environment(SystemClock(), tenant.limits))) as tenant:
         assert tenant.wait_for_stores(60)

@@ -1,0 +1,152 @@
+"""The stored rows of a vector space: two files that grow at their ends.
+
+`<name>.vectors` has each vector as float32, followed by a CRC-32. It is mapped into memory, and a row is checked when
+it is first read, so that opening a large one reads none. An erased row is overwritten with zeros.
+`<name>.rows` has the version and the passage of each row, and an entry without a root for each erased version.
+"""
+
+import hashlib
+import mmap
+import os
+import zlib
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.durable_files import sync_file
+from engine.projections.contract import StoreDamagedError
+from engine.projections.vectors.nearest import DenseIds, Mask, Offsets, Passages, UnitVectors
+
+FORMAT = "mapped vectors 1"
+_ENTRY = np.dtype([("dense", "<i8"), ("root", "<i8"), ("passage", "<i4", 2)])
+_FAULT_BYTES = 65_536
+"""What Linux maps when a page is first read."""
+
+
+@dataclass(frozen=True, slots=True)
+class FileState:
+    """What a seal records of the files. `generation` tells them from those that a compaction has replaced."""
+
+    model: str
+    width: int
+    generation: int = 0
+    row_count: int = 0
+    entry_count: int = 0
+    entry_checksum: int = 0
+
+    @property
+    def name(self) -> str:
+        return f"{hashlib.sha256(self.model.encode()).hexdigest()[:16]}_{self.width}_{self.generation}"
+
+
+class VectorFile:
+    """One thread writes, and any may read. With `max_bytes`, about as much of the file stays mapped into the process;
+    the system may cache more."""
+
+    def __init__(self, folder: Path, tenant: str, state: FileState) -> None:
+        self.state = state
+        self.max_bytes: int | None = None
+        self.is_damaged = False
+        self.paths = self._vectors_path, self._rows_path = tuple(
+            folder / f"{state.name}.{suffix}" for suffix in ("vectors", "rows")
+        )
+        self._seed = zlib.crc32(f"{tenant}\0{state.name}".encode())
+        self._row_bytes = 4 * (state.width + 1)
+        self._memory: mmap.mmap | None = None
+        self._matrix: NDArray[np.float32] = np.empty((0, state.width + 1), "<f4")
+        self._is_checked: Mask = np.zeros(state.row_count, np.bool_)
+        self._read_bytes = 0
+        self._is_synced = True
+
+    def restore(self) -> tuple[DenseIds, DenseIds, Passages, DenseIds]:
+        """Cut off what was written after the state was sealed. Return the dense ids, roots and passages of the rows,
+        and the erased versions."""
+        state = self.state
+        sizes = state.row_count * self._row_bytes, state.entry_count * _ENTRY.itemsize
+        for path, size in zip(self.paths, sizes, strict=True):
+            if path.stat().st_size < size:
+                raise StoreDamagedError("vectors")
+            if path.stat().st_size > size:
+                os.truncate(path, size)
+                sync_file(path)  # The rest may have been erased since.
+        content = self._rows_path.read_bytes()
+        if zlib.crc32(content) != state.entry_checksum:
+            raise StoreDamagedError("vectors")
+        self._map()
+        entries = np.frombuffer(content, _ENTRY)
+        is_row = entries["root"] > 0
+        dense_ids, roots, passages = (entries[name].compress(is_row, axis=0) for name in ("dense", "root", "passage"))
+        erased = np.sort(entries["dense"][~is_row])
+        self._is_checked = np.isin(dense_ids, erased)
+        return dense_ids, roots, passages, erased
+
+    def append(self, dense_ids: DenseIds, roots: DenseIds, passages: Passages, vectors: UnitVectors) -> None:
+        start, end = self.state.row_count, self.state.row_count + len(vectors)
+        rows = np.empty((len(vectors), self.state.width + 1), "<f4")
+        rows[:, :-1] = vectors
+        rows.view("<u4")[:, -1] = self._compute_checksums(rows, np.arange(start, end), dense_ids)
+        self._vectors_path.parent.mkdir(parents=True, exist_ok=True)
+        with self._vectors_path.open("ab") as file:
+            file.write(rows.data)
+        self._append_entries(dense_ids, roots, passages)
+        self.state = replace(self.state, row_count=end)
+        self._is_checked = np.concatenate([self._is_checked, np.ones(len(vectors), np.bool_)])
+        self._map()
+
+    def erase(self, versions: DenseIds, offsets: Offsets) -> None:
+        """Overwrite the rows of these versions, which are at these offsets."""
+        self._is_checked[offsets] = True
+        with self._vectors_path.open("r+b") as file:
+            for offset in offsets.tolist():
+                file.seek(offset * self._row_bytes)
+                file.write(bytes(self._row_bytes))
+        self._append_entries(versions, 0, 0)
+
+    def _append_entries(self, dense_ids: DenseIds, roots: DenseIds | int, passages: Passages | int) -> None:
+        entries = np.empty(len(dense_ids), _ENTRY)
+        entries["dense"], entries["root"], entries["passage"] = dense_ids, roots, passages
+        with self._rows_path.open("ab") as file:
+            file.write(content := entries.tobytes())
+        count, checksum = self.state.entry_count + len(entries), zlib.crc32(content, self.state.entry_checksum)
+        self.state, self._is_synced = replace(self.state, entry_count=count, entry_checksum=checksum), False
+
+    def sync(self) -> None:
+        for path in () if self._is_synced else self.paths:
+            sync_file(path)
+        self._is_synced = True
+
+    def _map(self) -> None:
+        """Map the whole file. The last mapping ends with its last reader."""
+        with self._vectors_path.open("rb") as file:
+            self._memory = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
+        self._matrix = np.frombuffer(self._memory, "<f4").reshape(-1, self.state.width + 1)
+
+    def read(self, offsets: Offsets, dense_ids: DenseIds) -> UnitVectors:
+        """Return a view of all vectors, of which those at these offsets may be used. `dense_ids` are those of all rows.
+        Raise `StoreDamagedError` if one doesn't match its checksum."""
+        self._limit_memory(offsets)
+        if not (is_checked := self._is_checked[offsets]).all():
+            new_offsets = offsets[~is_checked]
+            rows = self._matrix[new_offsets]
+            is_valid = rows.view("<u4")[:, -1] == self._compute_checksums(rows, new_offsets, dense_ids[new_offsets])
+            if not (is_valid | self._is_checked[new_offsets]).all():  # A row may have been erased meanwhile.
+                self.is_damaged = True
+                raise StoreDamagedError("vectors")
+            self._is_checked[new_offsets] = True
+        return self._matrix[:, :-1]
+
+    def _compute_checksums(self, rows: NDArray[np.float32], offsets: Offsets, dense_ids: DenseIds) -> list[int]:
+        """Return checksums that also fail for a row of another tenant, version or place."""
+        seeds = (self._seed + offsets + 1_000_003 * dense_ids) & 0xFFFFFFFF
+        return list(map(zlib.crc32, rows[:, :-1], seeds.tolist()))
+
+    def _limit_memory(self, offsets: Offsets) -> None:
+        if self.max_bytes is None or self._memory is None:
+            return
+        if self._read_bytes > self.max_bytes:
+            self._read_bytes = 0
+            self._memory.madvise(mmap.MADV_DONTNEED)
+        blocks = np.sort(offsets) * self._row_bytes // _FAULT_BYTES
+        self._read_bytes += _FAULT_BYTES * (1 + int(np.count_nonzero(blocks[1:] != blocks[:-1])))
