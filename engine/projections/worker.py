@@ -314,7 +314,12 @@ class ProjectionWorker(Worker):
         return bool(self._running_purge) or is_awaited or self._clock.monotonic() >= self._purge_at
 
     def _purge(self) -> None:
-        """Do one step of a purge."""
+        """Do one step of a purge. The first applies the records that are waiting, so that their erasures share it."""
+        if not self._running_purge:
+            target = self._journal.position
+            while self._applied_position < target and not self._is_closing:
+                self._apply_records()
+            self._settle()
         position, started_at = self._running_purge = self._running_purge or (
             self.projection.position,
             self._clock.monotonic(),

@@ -8,6 +8,7 @@ from contextlib import closing
 from pathlib import Path
 from shutil import copytree
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -127,6 +128,25 @@ def test_entities_are_erased_with_the_last_text_that_names_them(world: World) ->
         assert find_in_files(world.directory, word) == []
     world.write(EraseItem(id=second), ADMIN)
     assert world.texts() == []
+
+
+def test_waiting_erasures_share_one_copy_of_the_graph(
+    open_world: Callable[..., World], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Also if the store gets them in several batches. Each has more nodes than are erased one by one."""
+    world = open_world(apply_records=1, purge_delay_ms=0)
+    groups = [world.record(*(f"We frobnicate {group}{n}." for n in range(10))) for group in "abc"]
+    world.record("We quibble.")
+    assert world.tenant.wait_for_stores(60)
+    graph = world.tenant.stores.graph
+    monkeypatch.setattr(graph, "purge", purge := Mock(wraps=graph.purge))
+    with graph._lock:
+        for ids in groups:
+            assert isinstance(world.tenant.write_sync(EraseItem(ids=ids), ADMIN), Receipt)
+    assert world.tenant.wait_until_purged()
+    assert purge.call_count == 1
+    assert find_in_files(world.directory, "frobnic") == []
+    assert "We quibble." in str(graph.dump())
 
 
 def test_erasures_are_planned_during_writes(world: World) -> None:

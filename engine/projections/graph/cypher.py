@@ -185,8 +185,17 @@ LOAD_RETIREMENTS = "LOAD FROM $rows MATCH (n:Node) WHERE n.id = c_id SET n.retir
 
 
 def erase_node(columns: Iterable[str]) -> str:
+    return f"MATCH (n:Node {{id: $id}}) {_set_erased(columns)}"
+
+
+def load_erasures(columns: Iterable[str]) -> str:
+    """Erase the nodes in the Arrow table `$rows` (`c_id`)."""
+    return f"LOAD FROM $rows MATCH (n:Node) WHERE n.id = c_id {_set_erased(columns)}"
+
+
+def _set_erased(columns: Iterable[str]) -> str:
     assignments = "".join(f", n.{quote(name)} = NULL" for name in columns)
-    return f"MATCH (n:Node {{id: $id}}) SET n.erased = true, n.labels = CAST([] AS STRING[]){assignments}"
+    return f"SET n.erased = true, n.labels = CAST([] AS STRING[]){assignments}"
 
 
 # Relations
@@ -220,22 +229,32 @@ def update_relation(table: str) -> str:
 LAST_ROOT = "MATCH (n:Node) RETURN n.root ORDER BY n.root DESC LIMIT 1"
 
 
-def read_nodes(columns: Sequence[str]) -> str:
-    """Return the nodes with roots from `$first` to before `$stop`."""
+def count_values(columns: Sequence[str]) -> str:
+    """Return the number of nodes, then that of the values in each of the columns."""
+    return "MATCH (n:Node) RETURN count(*)" + "".join(f", count(n.{quote(name)})" for name in columns)
+
+
+def _has_root(variable: str, roots: range) -> str:
+    # Kùzu skips groups of rows by their least and greatest value only for literals, not for parameters.
+    return f"{variable}.root >= {roots.start} AND {variable}.root < {roots.stop}"
+
+
+def read_nodes(columns: Sequence[str], roots: range) -> str:
+    """Return the nodes with these roots."""
     names = ", ".join(f"n.{quote(name)}" for name in (*NODE_COLUMNS, *columns))
-    return f"MATCH (n:Node) WHERE n.root >= $first AND n.root < $stop RETURN {names}"
+    return f"MATCH (n:Node) WHERE {_has_root('n', roots)} RETURN {names}"
 
 
 def first_relation(table: str) -> str:
     return f"MATCH (:Node)-[r:{quote(table)}]->(:Node) RETURN r.root LIMIT 1"
 
 
-def read_relations(table: str) -> str:
-    """Return the relations from the nodes with roots from `$first` to before `$stop`: the roots of their ends, then the
-    columns of the table in order."""
+def read_relations(table: str, roots: range) -> str:
+    """Return the relations from the nodes with these roots: the roots of their ends, then the columns of the table
+    in order."""
     kind = ", r.kind" if table == SHARED_TABLE else ""
     return (
-        f"MATCH (a:Node)-[r:{quote(table)}]->(b:Node) WHERE a.root >= $first AND a.root < $stop "
+        f"MATCH (a:Node)-[r:{quote(table)}]->(b:Node) WHERE {_has_root('a', roots)} "
         f"RETURN a.root, b.root, r.root, r.row, r.weight{kind}"
     )
 

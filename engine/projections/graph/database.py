@@ -213,9 +213,9 @@ class GraphFile:
         finally:
             result.close()
 
-    def fetch_table(self, text: str, parameters: Mapping[str, object]) -> Any:
+    def fetch_table(self, text: str) -> Any:
         """Return the result of a statement as an Arrow table."""
-        result = self._write_connection.execute(text, dict(parameters))
+        result = self._write_connection.execute(text)
         try:
             return result.get_as_arrow()
         finally:

@@ -4,7 +4,9 @@ The rows pass through Arrow in pieces. Python holds its lock while the engine co
 enough for other threads not to notice.
 """
 
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import partial
+from itertools import compress
 
 import numpy as np
 import pyarrow as pa
@@ -31,11 +33,15 @@ def copy_graph(source: GraphFile, target: GraphFile, columns: Sequence[str], max
     ((declarations,),) = source.fetch_rows(cypher.READ_META)
     target.execute(cypher.WRITE_META, {"declarations": declarations})
     end_root = max((root + 1 for (root,) in source.fetch_rows(cypher.LAST_ROOT)), default=0)
+    ((node_count, *value_counts),) = source.fetch_rows(cypher.count_values(columns))
+    columns = list(compress(columns, value_counts))  # Most are empty, and would still be converted twice.
     identities = []
-    for nodes in _read_rows(source, cypher.read_nodes(columns), end_root, max_rows, ROWS_PER_NODE):
+    for nodes in _read_rows(source, partial(cypher.read_nodes, columns), end_root, max_rows, ROWS_PER_NODE):
         sorted_nodes = nodes.rename_columns([*cypher.NODE_COLUMNS, *columns]).sort_by("root").combine_chunks()
         identities.append(sorted_nodes.select(["id", "root"]))
         _write_rows(target, cypher.copy_nodes(columns), sorted_nodes)
+    if sum(map(len, identities)) != node_count:
+        raise LookupError("nodes are missing in the copy of the graph")
     if identities:
         _copy_relations(source, target, pa.concat_tables(identities).combine_chunks(), end_root, max_rows)
     target.execute(cypher.CHECKPOINT)
@@ -47,20 +53,22 @@ def _copy_relations(source: GraphFile, target: GraphFile, nodes: pa.Table, end_r
     for table in cypher.TABLES:
         if not source.fetch_rows(cypher.first_relation(table)):
             continue
-        for relations in _read_rows(source, cypher.read_relations(table), end_root, max_rows, 1):
+        for relations in _read_rows(source, partial(cypher.read_relations, table), end_root, max_rows, 1):
             ends = [nodes["id"].take(np.searchsorted(roots, end.to_numpy())) for end in relations.columns[:2]]
             names = ["from", "to", "root", "row", "weight", "kind"][: relations.num_columns]
             rows = pa.table([*ends, *relations.columns[2:]], names=names).combine_chunks()
             _write_rows(target, cypher.copy_relations(table), rows)
 
 
-def _read_rows(file: GraphFile, statement: str, end_root: int, max_rows: int, row_size: int) -> Iterator[pa.Table]:
+def _read_rows(
+    file: GraphFile, statement: Callable[[range], str], end_root: int, max_rows: int, row_size: int
+) -> Iterator[pa.Table]:
     """Yield the rows of a statement for all roots, in tables for one write each. A row counts as `row_size` rows of a
     write, and more if it is long."""
     pieces: list[pa.Table] = []
     size = 0
     for first in range(0, end_root, _ROOTS_PER_PIECE):
-        piece = file.fetch_table(statement, {"first": first, "stop": first + _ROOTS_PER_PIECE})
+        piece = file.fetch_table(statement(range(first, first + _ROOTS_PER_PIECE)))
         if piece.num_rows:
             pieces.append(piece)
             size += max(piece.num_rows * row_size, piece.nbytes // (4 * CHARACTERS_PER_ROW))

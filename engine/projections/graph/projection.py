@@ -57,6 +57,9 @@ _MAX_SINGLE_WRITES = 200
 _MAX_SINGLE_NODES = 4
 """The same limit for new nodes, for which an Arrow table is cheap: 1.5 ms."""
 
+_MAX_SINGLE_ERASURES = 16
+"""The same limit for erased nodes. A statement that sets every column takes 3 ms."""
+
 _MIN_COPIED_NODES = 10_000
 """From this number on, new nodes are written by COPY."""
 
@@ -358,19 +361,19 @@ class GraphStore:
         were written. Tests compare stores by it."""
 
         def read_all(statement: str) -> list[tuple[Any, ...]]:
-            return self.run(statement, {"first": 0, "stop": 2**62}, deadline_ms=self._limits.read_ms, limit=2**62)
+            return self.run(statement, {}, deadline_ms=self._limits.read_ms, limit=2**62)
 
         self.open()
         columns, fixed = sorted(self._columns), len(cypher.NODE_COLUMNS)
-        nodes = []
-        for row in read_all(cypher.read_nodes(columns)):
+        nodes, all_roots = [], range(2**62)
+        for row in read_all(cypher.read_nodes(columns, all_roots)):
             public_id, root, dense, kind, labels, erased, retired = row[:fixed]
             values = [(name, value) for name, value in zip(columns, row[fixed:], strict=True) if value is not None]
             nodes.append((root, public_id, dense, kind, tuple(labels), erased, retired, tuple(values)))
         relations = [
             (root, row, kind[0] if kind else table, source, target, weight)
             for table in cypher.TABLES
-            for source, target, root, row, weight, *kind in read_all(cypher.read_relations(table))
+            for source, target, root, row, weight, *kind in read_all(cypher.read_relations(table, all_roots))
         ]
         return sorted(nodes), sorted(relations)
 
@@ -463,17 +466,19 @@ class GraphStore:
 
     def _erase_nodes(self, buffer: WriteBuffer) -> None:
         """Remove erased content from the rows, and note whether its bytes stay in the file."""
-        erase_node, has_stale_bytes = cypher.erase_node(sorted(self._columns)), bool(buffer.erased_versions)
-        for public_id in buffer.erased_ids.values():
-            ((erased, _),) = self._file.fetch_rows(cypher.READ_ERASED, {"id": public_id})
-            has_stale_bytes = has_stale_bytes or not erased
-            self._file.execute(erase_node, {"id": public_id})
+        columns, ids = sorted(self._columns), list(buffer.erased_ids.values())
+        were_erased = (self._file.fetch_rows(cypher.READ_ERASED, {"id": public_id})[0][0] for public_id in ids)
+        if buffer.erased_versions or not all(were_erased):
+            self._stale_marker.touch()
         for event in buffer.erased_versions:
             ((_, dense),) = self._file.fetch_rows(cypher.READ_ERASED, {"id": event.id})
             if dense in event.versions:
-                self._file.execute(erase_node, {"id": event.id})
-        if has_stale_bytes:
-            self._stale_marker.touch()
+                ids.append(event.id)
+        if len(ids) > _MAX_SINGLE_ERASURES:
+            self._file.load_rows(cypher.load_erasures(columns), pa.table({"c_id": pa.array(ids, pa.string()).unique()}))
+            return
+        for public_id in ids:
+            self._file.execute(cypher.erase_node(columns), {"id": public_id})
 
     def _retire_nodes(self, ids: Sequence[str]) -> None:
         if len(ids) > _MAX_SINGLE_WRITES:
