@@ -100,8 +100,7 @@ def _check_alias(
         return None
     columns = view.scope.columns
     name = fold_for_lookup(entity_ref.name)
-    is_own = columns.column("owner") == columns.codes[entity.owner]
-    author_codes = np.unique(columns.column("author")[is_own]).tolist()
+    author_codes = np.unique(columns.column("author")[columns.find_versions("owner", entity.owner)]).tolist()
     if any(fold_for_lookup(columns.names[code]) == name for code in author_codes if code):
         return None  # Somebody writes under this name.
     mentions = unwrap(view.expand([entity.root], "in", ["MENTIONS"])).ends[-_MAX_EVIDENCE:]

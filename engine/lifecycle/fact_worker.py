@@ -7,7 +7,6 @@ take turns, so that one whose events have to wait doesn't hold up the others.
 
 from collections.abc import Sequence
 
-import numpy as np
 import structlog
 
 from engine.lifecycle.arbitration import Arbitration
@@ -108,9 +107,8 @@ class FactWorker(Worker):
             context.state.update_entities(view)
             context.state.update_run(view)
             start, end = int(facts_read[stream]) + 1, int(consolidated[stream]) + 1
-            columns = view.scope.columns
-            is_event = (columns.column("stream")[start:end] == stream) & view.scope.visible_of_kinds("Event")[start:end]
-            dense_ids = np.flatnonzero(is_event)[: view.limits.consolidation_events] + start
+            versions = view.scope.visible_in_stream(stream, "Event")
+            dense_ids = versions[(versions >= start) & (versions < end)][: view.limits.consolidation_events]
             events = view.items(dense_ids.tolist())
             batch = Batch(events, (), context.state.find_remembered(view, events))
             last_known_items = view.last_known_items([stream])

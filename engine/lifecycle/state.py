@@ -184,10 +184,7 @@ def _find_changed_by_others(view: ReadView, entities: Sequence[ItemState]) -> se
 
 def _last_memory(view: ReadView, stream: int) -> str:
     """Return the key of the last memory of the stream that quotes an event, or an empty string."""
-    scope, columns = view.scope, view.scope.columns
-    versions = columns.by_stream.find([stream], scope.count)
-    versions = versions[columns.column("kind")[versions] == columns.codes.get("Memory", -1)]
-    dense_ids = versions[scope.visible_versions(columns.column("root")[versions]) == versions][::-1]
+    dense_ids = view.scope.visible_in_stream(stream, "Memory")[::-1]
     for start in range(0, len(dense_ids), _MEMORY_BATCH):
         for memory in view.items(dense_ids[start : start + _MEMORY_BATCH].tolist()):
             key = memory.properties.get("external_key")

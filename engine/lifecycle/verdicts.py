@@ -8,8 +8,6 @@ stays taken then, so it isn't given again. The reason is nowhere else, and is er
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-import numpy as np
-
 from engine.lifecycle.batch import StepContext
 from engine.lifecycle.proposal_writer import to_input, write_once
 from engine.llm.findings import Source
@@ -125,8 +123,7 @@ def is_told_after(view: ReadView, item: ItemState, event: ItemState) -> bool:
 def _is_speaker(view: ReadView, item: ItemState) -> bool:
     """Return whether an item is the entity of somebody who writes its owner's events."""
     columns, name = view.scope.columns, str(item.properties.get("name"))
-    rows = np.flatnonzero(columns.column("author") == columns.codes.get(name, -1))
-    is_author = bool((columns.column("owner")[rows] == columns.codes[item.owner]).any())
+    is_author = columns.codes.get(name, -1) in columns.column("author")[columns.find_versions("owner", item.owner)]
     return item.kind == "Entity" and (is_author or is_unnamed_speaker(name))
 
 

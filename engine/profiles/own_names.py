@@ -11,9 +11,9 @@ from engine.text.speakers import THE_USER, find_speaker, is_from_owner, is_unnam
 
 
 def find_authored_events(view: ReadView, owner: str) -> Numbers:
-    """Return the owner's events that have an author, the newest first. One column is compared for the whole tenant."""
+    """Return the owner's events that have an author, the newest first."""
     scope, columns = view.scope, view.scope.columns
-    own = np.flatnonzero(columns.column("owner")[: scope.count] == columns.codes.get(owner, -1))
+    own = columns.find_versions("owner", owner, scope.count)
     own = own[(columns.column("kind")[own] == columns.codes.get("Event", -1)) & (columns.column("author")[own] > 0)]
     events: Numbers = own[scope.visible_versions(columns.column("root")[own]) == own][::-1]
     return events

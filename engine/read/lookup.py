@@ -56,8 +56,7 @@ def find_last_relations(view: ReadView, ids: Iterable[str]) -> dict[str, Relatio
     if not numbers:
         return {}
     column = view.adjacency.column
-    is_requested = np.isin(column("root"), [root for root, _ in numbers.values()]) & (column("born") <= view.position)
-    rows = np.flatnonzero(is_requested)
+    rows = view.relation_versions([root for root, _ in numbers.values()])
     for end in ("source", "target"):
         rows = rows[view.scope.last_known_versions(column(end)[rows]) > 0]
     last_rows = dict(zip(column("root")[rows].tolist(), rows.tolist(), strict=True))

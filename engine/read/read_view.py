@@ -110,7 +110,7 @@ class ReadView:
             return over_limit("read_rows", self.limits.read_rows, limit, "first")
         mask = self._mask(kinds)
         if stream:
-            mask = mask & (self.scope.columns.column("stream")[: self.scope.count] == stream)
+            mask = self.scope.select(mask, lambda rows: self.scope.columns.column("stream")[rows] == stream)
         dense_ids = np.flatnonzero(mask)
         if newest_first:
             dense_ids = dense_ids[::-1] if not after else dense_ids[dense_ids < after][::-1]
@@ -130,8 +130,13 @@ class ReadView:
 
     def relation_history(self, root: int) -> list[RelationState]:
         """Return all versions of the relation that were known at the position, oldest first."""
-        column = self.adjacency.column
-        return self.relations(np.flatnonzero((column("root") == root) & (column("born") <= self.position)))
+        return self.relations(self.relation_versions([root]))
+
+    def relation_versions(self, roots: Sequence[int]) -> Numbers:
+        """Return the rows of these relations that were known at the position, ascending."""
+        rows = self.adjacency.versions(roots)
+        known_rows: Numbers = rows[self.adjacency.column("born")[rows] <= self.position]
+        return known_rows
 
     def last_known_items(self, roots: Iterable[int]) -> list[ItemState]:
         """Return the last known versions of these identities, even if they are retired. Provenance leads to such

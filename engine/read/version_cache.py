@@ -105,12 +105,26 @@ class VersionCache(Generic[V]):
                 self._analyses[key] = analysis, _STATE_BYTES + size
 
     def discard_erased(self) -> None:
-        """Discard all versions if content was erased, so that it does not stay in memory. Called after every commit."""
-        if self._erasure_count != self._columns.erasure_count:
-            with self._lock:
-                self._erasure_count = self._columns.erasure_count
-                self._recent, self._older, self._recent_bytes = {}, {}, 0
-                self._analyses.clear()
+        """Discard what may have erased content, so that it does not stay in memory: all relations, and the items of
+        the owners concerned. Called after every commit."""
+        columns = self._columns
+        if self._erasure_count == columns.erasure_count:
+            return
+        with self._lock:
+            erasure_count, erasures = columns.erasure_count, columns.owner_erasures.copy()
+            owners = {columns.names[code] for code, count in erasures.items() if count > self._erasure_count}
+            self._recent, self._older = (
+                {
+                    key: each
+                    for key, each in versions.items()
+                    if isinstance(each, ItemState) and each.owner not in owners
+                }
+                for versions in (self._recent, self._older)
+            )
+            for key in list(self._analyses):
+                if (key if isinstance(key, str) else columns.names[columns.column("owner")[key]]) in owners:
+                    del self._analyses[key]
+            self._erasure_count = erasure_count
 
 
 def cache_new_items(cache: VersionCache[ItemState], records: Sequence[Record], erasure_count: int) -> None:

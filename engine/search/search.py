@@ -82,7 +82,7 @@ class SearchSession:
         if refusal := self.prepare([signals], fusion):
             return refusal
         question_text = question_of(signals, fusion)
-        keep = self._view.scope.columns.remove_erased(keep)  # A store may not have applied the erasure yet.
+        keep = self._view.scope.remove_erased(keep)  # A store may not have applied the erasure yet.
         scorer = SearchScorer(
             self._view, keep, self.parse_question(question_text) if question_text is not None else None, max_candidates
         )

@@ -130,7 +130,7 @@ class CommitGroup:
 
     def stream_items(self, stream: int) -> list[int]:
         columns = self.columns
-        versions = np.flatnonzero(columns.column("stream") == stream)
+        versions = columns.by_stream.find([stream], columns.count)
         is_part = isin_codes(columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in STREAM_KINDS])
         uncommitted = (
             event.root

@@ -11,7 +11,7 @@ from collections import deque
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
-from functools import partial, reduce
+from functools import reduce
 
 import numpy as np
 import structlog
@@ -27,6 +27,7 @@ from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.grants import Grants
+from engine.projections.columns.grouped_rows import DistinctValues
 from engine.projections.columns.visibility import Columns
 from engine.read.version_cache import VersionCache
 from engine.write.commit_group import CommitGroup
@@ -52,16 +53,23 @@ _FOLLOWED_RECORDS = 1_000
 """Records that are read at once to follow another process."""
 
 
-def _find_first_uses(
-    columns: Columns, adjacency: Adjacency, code: int, erased_versions: Sequence[int]
-) -> tuple[int, int]:
-    """Implement `FindFirstUses` with the columns in memory, which are a hundred times faster to read than the index."""
-    is_used = columns.column("author") == code
-    is_used[[dense for dense in erased_versions if dense < len(is_used)]] = False
-    is_used |= (columns.column("owner") == code) | (columns.column("kind") == code)
-    masks = is_used, adjacency.column("kind") == code
-    dense, row = (int(np.argmax(mask)) or len(mask) for mask in masks)
-    return dense, row
+class _FirstUses:
+    """Implements `FindFirstUses` with the columns in memory, without a pass over them."""
+
+    def __init__(self, columns: Columns, adjacency: Adjacency) -> None:
+        self._columns, self._adjacency = columns, adjacency
+        self._item_kinds, self._relation_kinds = DistinctValues(), DistinctValues()
+
+    def __call__(self, code: int, erased_versions: Sequence[int]) -> tuple[int, int]:
+        columns, name = self._columns, self._columns.names.get(code, "")
+        if code in self._item_kinds.read(columns.column("kind")) | self._relation_kinds.read(
+            self._adjacency.column("kind")
+        ):
+            return 1, 1
+        authored = np.setdiff1d(columns.find_versions("author", name), erased_versions, assume_unique=True)
+        return int(
+            min([*authored[:1], *columns.find_versions("owner", name)[:1], columns.count])
+        ), self._adjacency.count
 
 
 class Committer:
@@ -78,7 +86,7 @@ class Committer:
         self._columns = columns
         self._adjacency = adjacency
         self.grants = Grants(index, columns, adjacency, self.catalog, environment.limits)
-        index.find_first_uses = partial(_find_first_uses, columns, adjacency)
+        index.find_first_uses = _FirstUses(columns, adjacency)
         self._clock = environment.clock
         self._limits = environment.limits
         self._on_commit = on_commit

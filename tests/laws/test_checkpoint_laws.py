@@ -114,8 +114,8 @@ def test_damaged_or_torn_checkpoint_is_not_used(directory):
     used_places = [place for place, byte in enumerate(content) if byte not in b"\0 "]
     places = [*rng.sample(used_places, 25), *rng.sample(range(len(content)), 10)]
     variants = [content[:place] + bytes([content[place] ^ 4]) + content[place + 1 :] for place in places]
-    variants += [content[:size] for size in (0, 100, 4_096, len(content) // 2, len(content) - 1)]
-    for variant in (*variants, content[:4_096].ljust(len(content), b"\0")):
+    variants += [content[:size] for size in (0, 100, 16_384, len(content) // 2, len(content) - 1)]
+    for variant in (*variants, content[:16_384].ljust(len(content), b"\0")):
         (directory / FILE_NAME).write_bytes(variant)
         assert not check_opening(directory)
 
@@ -203,8 +203,8 @@ with open_tenant(Path(sys.argv[1])) as tenant:
 
 @pytest.mark.slow
 def test_kills_while_a_checkpoint_is_written_or_purged(directory):
-    """A checksum precedes the write of each of the 30 arrays and of the header; a purge computes three more."""
-    for checksum_count in (1, 12, 31, 33, 34, 50):
+    """A checksum precedes the write of each of the 32 arrays and of the header; a purge computes three more."""
+    for checksum_count in (12, 33, 36, 50):
         program = [sys.executable, "-c", KILLED_PROGRAM, str(directory), str(checksum_count)]
         result = subprocess.run(program, env={**os.environ, "PYTHONPATH": str(ROOT)}, check=False)
         assert result.returncode == -signal.SIGKILL

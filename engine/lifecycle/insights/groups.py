@@ -2,7 +2,7 @@
 nobody sees in an insight what somebody else wrote for himself."""
 
 from collections import defaultdict
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
 
@@ -38,16 +38,28 @@ def find_groups(view: ReadView) -> list[GroupKey]:
     return _count_by_group(view, np.flatnonzero(view.scope.visible_of_kinds("Memory", "Fact")), 1)
 
 
-def find_outdated_groups(view: ReadView, changed_roots: Collection[int]) -> list[GroupKey]:
-    """Return the groups with enough new memories, which have no rank yet, and those of the memories `changed_roots`."""
-    limits, columns = view.limits, view.scope.columns
-    is_new = view.scope.visible_of_kinds("Memory")
-    is_new[np.isin(columns.column("root")[: view.scope.count], list(columns.state.get("rank", {})))] = False
-    groups = {
-        *_count_by_group(view, remove_temporary(view, np.flatnonzero(is_new)), limits.theme_new_memories),
-        *find_groups_of(view, changed_roots),
-    }
-    return [key for key in find_groups(view) if key in groups]
+def find_outdated_groups(view: ReadView, keys: Iterable[GroupKey], changed_roots: Collection[int]) -> list[GroupKey]:
+    """Return those of the groups that have enough new memories, which have no rank yet, or one of `changed_roots`."""
+    changed_groups = set(find_groups_of(view, changed_roots))
+
+    def is_outdated(key: GroupKey) -> bool:
+        memories = group_versions(view, key, "Memory")
+        if key in changed_groups:
+            return bool(len(memories) or len(group_versions(view, key, "Fact")))
+        return len(_select_unranked(view, memories)) >= view.limits.theme_new_memories
+
+    return list(filter(is_outdated, keys))
+
+
+def find_unranked_groups(view: ReadView) -> list[GroupKey]:
+    """Return all groups that have enough new memories."""
+    memories = _select_unranked(view, np.flatnonzero(view.scope.visible_of_kinds("Memory")))
+    return _count_by_group(view, remove_temporary(view, memories), view.limits.theme_new_memories)
+
+
+def _select_unranked(view: ReadView, versions: Numbers) -> Numbers:
+    ranks, roots = view.scope.columns.state.get("rank", {}), view.scope.columns.column("root")[versions]
+    return versions[~np.fromiter(map(ranks.__contains__, roots.tolist()), np.bool_, len(roots))]
 
 
 def find_recent_groups(view: ReadView, since: int) -> list[GroupKey]:
@@ -66,13 +78,10 @@ def find_groups_of(view: ReadView, roots: Collection[int]) -> list[GroupKey]:
 
 def _count_by_group(view: ReadView, versions: Numbers, min_count: int) -> list[GroupKey]:
     columns = view.scope.columns
-    pairs, counts = np.unique(
-        np.stack([columns.column(name)[versions].astype(np.int64) for name in ("owner", "domain")]),
-        axis=1, return_counts=True,
-    )  # fmt: skip
-    return sorted(
-        GroupKey(columns.names[owner], DOMAINS[domain]) for owner, domain in pairs[:, counts >= min_count].T.tolist()
-    )
+    numbers = columns.column("owner")[versions].astype(np.int64) * len(DOMAINS) + columns.column("domain")[versions]
+    numbers, counts = np.unique(numbers, return_counts=True)
+    pairs = (divmod(number, len(DOMAINS)) for number in numbers[counts >= min_count].tolist())
+    return sorted(GroupKey(columns.names[owner], DOMAINS[domain]) for owner, domain in pairs)
 
 
 def find_themes(scope: Scope) -> Mask:
@@ -108,12 +117,16 @@ def remove_temporary(view: ReadView, versions: Numbers) -> Numbers:
     roots, kinds, valid_to = (columns.column(name) for name in ("root", "kind", "valid_to"))
     if (valid_to[versions] == FOREVER).all():
         return versions
-    is_temporary: Mask = (kinds == columns.codes.get("Event", -1))[: view.scope.count]
-    is_temporary &= valid_to[: view.scope.count] != FOREVER
+
+    def is_temporary_event(items: Numbers) -> Mask:
+        mask: Mask = (kinds[items] == columns.codes.get("Event", -1)) & (valid_to[items] != FOREVER)
+        return mask
+
     steps = unwrap(view.expand(np.unique(roots[versions[valid_to[versions] != FOREVER]]), "out", ["DERIVED_FROM"]))
-    is_lasting = ~is_temporary[steps.ends] & (view.scope.visible_versions(steps.ends) > 0)
-    is_temporary[np.setdiff1d(steps.origins[is_temporary[steps.ends]], steps.origins[is_lasting])] = True
-    lasting: Numbers = versions[~is_temporary[roots[versions]]]
+    is_temporary = is_temporary_event(steps.ends)
+    is_lasting = ~is_temporary & (view.scope.visible_versions(steps.ends) > 0)
+    derived = np.setdiff1d(steps.origins[is_temporary], steps.origins[is_lasting])
+    lasting: Numbers = versions[~is_temporary_event(roots[versions]) & ~np.isin(roots[versions], derived)]
     return lasting
 
 
@@ -122,7 +135,7 @@ def read_group(view: ReadView, key: GroupKey) -> MemoryGroup:
     versions = group_versions(view, key, "Memory")[-view.limits.theme_group_memories :]
     items = view.items(versions.tolist())
     entities, by_programs = _read_mentions(view, items), _find_memories_by_programs(view, items)
-    communities = dict(view.scope.columns.state.get("community", {}))  # An erasure may change the original.
+    communities = view.scope.columns.state.get("community", {})
     memories = [
         GroupMemory(
             item.root, item.id, clean_message(_text(item, "text")).text, _text(item, "author"), item.valid_from,

@@ -87,8 +87,8 @@ def _is_taken_up(group: GroupData, event: ItemState, question: str) -> bool:
     """Return whether a later memory of the group is about the same subject."""
     view, words = group.view, set(informative_words(question))
     mask = np.zeros(view.scope.count, np.bool_)
-    mask[group_versions(view, group.key, "Memory")] = True
-    mask &= view.scope.columns.column("valid_from")[: view.scope.count] > event.valid_from
+    memories = group_versions(view, group.key, "Memory")
+    mask[memories] = view.scope.columns.column("valid_from")[memories] > event.valid_from
     query = view.stores.texts.query(" ".join(sorted(words)), {group.key.owner})
     hits, _ = query.search(mask=mask, limit=_MAX_LATER_TEXTS)
     return any(

@@ -29,13 +29,13 @@ def describe_theme(view: ReadView, theme: Theme) -> DerivedInsight:
 def find_ended_communities(view: ReadView, key: GroupKey) -> set[int]:
     """Return the numbers of a group's communities whose themes ended because they had too few memories, or lost one
     that they quoted. If they grow again, they are other themes."""
-    columns, count = view.scope.columns, view.scope.count
-    state = dict(columns.state.get("community", {}))
-    is_included = columns.column("domain")[:count] == DOMAINS.index(key.domain)
-    for name, value in (("kind", "Insight"), ("owner", key.owner)):
-        is_included &= columns.column(name)[:count] == columns.codes.get(value, -1)
-    roots = np.unique(columns.column("root")[:count][is_included])
-    newest = columns.newest_versions(roots[np.isin(roots, list(state))], view.position)
+    scope, columns = view.scope.for_owner(key.owner), view.scope.columns
+    state = columns.state.get("community", {})
+    versions = np.flatnonzero(scope.of_kinds(scope.accessible_mask, "Insight"))
+    is_included = columns.column("domain")[versions] == DOMAINS.index(key.domain)
+    is_included &= columns.column("owner")[versions] == columns.codes.get(key.owner, -1)
+    roots = [root for root in np.unique(columns.column("root")[versions[is_included]]).tolist() if root in state]
+    newest = columns.newest_versions(np.array(roots, np.int64), view.position)
     ended = view.items(newest[columns.column("died")[newest] <= view.position].tolist())
     return {int(state[item.root]) for item in find_retired_by_server(view, ended) if not item.erased}
 

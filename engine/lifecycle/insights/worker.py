@@ -13,7 +13,13 @@ import structlog
 
 from engine.embedding.contract import Embedder
 from engine.lifecycle.batch import WORKER
-from engine.lifecycle.insights.groups import GroupKey, find_groups_of, find_outdated_groups, find_recent_groups
+from engine.lifecycle.insights.groups import (
+    GroupKey,
+    find_groups_of,
+    find_outdated_groups,
+    find_recent_groups,
+    find_unranked_groups,
+)
 from engine.lifecycle.insights.reconciliation import InsightChange
 from engine.lifecycle.insights.updater import InsightUpdater
 from engine.model.events import ItemErased, ItemRecorded, ItemRetired, RelationRecorded, RelationRetired
@@ -56,6 +62,8 @@ class InsightWorker(Worker):
         self._last_change_at = 0.0
         self._visits: dict[GroupKey, float] = {}
         """When the texts of a group are to be written even without a change. Only the thread uses it."""
+        self._outdated_groups: set[GroupKey] = set()
+        """Groups of which all memories are to be read. Only the thread uses it."""
         self._has_caught_up = False
 
     def notify(self, records: Sequence[Record]) -> None:
@@ -130,8 +138,10 @@ class InsightWorker(Worker):
 
     def _update(self, written_roots: Collection[int], changed_memories: Collection[int]) -> None:
         with self._tenant.read_view(WORKER) as view:
-            outdated_groups = find_outdated_groups(view, changed_memories)
-            groups = dict.fromkeys([*outdated_groups, *find_groups_of(view, written_roots)])
+            written_groups = find_groups_of(view, written_roots)
+            self._outdated_groups.update(find_outdated_groups(view, written_groups, changed_memories))
+            self._outdated_groups.update(() if self._has_caught_up else find_unranked_groups(view))
+            groups = dict.fromkeys([*sorted(self._outdated_groups), *written_groups])
             recent = [] if self._has_caught_up else find_recent_groups(view, view.now - _CATCH_UP_DAYS * DAY)
         self._has_caught_up, now = True, self._clock.monotonic()
         self._visits |= dict.fromkeys([*groups, *recent], now)
@@ -139,9 +149,10 @@ class InsightWorker(Worker):
             if self._is_closing:
                 return
             self._visits[key] = self._clock.monotonic() + _MODEL_RETRY_SECONDS  # In case it fails.
-            update = self._updater.update if key in outdated_groups else self._updater.update_quickly
+            update = self._updater.update if key in self._outdated_groups else self._updater.update_quickly
             if changes := (update(key) if key in groups else []) + self._write_texts(key):
                 log.info("insights updated", owner=key.owner, domain=key.domain, changes=len(changes))
+            self._outdated_groups.discard(key)
 
     def _write_texts(self, key: GroupKey) -> list[InsightChange]:
         """Write the summaries, procedures and titles of a group, and plan its next visit."""

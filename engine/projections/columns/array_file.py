@@ -19,7 +19,7 @@ from engine.durable_files import sync_handle
 
 Arrays: TypeAlias = Mapping[str, NDArray[Any]]
 
-_HEADER_BYTES = 4_096
+_HEADER_BYTES = 16_384
 _CHECKSUM_BYTES = 4
 _ALIGNMENT = 64
 _READ_BYTES = 1 << 20
@@ -72,7 +72,8 @@ def overwrite_array(path: Path, name: str, values: NDArray[Any]) -> None:
 
 def _write_header(file: BinaryIO, header: Mapping[str, Any]) -> None:
     body = orjson.dumps(header).ljust(_HEADER_BYTES - _CHECKSUM_BYTES)
-    assert len(body) == _HEADER_BYTES - _CHECKSUM_BYTES, "too many arrays"
+    if len(body) > _HEADER_BYTES - _CHECKSUM_BYTES:
+        raise ValueError("the header is too large")
     file.seek(0)
     file.write(zlib.crc32(body).to_bytes(_CHECKSUM_BYTES, "little") + body)
 

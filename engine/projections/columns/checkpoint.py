@@ -6,6 +6,7 @@ journal's index instead. It has numbers only, of which an erasure removes the au
 
 from contextlib import suppress
 from dataclasses import dataclass
+from itertools import accumulate, chain
 from pathlib import Path
 from typing import Any, BinaryIO, NamedTuple, Self
 
@@ -21,7 +22,7 @@ from engine.model.record_format import Record, decode_record
 from engine.projections.columns.adjacency import BLOCK_ROWS, Adjacency
 from engine.projections.columns.array_file import Arrays, map_arrays, overwrite_array, write_arrays
 from engine.projections.columns.end_index import EndIndex
-from engine.projections.columns.visibility import Columns, Table
+from engine.projections.columns.visibility import Columns, StateValues, Table
 
 log = structlog.get_logger(__name__)
 
@@ -54,6 +55,7 @@ class Checkpoint:
     items: Arrays
     relations: Arrays
     ends: dict[str, EndIndex]
+    state: StateValues
 
     @classmethod
     def capture(cls, journal: Journal, columns: Columns, adjacency: Adjacency) -> Self:
@@ -64,7 +66,8 @@ class Checkpoint:
             "items": columns.count,
             "relations": adjacency.count,
         }
-        return cls(metadata, columns.snapshot(), adjacency.snapshot(), adjacency.ends)
+        state = {name: values.copy() for name, values in columns.state.items()}
+        return cls(metadata, columns.snapshot(), adjacency.snapshot(), adjacency.ends, state)
 
     def write(self, file: BinaryIO) -> None:
         arrays = {f"items.{name}": array for name, array in self.items.items()}
@@ -74,7 +77,10 @@ class Checkpoint:
             merged = index.extend(self.relations[end]).merge()
             arrays |= {f"{end}.starts": merged.starts, f"{end}.rows": merged.rows}
             start_counts[end] = len(merged.starts)
-        write_arrays(file, {**self.metadata, "starts": start_counts}, arrays)
+        arrays["state.roots"] = np.fromiter(chain(*self.state.values()), np.int64)
+        arrays["state.values"] = np.fromiter(chain(*(values.values() for values in self.state.values())), np.float64)
+        state_counts = {name: len(values) for name, values in self.state.items()}
+        write_arrays(file, {**self.metadata, "starts": start_counts, "state": state_counts}, arrays)
 
 
 def open_columns(directory: Path, journal: Journal, index: ItemIndex) -> OpenedColumns:
@@ -122,15 +128,22 @@ def _restore(path: Path, journal: Journal, index: ItemIndex) -> OpenedColumns:
         end: EndIndex(arrays[f"{end}.starts"][:count], arrays[f"{end}.rows"][: metadata["relations"] - 1])
         for end, count in metadata["starts"].items()
     }
-    columns = Columns(index, position, select_table("items"))
+    columns = Columns(index, position, select_table("items"), _read_state(metadata["state"], arrays))
     adjacency = Adjacency(index, columns, position, select_table("relations"), ends)
     _replay(journal, columns, adjacency)
     if (columns.count, adjacency.count) != counts or not _has_codes_of(index, columns, adjacency):
         raise ValueError("it doesn't match the journal's index")
     if columns.erasure_count:
         erase_authors(path, columns)
-    columns.erasure_count = 0
+    columns.erasure_count, columns.owner_erasures = 0, {}
     return OpenedColumns(columns, adjacency, size)
+
+
+def _read_state(counts: dict[str, int], arrays: Arrays) -> StateValues:
+    roots, values = (
+        np.split(arrays[f"state.{name}"], list(accumulate(counts.values()))) for name in ("roots", "values")
+    )
+    return {name: dict(zip(roots[n].tolist(), values[n].tolist(), strict=True)) for n, name in enumerate(counts)}
 
 
 def _count_rows(index: ItemIndex) -> tuple[int, ...]:
@@ -140,7 +153,6 @@ def _count_rows(index: ItemIndex) -> tuple[int, ...]:
 
 
 def _replay(journal: Journal, columns: Columns, adjacency: Adjacency) -> None:
-    state, columns.state = columns.state, {}  # It comes from the index, which has these records already.
     while stored_records := journal.read_records(columns.position, _RECORDS_PER_READ, _READ_BYTES):
         for record in map(decode_record, stored_records):
             # An accepted loss may have removed content of earlier records.
@@ -148,7 +160,6 @@ def _replay(journal: Journal, columns: Columns, adjacency: Adjacency) -> None:
                 raise ValueError("later records are damaged or lost")
             adjacency.apply(record)
             columns.apply(record)
-    columns.state = state
 
 
 def _has_codes_of(index: ItemIndex, columns: Columns, adjacency: Adjacency) -> bool:

@@ -70,7 +70,7 @@ class CheckpointWriter(Worker):
                 with self._staged_path.open("wb") as file:
                     checkpoint.write(file)
                 self._staged_path.replace(self._path)
-            except OSError as error:
+            except (OSError, ValueError) as error:
                 log.warning("checkpoint not written", problem=type(error).__name__)
                 with suppress(OSError):
                     self._staged_path.unlink()

@@ -8,6 +8,7 @@ from numpy.typing import NDArray
 
 _MAX_UNSORTED_ROWS = 4_096
 """Rows that are compared one by one, in some microseconds. With more, they are added to the sorted ones."""
+_BLOCK_ROWS = 65_536
 
 
 class _SortedRows(NamedTuple):
@@ -53,3 +54,17 @@ class GroupedRows:
         return _SortedRows(
             np.insert(index.values, places, new_values[order]), np.insert(index.rows, places, order + len(index.rows))
         )
+
+
+class DistinctValues:
+    """The values of a growing column that has few of them. Each row is read once. Used by one thread."""
+
+    def __init__(self) -> None:
+        self._values: set[int] = set()
+        self._count = 0
+
+    def read(self, column: NDArray[Any]) -> set[int]:
+        for start in range(self._count, len(column), _BLOCK_ROWS):
+            self._values.update(np.flatnonzero(np.bincount(column[start : start + _BLOCK_ROWS])).tolist())
+        self._count = len(column)
+        return self._values

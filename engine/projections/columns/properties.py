@@ -9,6 +9,7 @@ import zlib
 from collections.abc import Callable, Sequence
 from contextlib import suppress
 from datetime import UTC, date, datetime
+from itertools import compress
 from typing import Any, Final
 
 import numpy as np
@@ -100,6 +101,17 @@ class PropertyColumn:
     @property
     def size_bytes(self) -> int:
         return _ROW_BYTES * len(self.type_codes) + _TEXT_BYTES * len(self.texts) + self._character_count
+
+    def without(self, is_erased: NDArray[np.bool_]) -> "PropertyColumn":
+        """Return a copy in which these versions lack the property, and which has none of their texts."""
+        count = self.next_dense
+        type_codes, numbers = self.type_codes[:count].copy(), self.numbers[:count].copy()
+        type_codes[is_erased[:count]], numbers[is_erased[:count]] = ABSENT, 0
+        is_text, is_used = (type_codes == STRING) | (type_codes == STRING_LIST), np.zeros(len(self.texts), np.bool_)
+        indexes = numbers[is_text].astype(np.int64)
+        is_used[indexes] = True
+        numbers[is_text] = is_used.cumsum()[indexes] - 1
+        return PropertyColumn(self.name, type_codes, numbers, list(compress(self.texts, is_used.tolist())))
 
     def append_values(self, values: list[Any]) -> None:
         """Append the values of the next versions, as JSON values from the index."""

@@ -1,7 +1,7 @@
 """The property columns that a tenant has in memory.
 
 A column is loaded from disk, or built from the index with the checksum of each row verified, when enough rows are
-requested. A commit only adds versions; an erasure discards all columns. Together they use at most
+requested. A commit only adds versions; an erasure removes their values. Together they use at most
 `limits.property_memory` bytes; the least recently used column is evicted first.
 """
 
@@ -83,7 +83,7 @@ class PropertyColumns:
             return column
 
     def discard_erased(self) -> bool:
-        """Discard all columns if an item was erased, so that its texts do not stay in memory or on disk. Called after
+        """Remove the values of erased items, so that their texts do not stay in memory or on disk. Called after
         every commit. Return whether something was erased."""
         if self._erased_count == len(self._columns.erased_dense_ids):
             return False
@@ -95,7 +95,8 @@ class PropertyColumns:
     def _discard_if_erased(self) -> None:
         if self._erased_count != len(self._columns.erased_dense_ids):
             self._erased_count = len(self._columns.erased_dense_ids)
-            self._cache.clear()
+            for name in self._cache.keys() - {IDS}:
+                self._cache[name] = self._cache[name].without(self._columns.column("erased"))
 
     def _store(self, column: PropertyColumn) -> bool:
         """Cache a column by its present size. Return False if it is larger than the limit by itself."""

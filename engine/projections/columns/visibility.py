@@ -8,7 +8,7 @@ import sqlite3
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Any, TypeAlias
+from typing import Any, Literal, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -29,6 +29,8 @@ from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAcc
 Numbers: TypeAlias = NDArray[np.int64]
 Mask: TypeAlias = NDArray[np.bool_]
 Rows: TypeAlias = Numbers | slice
+StateValues: TypeAlias = dict[str, dict[int, float]]
+"""Numbers that have no versions, such as recalls, by name and root."""
 
 _COLUMN_TYPES: Mapping[str, type[np.generic]] = {
     "root": np.int64,
@@ -140,7 +142,9 @@ class Columns:
     whose time is only a little ahead of the server's clock exists from when it was recorded.
     """
 
-    def __init__(self, index: ItemIndex, position: int, checkpoint: Table | None = None) -> None:
+    def __init__(
+        self, index: ItemIndex, position: int, checkpoint: Table | None = None, state: StateValues | None = None
+    ) -> None:
         self.position = position
         self._index = index
         self.names = index.read_names()
@@ -153,12 +157,18 @@ class Columns:
         """Records since the start that erased content: caches must not hold it any longer."""
         self.author_codes = set(np.flatnonzero(np.bincount(self.column("author"))).tolist()) - {0}
         """All authors that items ever had. Copy it before iterating: the committer's thread adds to it."""
-        self.state = index.state_values()
+        self.state = index.state_values() if state is None else state
         columns = self._columns  # A reference to `self` would be a cycle.
         self.by_audience = GroupedRows(
             lambda rows: np.where(columns["domain"][rows] == _ORGANIZATION, _SHARED, columns["owner"][rows])
         )
         self.by_stream = GroupedRows(lambda rows: columns["stream"][rows])
+        self._by_name = {
+            "owner": GroupedRows(lambda rows: columns["owner"][rows]),
+            "author": GroupedRows(lambda rows: columns["author"][rows]),
+        }
+        self.owner_erasures: dict[int, int] = {}
+        """For the code of an owner, the `erasure_count` after the last erasure of one of their versions."""
         self.last_current_mask: tuple[object, Mask] = None, np.empty(0, np.bool_)
         """What the last `Scope` computed, and for which reads it holds: most reads are of the newest position."""
         self.last_visible_mask: tuple[Mask | None, int, int, Mask] = None, 0, 0, np.empty(0, np.bool_)
@@ -168,6 +178,13 @@ class Columns:
     def column(self, name: str) -> NDArray[Any]:
         """Return the column `name`, one value per dense id."""
         return self._columns[name][: self.count]
+
+    def find_versions(self, role: Literal["owner", "author"], name: str, count: int | None = None) -> Numbers:
+        """Return all versions with this owner or author, ascending; with `count`, only those before it."""
+        code = self.codes.get(name, -1)
+        versions = self._by_name[role].find([code], count or self.count)
+        remaining: Numbers = versions[self._columns[role][versions] == code]  # Erased ones have lost their authors.
+        return remaining
 
     def snapshot(self) -> Arrays:
         """Return all columns, with copies of those that later records change."""
@@ -244,11 +261,12 @@ class Columns:
         roots = [event.root for event in events if isinstance(event, ItemErased)]
         versions = [dense for event in events if isinstance(event, VersionsErased) for dense in event.versions]
         dense_ids = np.union1d(self.versions(np.array(roots, np.int64), NEVER - 1)[1], versions).astype(np.int64)
+        self._columns["erased"][dense_ids] = True
         self.erased_dense_ids = self.erased_dense_ids | set(dense_ids.tolist())  # Readers may iterate over the old set.
         self._erased_versions = np.union1d(self._erased_versions, dense_ids)
         authors = np.unique(self._columns["author"][dense_ids]).tolist()
         self._columns["author"][dense_ids] = 0
-        self._columns["erased"][dense_ids] = True
+        self.owner_erasures.update(dict.fromkeys(self._columns["owner"][dense_ids].tolist(), self.erasure_count + 1))
         if erased_codes := (self.names.keys() & authors) - self._index.read_names(authors).keys():
             names, codes = dict(self.names), dict(self.codes)  # Readers may iterate over the old ones.
             for code in erased_codes:
@@ -351,6 +369,11 @@ class Scope:
     def _granted(self) -> Numbers:
         granted = self.shared.granted
         return granted[: np.searchsorted(granted, self.count)]
+
+    def remove_erased(self, mask: Mask) -> Mask:
+        """Return a mask of accessible versions without the erased ones: itself if it has none."""
+        has_erased = isinstance(self.rows, slice) or (mask[self.rows] & self._column("erased")[self.rows]).any()
+        return self.columns.remove_erased(mask) if has_erased else mask
 
     def select_granted(self, mask: Mask) -> Numbers:
         """Return the versions of a mask that the principal reads only by a grant, in ascending order."""
@@ -457,7 +480,9 @@ class Scope:
     @property
     def forgotten_mask(self) -> Mask:
         """The last versions of items that were retired by `position`, without erased ones."""
-        retired = np.flatnonzero(self.accessible_mask & (self._column("died") <= self.position))
+        retired = np.flatnonzero(
+            self.select(self.accessible_mask, lambda rows: self._column("died")[rows] <= self.position)
+        )
         is_last = self.columns.newest_versions(self._column("root")[retired], self.position) == retired
         mask = np.zeros(self.count, np.bool_)
         mask[retired[is_last]] = True
@@ -511,6 +536,13 @@ class Scope:
     def _owner_codes(self) -> list[int]:
         codes = self.columns.codes
         return [codes[name] for name in {self.principal.id, *self.principal.owners} if name in codes]
+
+    def visible_in_stream(self, stream: int, kind: str) -> Numbers:
+        """Return the visible versions of a kind in a stream, ascending, without computing a mask."""
+        versions = self.columns.by_stream.find([stream], self.count)
+        versions = versions[self._column("kind")[versions] == self.columns.codes.get(kind, -1)]
+        visible: Numbers = versions[self.visible_versions(self._column("root")[versions]) == versions]
+        return visible
 
     def visible_of_kinds(self, *kinds: str) -> Mask:
         """Return the mask of visible versions of these kinds."""

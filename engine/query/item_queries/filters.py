@@ -216,9 +216,11 @@ class _ItemFilterEvaluator(_FilterEvaluator):
     def _where_other(self, predicate: Filter, expected_value: bool, candidates: Mask) -> Mask:
         match predicate:
             case StreamFilter(stream=reference, place=place):
-                streams = self._view.scope.columns.column("stream")[: self._view.scope.count]
-                is_in_stream: Mask = streams == lookup.find_stream(self._view, reference, place)
-                return candidates & (is_in_stream if expected_value else (streams > 0) & ~is_in_stream)
+                scope, stream = self._view.scope, lookup.find_stream(self._view, reference, place)
+                streams = scope.columns.column("stream")
+                if expected_value:
+                    return scope.select(candidates, lambda rows: streams[rows] == stream)
+                return scope.select(candidates, lambda rows: (streams[rows] > 0) & (streams[rows] != stream))
             case MetadataValueFilter(path=path, operator=operator, operand=operand):
                 dense_ids = np.flatnonzero(candidates)
                 results = evaluate_metadata(self._view, dense_ids, path, operator, operand)
@@ -291,7 +293,7 @@ class _ItemFilterEvaluator(_FilterEvaluator):
         )
         root_mask = np.zeros(view.scope.count, np.bool_)
         root_mask[steps.origins[~is_match if quantifier.quantifier == "every" else is_match]] = True
-        has_match: Mask = root_mask[roots]
+        has_match = view.scope.select(candidates, lambda rows: root_mask[roots[rows]])
         return has_match if quantifier.quantifier == "some" else ~has_match
 
 

@@ -47,7 +47,11 @@ def _find_in_streams(data: StoredItems, erased: Numbers) -> Iterator[tuple[int, 
     """Yield the answers of erased streams, and those whose question or text was also recorded as an erased event."""
     column, count = data.columns.column, len(data.erased_mask)
     events = erased[data.are_of_kind(erased, "Event")]
-    answers = np.flatnonzero(column("kind")[:count] == data.columns.codes[ANSWER_KIND])
+    near_streams = np.union1d(erased[data.are_of_kind(erased, "Stream")], column("stream")[events])
+    owners = (data.columns.names[code] for code in np.unique(column("owner")[events]).tolist())
+    near = [data.columns.find_versions("owner", owner, count) for owner in owners]
+    answers = np.unique(np.concatenate([data.columns.by_stream.find(near_streams.tolist(), count), *near]))
+    answers = answers[data.are_of_kind(answers, ANSWER_KIND)]
     answers = answers[(column("root")[answers] == answers) & ~data.erased_mask[answers]]
     streams = column("stream")[answers]
     is_in_erased_stream = np.isin(streams, erased)

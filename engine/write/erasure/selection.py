@@ -76,16 +76,14 @@ def _matching_roots(data: StoredItems, command: EraseItem) -> Numbers:
     if command.derived_from_erased:
         return np.flatnonzero(data.erased_mask)
     columns, name = data.columns, command.author or command.owner or ""
-    column = columns.column("author" if command.author else "owner")
-    matches = isin_codes(column, [columns.codes[name]] if name in columns.codes else [])
+    matches = columns.find_versions("author" if command.author else "owner", name)
     roots: Numbers = np.unique(columns.column("root")[matches])
     return roots
 
 
 def _events_of(data: StoredItems, streams: list[int]) -> Numbers:
     columns = data.columns
-    is_in_stream = np.isin(columns.column("stream"), streams) if streams else np.zeros(columns.count, np.bool_)
-    roots = np.unique(columns.column("root")[is_in_stream])
+    roots = np.unique(columns.column("root")[columns.by_stream.find(sorted(set(streams)), columns.count)])
     events: Numbers = roots[data.are_of_kind(roots, "Event")]
     return events
 

@@ -91,7 +91,7 @@ class StoredItems:
 
     def relation_positions(self, roots: Numbers) -> tuple[int, ...]:
         """Return the positions of the records that hold content of these relations."""
-        rows = np.flatnonzero(np.isin(self.relation_column("root"), roots))
+        rows = self._adjacency.versions(roots)
         positions = np.unique(np.concatenate([self.relation_column(name)[rows] for name in ("born", "died")]))
         return tuple(positions[positions < NEVER].tolist())
 

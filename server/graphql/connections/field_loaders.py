@@ -29,8 +29,8 @@ from server.graphql.types.scalars import Timestamp
 
 def _history(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     scope = builder.view.scope
-    roots = scope.columns.column("root")[: scope.count]
-    dense_ids = np.flatnonzero(scope.accessible_mask & np.isin(roots, [state.root for state in parents]))
+    _, dense_ids = scope.columns.versions(np.array(sorted({state.root for state in parents}), np.int64), scope.position)
+    dense_ids = dense_ids[scope.accessible_mask[dense_ids]]
     states = builder.view.items(dense_ids)
     versions: dict[int, list[Item]] = {}
     for state, item in zip(states, builder.items(states, field.inner), strict=True):
@@ -90,10 +90,8 @@ def _load_runs(
     """Return the run to which each change of consolidation belongs, by the position of the change: the last one that
     started before it."""
     scope = builder.view.scope
-    is_run = scope.accessible_mask & (
-        scope.columns.column("kind")[: scope.count] == scope.columns.codes.get(RUN_KIND, -1)
-    )
-    runs = np.flatnonzero(is_run & (scope.columns.column("version")[: scope.count] == 1)) if fields else NO_STEPS.rows
+    runs = np.flatnonzero(scope.of_kinds(scope.accessible_mask, RUN_KIND)) if fields else NO_STEPS.rows
+    runs = runs[scope.columns.column("version")[runs] == 1]
     starts = scope.columns.column("born")[runs]
     run_indexes = {
         change.position: int(np.searchsorted(starts, change.position)) - 1

@@ -51,7 +51,7 @@ class Listing:
         builder.unwrap(paging.validate(default_size, builder.view.limits.read_rows, query_checksum), None)
         candidates = self._candidates(scope)
         if stream:
-            candidates = candidates & (scope.columns.column("stream")[: scope.count] == stream)
+            candidates = scope.select(candidates, lambda rows: scope.columns.column("stream")[rows] == stream)
         if builder.refusal:
             return builder.page(pages.EMPTY_PAGE, query_checksum, (), {})
         if not self.order and not any(requested_field.name in _TOTAL_FIELDS for requested_field in self.fields):

@@ -169,8 +169,10 @@ def fact_entity(kind: str) -> FieldLoader:
     def load(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
         columns = builder.view.adjacency.column
         code = builder.view.scope.columns.codes.get(kind, -1)
-        is_known = (columns("kind") == code) & (columns("born") <= builder.view.position) & ~columns("erased")
-        rows = np.flatnonzero(is_known & np.isin(columns("source"), [state.root for state in parents]))
+        roots = np.array([state.root for state in parents], np.int64)
+        rows = builder.view.adjacency.rows_at(roots)
+        is_known = (columns("kind")[rows] == code) & (columns("born")[rows] <= builder.view.position)
+        rows = rows[is_known & np.isin(columns("source")[rows], roots)]
         entity_by_fact = dict(zip(columns("source")[rows].tolist(), columns("target")[rows].tolist(), strict=True))
         items = builder.items_by_root(entity_by_fact.values(), field.inner)
         return lambda state: items.get(entity_by_fact.get(state.root, 0))

@@ -9,8 +9,6 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
 from typing import Any, TypeAlias, TypeVar
 
-import numpy as np
-
 from engine.journal import provenance
 from engine.model.state import ItemState, RelationState
 from engine.read import lookup
@@ -129,8 +127,7 @@ class ResponseBuilder:
     def _relation_history(self, states: Sequence[RelationState], field: RequestedField) -> dict[int, list[Relation]]:
         adjacency = self.view.adjacency
         roots = adjacency.column("root")
-        mask = np.isin(roots, [roots[state.row] for state in states]) & (adjacency.column("born") <= self.view.position)
-        rows = np.flatnonzero(mask)
+        rows = self.view.relation_versions([state.root for state in states])
         versions: dict[int, list[Relation]] = {}
         relations = self.relations(self.view.relations(rows.tolist()), field.inner)
         if self.refusal:

@@ -323,10 +323,9 @@ def test_erased_values_are_removed_from_memory(open_tenant: Callable[..., Tenant
     query = "MATCH (m:Memory) WHERE m.category STARTS WITH 'h' RETURN m.id AS id"
     assert len(run_query(tenant, query)) == 1  # type: ignore[arg-type]
     write(tenant, EraseItem(id=secret))
-    assert not tenant.properties._cache
+    assert [text for column in tenant.properties._cache.values() for text in column.texts] == ["shown"]
     assert run_query(tenant, query) == []
-    texts = [text for column in tenant.properties._cache.values() for text in column.texts]
-    assert texts == ["shown"]
+    assert len(run_query(tenant, query.replace("'h'", "'s'"))) == 1
 
 
 def test_memory_of_columns_is_limited(open_tenant: Callable[..., Tenant]) -> None:

@@ -66,6 +66,15 @@ def test_erased_content_is_in_no_cache(tenant: Tenant) -> None:
     assert read_item(tenant, id_).erased
 
 
+def test_an_erasure_keeps_what_is_cached_of_other_owners(tenant: Tenant) -> None:
+    ids = [write_command(tenant, Remember(text="tea", owner=owner), ADMIN).ids[0] for owner in ("cy", "di")]
+    cache, keys = tenant.item_cache, (1, "cy", 2, "di")
+    for key in keys:
+        cache.add_analysis(key, "tea", 10, 0)
+    write_command(tenant, EraseItem(id=ids[0]), ADMIN)
+    assert (len(cache), [cache.find_analysis(key) for key in keys]) == (1, [None, None, "tea", "tea"])
+
+
 def test_a_read_that_began_before_an_erasure_does_not_cache_its_content(tmp_path: Path) -> None:
     with open_tenant(tmp_path) as tenant:
         id_ = write_command(tenant, Remember(text="a secret")).ids[0]
