@@ -15,7 +15,7 @@ from memql.optimizer.cardinality import Estimates, estimate_plan
 from memql.optimizer.rules import OPTIMIZER_RULES, Rule, optimize_plan
 from memql.planner import operators, traversal
 from memql.planner.lowering import lower
-from memql.planner.required_columns import required_variables
+from memql.planner.required_columns import find_unread_scores, required_variables
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 
@@ -70,6 +70,11 @@ class CompiledQuery:
         for identity, variables in required_variables(self.plan, frozenset(self.columns)):
             columns[identity] = columns.get(identity, frozenset()) | variables
         return columns
+
+    @cached_property
+    def unread_scores(self) -> frozenset[Variable]:
+        """The scores of searches that need not be built."""
+        return find_unread_scores(self.plan, frozenset(self.columns))
 
     @cached_property
     def runtime_cache(self) -> dict[int, object]:

@@ -100,6 +100,8 @@ class QueryExecution:
     """Results of expression analysis by the expression's identity, shared by all runs of the compiled query."""
     statistics: Statistics = UNKNOWN
     """The counts of what the caller can see, by which the plan was chosen."""
+    unread_scores: frozenset[Variable] = frozenset()
+    """Scores of searches that nothing reads, and that are null instead."""
     store_calls: dict[int, list[StoreCall]] = field(default_factory=dict)
     """The calls that operators have recorded for PROFILE, by their identity."""
     wants_graph: bool = False

@@ -304,7 +304,7 @@ def execute(
     execution = QueryExecution(
         view, graph, parameters, clock.monotonic if clock and prefix == "profile" else None,
         required_variables=compiled.required_columns, analysis_cache=compiled.runtime_cache,
-        statistics=compiled.statistics,
+        statistics=compiled.statistics, unread_scores=compiled.unread_scores,
     )  # fmt: skip
     if past and (notice := early_read_notice(view)):
         execution.add_notice(notice)

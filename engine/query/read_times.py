@@ -78,7 +78,7 @@ def future_events_notice(view: ReadView) -> str | None:
     """Return a notice for a search that leaves out events because they were recorded with a time in the future, or
     None."""
     scope = view.scope
-    if scope.valid_at is None:
+    if scope.valid_at is None or scope.columns.last_begin <= scope.valid_at:
         return None
     upcoming = np.flatnonzero(scope.upcoming_mask)
     times, recorded_at, kinds = (scope.columns.column(name)[upcoming] for name in ("valid_from", "recorded_at", "kind"))

@@ -71,8 +71,7 @@ class CosineSignals:
         mean *= np.float32(NEIGHBOUR_WEIGHT)
         mean += vectors
         lengths = np.sqrt(np.einsum("ij,ij->i", mean, mean))
-        mean /= np.where(lengths > 0, lengths, np.float32(1))[:, None]
-        around = calibrated = mean @ self._query
+        around = calibrated = mean @ self._query / np.where(lengths > 0, lengths, np.float32(1))
         if has_vector is not None:
             weights = np.array([1, NEIGHBOUR_WEIGHT, NEIGHBOUR_WEIGHT], np.float32) @ has_vector
             calibrated = self._calibration.convert_sums(around * lengths, lengths, weights)

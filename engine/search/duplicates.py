@@ -47,6 +47,8 @@ def find_duplicates(view: ReadView, dense_ids: DenseIds, fingerprints: Scores, m
     """
     is_duplicate = np.zeros(len(dense_ids), np.bool_)
     indexes = np.flatnonzero(is_quotation(view, dense_ids))
+    if len(indexes) - len(set(fingerprints[indexes].tolist())) + 1 < min_count:
+        return is_duplicate
     _, groups, counts = np.unique(fingerprints[indexes], return_inverse=True, return_counts=True)
     indexes = indexes[counts[groups] >= min_count]
     repeats: dict[tuple[object, ...], list[tuple[int, ItemState]]] = {}

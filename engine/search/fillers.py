@@ -56,6 +56,8 @@ def find_stock_replies(view: ReadView, dense_ids: DenseIds) -> Mask:
     """Return which of these versions are stock replies of an assistant."""
     is_stock = np.zeros(len(dense_ids), np.bool_)
     indexes = np.flatnonzero(is_quotation(view, dense_ids) & (view.stores.texts.passage_counts(dense_ids) == 1))
+    if not len(indexes):
+        return is_stock
     memories = {
         index: memory
         for index, memory in zip(indexes.tolist(), view.items(dense_ids[indexes].tolist()), strict=True)
@@ -73,10 +75,13 @@ def find_fillers(
     question of each speaker: that something was asked before is worth knowing once. `following` has the next item of
     each hit in its stream, or 0."""
     dense_ids = ranking.dense_ids
+    is_question = view.stores.texts.question_shares(dense_ids) == 1
+    if not len(stock_replies) and not is_question.any():
+        return np.zeros(len(dense_ids), np.bool_)
     is_stock, is_unanswered = np.isin(dense_ids, stock_replies), np.isin(following, stock_replies)
     if question_share(question.text):  # Keywords may look for questions, as in the tickets of a help desk.
         is_unanswered |= (following == 0) & (ranking.relevances >= MIN_REPEAT_RELEVANCE)
-    is_unanswered &= (view.stores.texts.question_shares(dense_ids) == 1) & ~is_stock
+    is_unanswered &= is_question & ~is_stock
     is_filler = is_stock & (is_stock.cumsum() > 1)
     indexes = np.flatnonzero(is_unanswered & is_quotation(view, dense_ids))
     first_roots: dict[tuple[object, ...], int] = {}

@@ -212,7 +212,7 @@ def rank_candidates(
         calibrated = signal.calibrated_scores(candidates) if signal.calibrated_scores else raw
         scored.append((signal, raw, fusion.scale(calibrated if fusion.method == "zsum" else raw)))
         if signal.weight and signal.full_score:
-            relevances = np.maximum(relevances, np.clip(calibrated / signal.full_score, 0, 1))
+            relevances = np.maximum(relevances, np.minimum(calibrated / signal.full_score, 1))
     for boost in boosts:
         matches = np.asarray(boost.matches(candidates), np.float32)
         scored.append((boost, matches, matches.astype(np.float64)))
@@ -241,10 +241,10 @@ def rank_candidates(
 def _z_scores(raw: Scores) -> ScaledScores:
     """Return the number of standard deviations above the mean for each score; 0 if all are equal."""
     precise = raw.astype(np.float64)
-    if not len(precise):
+    if not np.count_nonzero(precise):
         return precise
-    deviations = precise - precise.mean()
-    spread = math.sqrt(np.square(deviations).mean())
+    deviations = precise - precise.sum() / len(precise)  # `mean` takes three times as long.
+    spread = math.sqrt(np.square(deviations).sum() / len(precise))
     return deviations / spread if spread > 1e-9 else np.zeros(len(precise))
 
 

@@ -104,6 +104,8 @@ class SearchScorer:
 
         def scores_with_neighbours(dense_ids: DenseIds) -> Scores:
             previous, following = self._find_neighbours(dense_ids)
+            if not previous.any() and not following.any():
+                return own_scores(dense_ids)
             neighbour_scores = own_scores
             if not (self._keeps_all(previous) and self._keeps_all(following)):
                 # A neighbour counts even if the filter excludes it: it is context, not a result.
@@ -231,7 +233,9 @@ class SearchScorer:
     def _context_mask(self) -> Mask:
         """Return the mask of items that count as neighbours: all visible ones except events, since their memories say
         the same."""
-        return self._view.scope.visible_mask & ~self._view.scope.visible_of_kinds("Event")
+        scope = self._view.scope
+        kinds, event = scope.columns.column("kind"), scope.columns.codes.get("Event", -1)
+        return scope.select(scope.visible_mask, lambda rows: kinds[rows] != event)
 
     def _keeps_all(self, dense_ids: DenseIds) -> bool:
         """Return whether the filter keeps all of these versions."""
@@ -240,7 +244,7 @@ class SearchScorer:
 
     def _candidates(self) -> DenseIds:
         """Return the best items of each signal; for a question also their neighbours, if the filter keeps them."""
-        best = np.unique(np.concatenate([_NO_IDS, *self._best]))
+        best = _unite(_NO_IDS, *self._best)
         if self._question is None:
             return best
         for group in self._groups:
@@ -248,7 +252,7 @@ class SearchScorer:
                 best = np.union1d(best, self._said_during(self._question.time_spans, group))
             if self._question.is_about_speakers:
                 best = np.union1d(best, self._said_by(self._question.speakers, group))
-        pool = np.unique(np.concatenate([best, *self._find_neighbours(best)]))
+        pool = _unite(best, *self._find_neighbours(best))
         pool = pool[(pool > 0) & (pool < len(self._keep))]
         candidates: DenseIds = pool[self._keep[pool]]
         return candidates
@@ -291,8 +295,10 @@ class SearchScorer:
             shares[texts.passage_counts(following) > 1] = 0
         return shares
 
-    def _find_replies(self, candidates: DenseIds, shares: Scores) -> Replies:
+    def _find_replies(self, candidates: DenseIds, shares: Scores) -> Replies | None:
         """Return the candidates that mostly ask, with the next item in their stream if it answers."""
+        if not shares.any():
+            return None
         _, following = self._find_neighbours(candidates)
         positions = np.minimum(np.searchsorted(candidates, following), len(candidates) - 1)
         is_answered = (shares >= MIN_QUESTION_SHARE) & (candidates[positions] == following) & (following > 0)
@@ -361,6 +367,15 @@ class SearchScorer:
         if self._view.is_overdue():
             return self._view.abort_refusal()
         return replace(ranking, notices=tuple(dict.fromkeys(self._notices)))
+
+
+def _unite(*parts: DenseIds) -> DenseIds:
+    """Return the distinct dense ids, ascending. For some hundred, `np.unique` takes several times as long."""
+    dense_ids = np.concatenate(parts)
+    dense_ids.sort()
+    is_first = np.ones(len(dense_ids), np.bool_)
+    is_first[1:] = dense_ids[1:] != dense_ids[:-1]
+    return dense_ids[is_first]
 
 
 def _split_shared(view: ReadView, mask: Mask) -> list[Mask]:

@@ -111,8 +111,8 @@ class Tenant:
             store.name: ProjectionWorker(store, journal, self._record_source, self.clock, self.limits, self._is_small)
             for store in projections
         }
-        self._names: dict[int, str] = {}
-        """Cache of the index's names by number, shared by all read views."""
+        self._names = {code: self.columns.names[code] for code in self.columns.names.keys() - self.columns.author_codes}
+        """Cache of the index's names by number, shared by all read views. Authors may be erased, and aren't read."""
         self._commit_thread = CommitThread(self.committer, name)
         self.writer_count = 0
         """Requests that have written something, and may still read it. Only the event loop's thread changes it."""

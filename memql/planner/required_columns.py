@@ -1,12 +1,13 @@
 """The variables that each operator of a plan requires from the operators below it."""
 
+from collections import Counter
 from collections.abc import Iterator
 from dataclasses import is_dataclass
 from typing import Any
 
 from memql.errors import Span
 from memql.ir import Variable
-from memql.planner.operators import Aggregate, Operator, Project, Union
+from memql.planner.operators import Aggregate, Operator, Project, Search, Union
 from memql.planner.traversal import field_names, inputs, walk_operators
 from memql.types.expression_types import Type
 
@@ -48,3 +49,10 @@ def required_variables(
     yield id(operator), required
     for _, child in inputs(operator):
         yield from required_variables(child, required)
+
+
+def find_unread_scores(plan: Operator, columns: frozenset[Variable]) -> frozenset[Variable]:
+    """Return the scores of searches that no other operator names, and that are none of the result's `columns`."""
+    counts = Counter(variable for operator in walk_operators(plan) for variable in used_variables(operator))
+    scores = (operator.score for operator in walk_operators(plan) if isinstance(operator, Search))
+    return frozenset(score for score in scores if counts[score] == 1) - columns

@@ -197,15 +197,17 @@ class Adjacency:
 
         Equivalent to two calls of `expand`, in half the time. Raise `OverflowError` as it does.
         """
+        if (code := self._columns.codes.get(kind)) is None:
+            return np.zeros(len(roots), np.int64), np.zeros(len(roots), np.int64)
         outgoing, incoming = self._find_rows(roots, "out"), self._find_rows(roots, "in")
         if max(len(outgoing), len(incoming)) > max_relations:
             raise OverflowError(max(len(outgoing), len(incoming)))
-        code = self._columns.codes.get(kind, -1)
         outgoing, incoming = (rows[self._arrays["kind"][rows] == code] for rows in (outgoing, incoming))
         source, target = self._arrays["source"], self._arrays["target"]
         origins = np.concatenate([source[outgoing], target[incoming]])
         ends = np.concatenate([target[outgoing], source[incoming]])
-        versions, end_versions = np.split(scope.visible_versions(np.concatenate([roots, ends])), [len(roots)])
+        versions = scope.visible_versions(np.concatenate([roots, ends]))
+        end_versions = versions[len(roots) :]
         order = np.argsort(roots)
         indexes = order[np.searchsorted(roots, origins, sorter=order)]
         is_visible = self.is_current(scope, np.concatenate([outgoing, incoming])) & (end_versions > 0)

@@ -6,7 +6,9 @@ from typing import Any, NamedTuple
 import numpy as np
 from numpy.typing import NDArray
 
-_MAX_UNSORTED_ROWS = 4_096
+from engine.projections.columns.shared_access import isin_sorted
+
+_MAX_UNSORTED_ROWS = 1_024
 """Rows that are compared one by one, in some microseconds. With more, they are added to the sorted ones."""
 _BLOCK_ROWS = 65_536
 
@@ -28,15 +30,26 @@ class GroupedRows:
 
     def find(self, values: Sequence[int], count: int) -> NDArray[np.int64]:
         """Return those of the first `count` rows that have one of these distinct values, in ascending order."""
-        parts, sorted_count = self._find_sorted(values, count)
-        new_values = self._read_values(slice(sorted_count, count))
-        new_rows = np.flatnonzero(np.isin(new_values, values, kind="sort")) + sorted_count
-        rows = np.sort(np.concatenate([*parts, new_rows]))
-        return rows[: np.searchsorted(rows, count)]  # Another reader may have added later ones.
+        return self._add_unsorted(*self._find_sorted(values, count), values, count)
 
-    def estimate_count(self, values: Sequence[int], count: int) -> int:
-        """Return how many rows `find` would return, without the newest ones, in a constant time."""
-        return sum(map(len, self._find_sorted(values, count)[0]))
+    def find_few(self, values: Sequence[int], count: int, max_rows: int) -> NDArray[np.int64] | None:
+        """Return what `find` does; None, in a constant time, if these are more than `max_rows`."""
+        parts, sorted_count = self._find_sorted(values, count)
+        if sum(map(len, parts)) > max_rows:
+            return None
+        rows = self._add_unsorted(parts, sorted_count, values, count)
+        return rows if len(rows) <= max_rows else None
+
+    def _add_unsorted(
+        self, parts: list[NDArray[np.int64]], sorted_count: int, values: Sequence[int], count: int
+    ) -> NDArray[np.int64]:
+        new_rows = self._sorted.rows[:0]
+        if sorted_count < count:
+            new_values = self._read_values(slice(sorted_count, count))
+            new_rows = isin_sorted(new_values, np.array(sorted(values), new_values.dtype)).nonzero()[0] + sorted_count
+        rows = np.concatenate([*parts, new_rows])
+        rows.sort()
+        return rows[: rows.searchsorted(count)]  # Another reader may have added later ones.
 
     def _find_sorted(self, values: Sequence[int], count: int) -> tuple[list[NDArray[np.int64]], int]:
         """Return the sorted rows of each value, and how many rows are sorted."""
@@ -44,7 +57,7 @@ class GroupedRows:
         if count - len(index.rows) > _MAX_UNSORTED_ROWS:
             index = self._sorted = self._extend(index, count)
         wanted = np.array(values, index.values.dtype)
-        starts, ends = (np.searchsorted(index.values, wanted, side).tolist() for side in ("left", "right"))
+        starts, ends = (index.values.searchsorted(wanted, side).tolist() for side in ("left", "right"))
         return [index.rows[start:end] for start, end in zip(starts, ends, strict=True)], len(index.rows)
 
     def _extend(self, index: _SortedRows, count: int) -> _SortedRows:

@@ -49,5 +49,5 @@ def isin_sorted(numbers: NDArray[np.int64], ascending: NDArray[np.int64]) -> NDA
     """Return which of the numbers are in an ascending array."""
     if not len(ascending):
         return np.zeros(np.shape(numbers), np.bool_)
-    is_included: NDArray[np.bool_] = ascending.take(np.searchsorted(ascending, numbers), mode="clip") == numbers
+    is_included: NDArray[np.bool_] = ascending.take(ascending.searchsorted(numbers), mode="clip") == numbers
     return is_included

@@ -11,14 +11,15 @@ import numpy as np
 from cachetools import FIFOCache
 
 from engine.model.commands import Principal
-from engine.projections.columns.adjacency import Adjacency
-from engine.projections.columns.visibility import Columns, Numbers, Scope
+from engine.projections.columns.adjacency import BLOCK_ROWS, Adjacency
+from engine.projections.columns.visibility import Columns, Mask, Numbers, Rows, Scope
 from memql.catalog.statistics import UNKNOWN, Direction, Statistics, round_to_power_of_two
 
 _REFRESH_DIVISOR = 8
 """Statistics are refreshed after 1/8 as many new records as there were at the last count: a count scans all rows."""
 _MIN_NEW_RECORDS = 64
 """New records before a refresh, at the minimum."""
+_ENDS: dict[Direction, str] = {"out": "source", "in": "target"}
 _MAX_PRINCIPALS = 256
 """Principals whose statistics are cached."""
 
@@ -50,37 +51,51 @@ class StatisticsCollector:
 def _collect_statistics(scope: Scope, adjacency: Adjacency) -> Statistics:
     names = scope.columns.names
     kinds = scope.columns.column("kind")[: scope.count]
-    counts = np.bincount(kinds[scope.visible_mask])
+    visible = scope.visible_mask.nonzero()[0]
+    counts = np.bincount(kinds[visible])
     items = tuple(
         sorted((names[code], round_to_power_of_two(int(counts[code]))) for code in np.flatnonzero(counts).tolist())
     )
+    if adjacency.count == 1:
+        return Statistics(items, (), ())
     roots = np.zeros(scope.count, np.bool_)
-    roots[scope.columns.column("root")[: scope.count][scope.visible_mask]] = True
+    roots[scope.columns.column("root")[visible]] = True
     candidates = adjacency.candidate_rows(scope)
-    selection = slice(adjacency.count) if candidates is None else candidates
-    source, target, born, died, kind_codes = (
-        adjacency.column(name)[selection] for name in ("source", "target", "born", "died", "kind")
-    )
-    current = (born <= scope.position) & (died > scope.position) & (source < scope.count) & (target < scope.count)
-    rows = np.flatnonzero(current)
-    rows = rows[roots[source[rows]] & roots[target[rows]]]
-    relation_codes = kind_codes[rows].astype(np.int64)
-    ends: tuple[tuple[Direction, Numbers], ...] = (("out", source[rows]), ("in", target[rows]))
+    blocks = (slice(start, start + BLOCK_ROWS) for start in range(0, adjacency.count, BLOCK_ROWS))
+    parts = [
+        _select_visible(scope, adjacency, roots, rows) for rows in (blocks if candidates is None else [candidates])
+    ]
     relations, max_degrees = [], []
-    for direction, nodes in ends:
-        width = int(kinds.max(initial=0)) + 1
-        pairs = np.bincount(relation_codes * width + kinds[nodes])
-        for pair in np.flatnonzero(pairs).tolist():
-            relation, kind = divmod(pair, width)
-            relations.append((names[relation], names[kind], direction, round_to_power_of_two(int(pairs[pair]))))
-        max_degrees += [
-            (names[relation], direction, round_to_power_of_two(degree))
-            for relation, degree in _max_degrees(relation_codes, nodes)
-        ]
+    for code in {code for part in parts for code in part}:
+        for direction, end in _ENDS.items():
+            ends = (adjacency.column(end)[part[code]] for part in parts if code in part)
+            nodes, degrees = _count_degrees(ends, scope.count if len(parts) > 1 else 0)
+            by_kind = np.bincount(kinds[nodes], degrees)
+            relations += [
+                (names[code], names[kind], direction, round_to_power_of_two(int(by_kind[kind])))
+                for kind in np.flatnonzero(by_kind).tolist()
+            ]
+            max_degrees.append((names[code], direction, round_to_power_of_two(int(degrees.max()))))
     return Statistics(items, tuple(sorted(relations)), tuple(sorted(max_degrees)))
 
 
-def _max_degrees(relation_codes: Numbers, nodes: Numbers) -> Iterator[tuple[int, int]]:
-    """Return, for each kind of relation, the highest number of them at one node."""
-    for relation in np.flatnonzero(np.bincount(relation_codes)).tolist() if len(relation_codes) else ():
-        yield relation, int(np.bincount(nodes[relation_codes == relation]).max())
+def _select_visible(scope: Scope, adjacency: Adjacency, roots: Mask, rows: Rows) -> dict[int, Numbers]:
+    """Return those of the rows that are current relations between these identities, by the code of their kind."""
+    numbers = np.arange(*rows.indices(adjacency.count)) if isinstance(rows, slice) else rows
+    source, target, born, died, codes = (
+        adjacency.column(name)[rows][: len(numbers)] for name in ("source", "target", "born", "died", "kind")
+    )
+    is_visible = (born <= scope.position) & (died > scope.position)
+    is_visible &= roots.take(source, mode="clip") & roots.take(target, mode="clip")
+    numbers, codes = numbers[is_visible], codes[is_visible]
+    return {code: numbers[codes == code] for code in np.flatnonzero(np.bincount(codes)).tolist()}
+
+
+def _count_degrees(ends: Iterator[Numbers], root_count: int) -> tuple[Numbers, Numbers]:
+    """Return the distinct ends, and how often each occurs. Without a `root_count`, there is only one array of them."""
+    if not root_count:
+        return np.unique(next(ends), return_counts=True)
+    degrees = np.zeros(root_count, np.int64)
+    for part in ends:
+        np.add.at(degrees, part, 1)
+    return np.flatnonzero(degrees), degrees[degrees > 0]

@@ -91,8 +91,8 @@ def isin_codes(column: NDArray[Any], codes: Sequence[int]) -> Mask:
     """Return where the column holds one of these codes. For a few codes this is much faster than `np.isin`."""
     if len(codes) > _MAX_COMPARED_CODES:
         return np.isin(column, codes)
-    mask = np.zeros(len(column), np.bool_)
-    for code in codes:
+    mask: Mask = column == codes[0] if len(codes) else np.zeros(len(column), np.bool_)
+    for code in codes[1:]:
         mask |= column == code
     return mask
 
@@ -155,6 +155,8 @@ class Columns:
         self.erased_dense_ids: set[int] = set(self._erased_versions.tolist())
         self.erasure_count = 0
         """Records since the start that erased content: caches must not hold it any longer."""
+        self.last_begin = int(self.column("exists_from").max())
+        """No version begins to exist after this time."""
         self.author_codes = set(np.flatnonzero(np.bincount(self.column("author"))).tolist()) - {0}
         """All authors that items ever had. Copy it before iterating: the committer's thread adds to it."""
         self.state = index.state_values() if state is None else state
@@ -175,9 +177,9 @@ class Columns:
         """The last visible mask, after the current mask and the valid times, from and until before, for which it
         holds."""
 
-    def column(self, name: str) -> NDArray[Any]:
-        """Return the column `name`, one value per dense id."""
-        return self._columns[name][: self.count]
+    def column(self, name: str, count: int = 0) -> NDArray[Any]:
+        """Return the column `name`, one value per dense id; with `count`, only so many."""
+        return self._columns[name][: count or self.count]
 
     def find_versions(self, role: Literal["owner", "author"], name: str, count: int | None = None) -> Numbers:
         """Return all versions with this owner or author, ascending; with `count`, only those before it."""
@@ -247,6 +249,7 @@ class Columns:
         is_ahead = event.kind == "Event" and 0 < event.valid_from - record.recorded_at <= MAX_CLOCK_SKEW
         columns["exists_from"][dense] = _ALWAYS if is_older else record.recorded_at if is_ahead else event.valid_from
         columns["valid_from"][dense] = event.valid_from
+        self.last_begin = max(self.last_begin, event.valid_from)
         columns["valid_to"][dense] = event.valid_to
         columns["recorded_at"][dense] = record.recorded_at
         # A version that was retired before ended then, not with this record.
@@ -351,7 +354,7 @@ class Scope:
     shared: SharedAccess = NO_SHARED_ACCESS
 
     def _column(self, name: str) -> NDArray[Any]:
-        return self.columns.column(name)[: self.count]
+        return self.columns.column(name, self.count)
 
     @cached_property
     def rows(self) -> Rows:
@@ -359,16 +362,14 @@ class Scope:
         if not self.principal.admin:
             index, audiences = self.columns.by_audience, [_SHARED, *self._owner_codes]
             max_rows = self.count // _MIN_ROWS_PER_OWN_ROW - len(self._granted)
-            if index.estimate_count(audiences, self.count) <= max_rows:
-                rows = index.find(audiences, self.count)
-                if len(rows) <= max_rows:
-                    return np.sort(np.concatenate([rows, self._granted]), kind="stable") if len(self._granted) else rows
+            if (rows := index.find_few(audiences, self.count, max_rows)) is not None:
+                return np.sort(np.concatenate([rows, self._granted]), kind="stable") if len(self._granted) else rows
         return slice(0, self.count)
 
     @cached_property
     def _granted(self) -> Numbers:
         granted = self.shared.granted
-        return granted[: np.searchsorted(granted, self.count)]
+        return granted[: granted.searchsorted(self.count)]
 
     def remove_erased(self, mask: Mask) -> Mask:
         """Return a mask of accessible versions without the erased ones: itself if it has none."""

@@ -79,8 +79,11 @@ def masked_offsets(dense_ids: DenseIds, mask: Mask | None) -> Offsets:
 
 def locate_rows(dense_ids: DenseIds, versions: DenseIds) -> tuple[Offsets, Offsets]:
     """Return the offsets of all rows of these versions, and for each of them the index of its version in `versions`."""
-    first, last = (np.searchsorted(dense_ids, versions, side) for side in ("left", "right"))
+    first, last = (dense_ids.searchsorted(versions, side) for side in ("left", "right"))
     counts = last - first
+    if counts.max(initial=0) <= 1:
+        (indexes,) = counts.nonzero()
+        return first[indexes], indexes
     indexes = np.repeat(np.arange(len(versions)), counts)
     numbers = np.arange(len(indexes)) - np.repeat(np.cumsum(counts) - counts, counts)
     return first[indexes] + numbers, indexes
@@ -93,8 +96,10 @@ def rank_hits(dense_ids: DenseIds, scores: Scores, limit: int) -> Hits:
 
 def _first_rows(dense_ids: DenseIds, order: Offsets) -> Offsets:
     """Return the order with only the first row of each dense id."""
+    if (dense_ids[1:] > dense_ids[:-1]).all():
+        return order
     _, first = np.unique(dense_ids[order], return_index=True)
-    return order if len(first) == len(order) else order[np.sort(first)]
+    return order[np.sort(first)]
 
 
 def _lowest_score(dense_ids: DenseIds, scores: Scores, limit: int) -> float:

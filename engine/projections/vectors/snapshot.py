@@ -30,6 +30,8 @@ from engine.projections.vectors.nearest import (
 from engine.projections.vectors.vector_file import VectorFile
 
 ROWS_PER_BATCH = 16_384
+_TYPICAL_PASSAGES = 16
+"""Rows that the versions of a mask seldom exceed on average. A mask that is small even then needs no sample."""
 _SAMPLE = (np.arange(1_024) * (5**0.5 - 1) / 2) % 1
 """Places from 0 to 1 that are evenly spread and have no period, as the rows of a mask may have."""
 INITIAL_PROBES = 28
@@ -67,6 +69,8 @@ class SearchPlan(NamedTuple):
 
 def plan_search(snapshot: SpaceSnapshot, mask: Mask | None, min_indexed_rows: float) -> SearchPlan:
     """Return how to search the rows of a mask: by the index if at least `min_indexed_rows` of its rows qualify."""
+    if not snapshot.parts or (mask is not None and np.count_nonzero(mask) * _TYPICAL_PASSAGES < min_indexed_rows):
+        return SearchPlan(mask, [], _select_rows(snapshot, mask, 0, len(snapshot.dense_ids)))
     samples = [(part, (_SAMPLE * (part.end - part.start)).astype(np.intp) + part.start) for part in snapshot.parts]
     parts = [(part, float(_qualifies(snapshot, mask, offsets).mean())) for part, offsets in samples if part.is_usable]
     parts = [(part, share) for part, share in parts if share]
@@ -253,7 +257,8 @@ def _row_vectors(snapshot: SpaceSnapshot, offsets: Offsets) -> UnitVectors:
         return snapshot.vectors[offsets - snapshot.disk_count]
     stored = np.minimum(offsets, snapshot.disk_count - 1)
     rows = snapshot.file.read(stored, snapshot.dense_ids)[stored]
-    rows[in_memory] = snapshot.vectors[offsets[in_memory] - snapshot.disk_count]
+    if in_memory.any():
+        rows[in_memory] = snapshot.vectors[offsets[in_memory] - snapshot.disk_count]
     return rows
 
 

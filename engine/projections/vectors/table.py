@@ -70,7 +70,11 @@ class Table:
         table = lancedb.connect(path.parent).create_table(path.stem, data=reader)
         if len(list((path / "data").iterdir())) != 1:
             raise ValueError("the ids of rows are their numbers only in a table of one fragment")
-        config = lancedb.index.IvfSq(distance_type=_METRIC, num_partitions=max(int(len(rows) ** 0.5 / 4), 1))
+        # More partitions are hardly faster at the same recall, and longer training doesn't raise it.
+        partitions = max(int(len(rows) ** 0.5 / 4), 1)
+        config = lancedb.index.IvfSq(
+            distance_type=_METRIC, num_partitions=partitions, max_iterations=15, sample_rate=64
+        )
         table.create_index("vector", config=config)
         return cls(path)
 

@@ -65,7 +65,7 @@ def _search_batch(search: "_SearchRun", batch: Batch, mask: Mask, row_filter: Ro
             yield repeated.with_columns(
                 {
                     variable: execution.nodes(dense_ids, search.operator.time),
-                    **_score_columns(search.operator, ranking, len(dense_ids)),
+                    **_score_columns(search, ranking, len(dense_ids)),
                 }
             )
 
@@ -112,7 +112,7 @@ def _rank_group(
     order = np.argsort(ranks, kind="stable")
     order = order[ranks[order] < search.limit]
     if len(order):
-        scores = _score_columns(search.operator, ranking, len(best))
+        scores = _score_columns(search, ranking, len(best))
         yield rows.take(order).with_columns(
             {variable: column.take(ranks[order]) for variable, column in scores.items()}
         )
@@ -195,8 +195,18 @@ def _signals_key(signals: Sequence[SearchSignal]) -> object:
     )
 
 
-def _score_columns(operator: Search, ranking: Ranking, count: int) -> Mapping[Variable, Column]:
-    """Return the score columns of the hits.
+def _score_columns(search: _SearchRun, ranking: Ranking, count: int) -> Mapping[Variable, Column]:
+    """Return the score columns of the hits."""
+    operator = search.operator
+    is_read = operator.score not in search.execution.unread_scores
+    columns: dict[Variable, Column] = {operator.score: Values(_scores(ranking, count) if is_read else [None] * count)}
+    if operator.total is not None:
+        columns[operator.total] = Floats(ranking.totals[:count].astype(np.float64), np.zeros(count, np.bool_))
+    return columns
+
+
+def _scores(ranking: Ranking, count: int) -> list[Datum]:
+    """Return the score of each hit.
 
     A score has the total, the rank, the relevance, the raw score of each type of signal (the highest, if there are
     several of it), and every part of the total.
@@ -223,10 +233,7 @@ def _score_columns(operator: Search, ranking: Ranking, count: int) -> Mapping[Va
                 "parts": part_scores,
             }
         )
-    columns: dict[Variable, Column] = {operator.score: Values(scores)}
-    if operator.total is not None:
-        columns[operator.total] = Floats(ranking.totals[:count].astype(np.float64), np.zeros(count, np.bool_))
-    return columns
+    return scores
 
 
 def _part_scores(part: ScorePart, count: int) -> list[Datum]:
