@@ -1,9 +1,9 @@
 """Find the number of vectors from which LanceDB's index is faster than comparing all of them in memory.
 
-    python -m bench.vector_index [--sizes 25000 50000 100000] [--vectors FILE.npy]
+    python -m bench.vector_index [--sizes 25000 50000 100000] [--vectors FILE.npy [--queries FILE.npy]]
 
 Without a file of embeddings, the vectors are random clusters, on which an index has a higher recall than on real ones.
-The queries are further rows of the same kind.
+The queries are further rows of the same kind, unless they have a file of their own.
 """
 
 import argparse
@@ -39,6 +39,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=(__doc__ or "").splitlines()[0])
     parser.add_argument("--sizes", type=int, nargs="*", default=[25_000, 50_000, 100_000])
     parser.add_argument("--vectors", type=Path, help="an array of embeddings, one in each row")
+    parser.add_argument("--queries", type=Path, help="an array of the embeddings of questions")
     options = parser.parse_args()
     rng, count = np.random.default_rng(5), max(options.sizes) + QUERIES
     if options.vectors:
@@ -46,12 +47,13 @@ def main() -> None:
     else:
         rows = rng.standard_normal((500, 384), np.float32)[rng.integers(0, 500, count)]
         rows += rng.standard_normal((count, 384), np.float32)
+    queries = np.load(options.queries).astype(np.float32) if options.queries else rows[:QUERIES]
     for size in options.sizes:
         with temporary_directory() as path:
             store = VectorIndex(path, tenant="bench", limits=Limits(vector_index_rows=1))
             store.apply(list(create_records(rows[QUERIES : QUERIES + size])))
             store.close()
-            (expected, exact_ms), (hits, index_ms) = (search_all(path, rows[:QUERIES], n) for n in (count, 1))
+            (expected, exact_ms), (hits, index_ms) = (search_all(path, queries, n) for n in (count, 1))
         recall = statistics.mean(len(a & b) / len(a) for a, b in zip(expected, hits, strict=True))
         print_line(
             f"{min(size, len(rows) - QUERIES):,} vectors: index {index_ms:.1f} ms, all {exact_ms:.1f} ms = "

@@ -83,7 +83,7 @@ class Limits(BaseModel):
     `graph`: the graph store, whenever it can. `cache`: always the cache. The rows are the same."""
     small_tenant_items: int = Field(500, ge=0)
     """Up to this many records and versions of items, a tenant has no graph file until a query could use it, and no
-    vector table. They would take 24 MB, and longer to open than it takes to apply the journal again."""
+    vector files. They would take 20 MB, and longer to open than it takes to apply the journal again."""
     graph_idle_ms: int = Field(30_000, ge=0)
     """Time after which an unused graph store is closed. An open one takes 20 MB, and opening it again 15 ms."""
     apply_records: int = Field(2_000, ge=1)
@@ -91,7 +91,7 @@ class Limits(BaseModel):
     seal_records: int = Field(20_000, ge=1)
     """Records after which a store is sealed again: after a crash, at most these are applied again."""
     vector_memory: int = Field(268_435_456, ge=0)
-    """Bytes of vectors that a tenant keeps in memory. Beyond this, searches read them from disk."""
+    """Bytes of vectors that a tenant keeps mapped in memory. Others come from the system's file cache or the disk."""
     vector_index_rows: int = Field(50_000, ge=1)
     """Vectors that a search may return from which it uses LanceDB's index although they are in memory: it is then
     faster than comparing all of them, and misses few of the nearest."""

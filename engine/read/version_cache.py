@@ -114,11 +114,7 @@ class VersionCache(Generic[V]):
             erasure_count, erasures = columns.erasure_count, columns.owner_erasures.copy()
             owners = {columns.names[code] for code, count in erasures.items() if count > self._erasure_count}
             self._recent, self._older = (
-                {
-                    key: each
-                    for key, each in versions.items()
-                    if isinstance(each, ItemState) and each.owner not in owners
-                }
+                {key: each for key, each in versions.items() if _is_item_of_others(each, owners)}
                 for versions in (self._recent, self._older)
             )
             for key in list(self._analyses):
@@ -138,6 +134,10 @@ def cache_new_items(cache: VersionCache[ItemState], records: Sequence[Record], e
     }
     if items:
         cache.add(items, erasure_count)
+
+
+def _is_item_of_others(version: ItemState | RelationState, owners: set[str]) -> bool:
+    return isinstance(version, ItemState) and version.owner not in owners
 
 
 def _memory_size(values: Iterable[Any]) -> int:

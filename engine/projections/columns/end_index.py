@@ -1,7 +1,6 @@
 """Find the relations at given items by one of their ends, at a cost that doesn't depend on the other relations."""
 
 from dataclasses import dataclass, field, replace
-from functools import partial
 from typing import Any, Self
 
 import numpy as np
@@ -26,12 +25,12 @@ class EndIndex:
 
     starts: Numbers
     rows: NDArray[np.integer[Any]]
-    recent_ends: Numbers = field(default_factory=partial(np.empty, 0, np.int64))
-    recent_rows: Numbers = field(default_factory=partial(np.empty, 0, np.int64))
+    recent_ends: Numbers = field(default_factory=lambda: np.empty(0, np.int64))
+    recent_rows: Numbers = field(default_factory=lambda: np.empty(0, np.int64))
 
     @classmethod
     def build(cls, column: Numbers) -> Self:
-        rows = np.argsort(column[1:], kind="stable").astype(_row_type(len(column))) + 1
+        rows: NDArray[Any] = (np.argsort(column[1:], kind="stable") + 1).astype(_row_type(len(column)))
         return cls(np.concatenate([[0], np.cumsum(np.bincount(column[1:]))]), rows)
 
     @property

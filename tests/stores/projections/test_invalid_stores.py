@@ -312,3 +312,17 @@ def test_large_graph_is_checked_when_it_is_needed(
     assert tenant.stores.graph.unavailability == "is not checked yet"
     tenant.close()
     assert open_and_read_stores(directory) == tenant_copies[3]
+
+
+def test_vector_that_a_read_finds_damaged_is_not_returned(tenant_copies, tmp_path: Path) -> None:
+    """Vectors that exceed the memory are checked when they are read. The read is refused, and the store rebuilt."""
+    directory = shutil.copytree(tenant_copies[0], tmp_path / "t")
+    path = next(directory.glob("vectors/*.vectors"))
+    path.write_bytes(b"\x55" + path.read_bytes()[1:])
+    tenant = Tenant.open("t", directory, Environment(SystemClock(), LIMITS.model_copy(update={"vector_memory": 0})))
+    try:
+        refusal = tenant.read_sync(lambda view: view.stores.vectors.dump(), ADMIN, ReadOptions(stores=["vectors"]))
+        assert (refusal.problems[0].code, refusal.is_temporary) == ("STORE_REBUILDING", True)
+        assert read_stores(tenant) == tenant_copies[3]
+    finally:
+        tenant.close()
