@@ -222,7 +222,7 @@ class WordQuery:
         units = np.rint(index_scores / length_factors(_stored_lengths(lengths), self._index_statistics[1]))
         return self._score(units, lengths)
 
-    def _score(self, units: NDArray[np.float64], lengths: NDArray[np.int64]) -> Scores:
+    def _score(self, units: NDArray[np.number], lengths: NDArray[np.int64]) -> Scores:
         scores: Scores = (units * self._unit * length_factors(lengths, self._mean_length)).astype(np.float32)
         return scores
 
@@ -347,7 +347,7 @@ class WordQuery:
             return self._search_selection(self._visible)
         terms, addresses, has_term = self._table
         units_by_term = {term.text: term.units for term in self._terms}
-        units = has_term @ np.array([units_by_term.get(term, 0) for term in terms], np.float64)
+        units = has_term @ np.array([units_by_term.get(term, 0) for term in terms], np.int64)
         return self._rank(addresses, self._score(units, read_field(self._searcher, "length", addresses)))
 
     def _search_versions(self, dense_ids: NDArray[np.integer]) -> Hits:
