@@ -1,6 +1,6 @@
 """Measure what the Python client and the hook add: to the start of a program, to a call, and to a prompt.
 
-    python -m bench.client [--runs 5]
+    python -m bench.client [--runs 5] [--only-open]
 
 Each line has the median wall time, and that of the least that could do the same. The server uses the models that are
 installed.
@@ -17,16 +17,17 @@ from collections.abc import Callable
 from urllib.parse import urlsplit
 
 import memql
-from bench.harness.measure import print_line
+from bench.harness.measure import print_line, temporary_directory
 from memql.client import Database, operations
 
 CALLS_PER_RUN = 100
 FIRST_ANSWER = """
 import time, memql
 start = time.perf_counter()
-with memql.open(settings={settings}) as db:
+with memql.open({path!r}, settings={settings}) as db:
     opened = time.perf_counter()
-    db.user("ann").add("I am allergic to peanuts.")
+    if {is_new}:
+        db.user("ann").add("I am allergic to peanuts.")
     assert "peanuts" in str(db.user("ann").context("What should I cook?"))
     answered = time.perf_counter()
 print(opened - start, answered - start, time.perf_counter() - answered)
@@ -52,7 +53,7 @@ def run_python(*arguments: str, text: str = "") -> str:
     return subprocess.run([sys.executable, *arguments], input=text, capture_output=True, text=True, check=True).stdout
 
 
-def measure_start(runs: int) -> None:
+def measure_import(runs: int) -> None:
     # With the client alone there are no rich and click, which httpx imports if it can.
     alone = "import sys; sys.modules['httpx._main'] = None; "
     for name, prefix in (("client alone", alone), ("full package", "")):
@@ -60,10 +61,20 @@ def measure_start(runs: int) -> None:
         compare(
             f"import, {name}", lambda code=code: run_python("-c", code), "Python", lambda: run_python("-c", ""), runs
         )
-    for name, settings in (("with models", {}), ("without", {"embedder": "none", "fact_extractor": "rules"})):
-        results = [map(float, run_python("-c", FIRST_ANSWER.format(settings=settings)).split()) for _ in range(runs)]
-        opened, answered, closed = map(statistics.median, zip(*results, strict=True))
-        print_line(f"open, {name}: {opened:.2f} s; to the first answer {answered:.2f} s; close {closed:.2f} s")
+
+
+def measure_open(name: str, settings: dict[str, str], runs: int) -> None:
+    """Run a program that adds a message to a new directory and asks for a context, and then one that only asks."""
+    results: dict[str, list[list[float]]] = {"new": [], "existing": []}
+    for _ in range(runs):
+        with temporary_directory() as path:
+            for state, rows in results.items():
+                program = FIRST_ANSWER.format(path=str(path), settings=settings, is_new=state == "new")
+                rows.append([float(each) for each in run_python("-c", program).split()])
+    for state, rows in results.items():
+        opened, answered, closed = map(statistics.median, zip(*rows, strict=True))
+        times = f"{opened:.2f} s; to the first context {answered:.2f} s; close {closed:.2f} s"
+        print_line(f"open, {name}, {state} directory: {times}")
 
 
 def measure_calls(db: Database, runs: int) -> None:
@@ -103,8 +114,14 @@ def measure_hook(db: Database, runs: int) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--runs", type=int, default=5)
-    runs = parser.parse_args().runs
-    measure_start(runs)
+    parser.add_argument("--only-open", action="store_true", help="measure only `open`, with the models")
+    options = parser.parse_args()
+    runs = options.runs
+    measure_open("with models", {}, runs)
+    if options.only_open:
+        return
+    measure_open("without", {"embedder": "none", "fact_extractor": "rules"}, runs)
+    measure_import(runs)
     with memql.open() as db:
         measure_calls(db, runs)
         measure_hook(db, runs)
