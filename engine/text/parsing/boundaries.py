@@ -166,7 +166,7 @@ class Boundaries:
         first, last = phrase[0], phrase[-1]
         opener = phrase[:2][-1] if first.lower in ("only", "not", "back") else first
         is_condition = first.lower in ("should", "had", "were") and first.index + 1 in self._subjects
-        is_time = (last.dep, last.pos, last.entity_type) == ("npadvmod", "NOUN", "DATE")
+        is_time = (last.dep, last.pos) == ("npadvmod", "NOUN") and last.entity_type == "DATE"
         is_modifier = opener.pos in ("ADP", "SCONJ") or all(token.pos == "ADV" for token in phrase)
         return (is_modifier or is_condition or is_time) and first.lower not in _ASIDES
 

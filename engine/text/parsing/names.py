@@ -82,7 +82,7 @@ def _is_name_word(token: Token) -> bool:
         return False
     if token.index and token.pos in ("NOUN", "ADJ", "X"):  # The tagger doesn't know many names.
         return True
-    return token.pos == "PROPN" or (token.entity_type in _CATEGORIES and (token.index > 0 or token.pos == "NOUN"))
+    return token.pos == "PROPN" or ((token.index > 0 or token.pos == "NOUN") and token.entity_type in _CATEGORIES)
 
 
 def _find_runs(sentence: Sentence) -> Iterator[Sequence[Token]]:

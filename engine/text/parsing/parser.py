@@ -1,10 +1,14 @@
 """spaCy's English pipeline, loaded at its first use. This is the only module that imports spaCy."""
 
+import sys
 import threading
 import warnings
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from types import ModuleType
+from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
@@ -23,6 +27,7 @@ MAX_PARSED_CHARACTERS = 50_000
 """Characters of one text that are parsed, in a few seconds. A longer text is a document rather than speech."""
 _SHORT_FORMS = {"m": "be", "ve": "have", "'ve": "have", "wanna": "want"}
 """Verbs that the lemmatizer leaves as they are: "Im", "Ive"."""
+_INFO_MODULE = "spacy.cli.info"
 _INSTALL_HINT = "run `memql parser install`, or set `fact_extractor` to rules"
 
 
@@ -51,11 +56,7 @@ class Parser:
         with self._lock:
             if self._pipeline is None:
                 try:
-                    import spacy
-
-                    # spaCy reads older models all the same, and `untested_model` names them.
-                    warnings.filterwarnings("ignore", r"\[W095\]")
-                    pipeline = spacy.load(self.directory, exclude=["senter"])
+                    pipeline = _load_pipeline(self.directory)
                     index = pipeline.get_pipe("lemmatizer").lookups.get_table("lemma_index")  # type: ignore[attr-defined]
                     self._dictionary = frozenset(word for part in ("noun", "verb", "adj") for word in index[part])
                     self._version = identify_version(self.directory)  # It may have been replaced since the start.
@@ -102,12 +103,63 @@ class Parser:
     def _parse_paragraphs(self, paragraphs: Sequence[tuple[str, int, str]], results: dict[str, list[Sentence]]) -> None:
         """Add the sentences of paragraphs, each given with its text and its first character, to those of the text."""
         assert self._pipeline
+        sentences: list[tuple[str, list[Token]]] = []
         # Without the zone, spaCy would keep each word that it has ever seen.
         with self._lock, self._pipeline.memory_zone():
-            documents = self._pipeline.pipe([paragraph for _, _, paragraph in paragraphs])
-            for (text, start, _), document in zip(paragraphs, documents, strict=True):
-                sentences = (_convert_sentence(span, start, self._dictionary) for span in _join_sentences(document))
-                results[text] += [sentence for sentence in sentences if sentence.tokens]
+            documents = list(self._pipeline.pipe([paragraph for _, _, paragraph in paragraphs], disable=["ner"]))
+            # Recognizing entities is half of the work, and few paragraphs without a proper noun turn out to need it.
+            recognizer: Any = self._pipeline.get_pipe("ner")
+            with_names = set(recognizer.pipe(each for each in documents if any(word.pos_ == "PROPN" for word in each)))
+            for (text, start, paragraph), document in zip(paragraphs, documents, strict=True):
+                types = _EntityTypes(
+                    [word.ent_type_ for word in document] if document in with_names else [],
+                    partial(self._recognize_entities, paragraph, [word.is_sent_start for word in document]),
+                )
+                spans = _join_sentences(document)
+                sentences += [(text, _convert_tokens(span, start, self._dictionary, types)) for span in spans]
+        for text, tokens in sentences:  # Without the lock, since a repair may ask for entities.
+            if tokens:
+                results[text].append(_create_sentence(tokens))
+
+    def _recognize_entities(self, paragraph: str, sentence_starts: Sequence[bool | None]) -> list[str]:
+        """Return the entity type of each token. Of the parse, the model uses only where sentences start."""
+        assert self._pipeline
+        with self._lock, self._pipeline.memory_zone():
+            document = self._pipeline.make_doc(paragraph)
+            for word, is_start in zip(document, sentence_starts, strict=True):
+                word.is_sent_start = is_start
+            return [word.ent_type_ for word in self._pipeline.get_pipe("ner")(document)]
+
+
+@dataclass(slots=True)
+class _EntityTypes:
+    """The entity types of the tokens of a paragraph. If `types` is empty, they are recognized at their first use."""
+
+    types: Sequence[str]
+    recognize: Callable[[], Sequence[str]]
+
+    def find(self, index: int) -> str:
+        self.types = self.types or self.recognize()
+        return self.types[index]
+
+
+def _load_pipeline(directory: Path) -> "Language":
+    # For `spacy.info` alone, spaCy would import its command line and two HTTP clients, in half the time of its import.
+    is_first_import = "spacy" not in sys.modules
+    if is_first_import:
+        vars(sys.modules.setdefault(_INFO_MODULE, ModuleType(_INFO_MODULE))).setdefault("info", None)
+    try:
+        import spacy
+        from spacy.tokenizer import Tokenizer  # type: ignore[import-not-found]
+    finally:
+        if is_first_import:
+            sys.modules.pop(_INFO_MODULE, None)
+
+    # spaCy reads older models all the same, and `untested_model` names them.
+    warnings.filterwarnings("ignore", r"\[W095\]")
+    # The model's files replace all rules of the tokenizer, so those of the default one need not be compiled.
+    spacy.util.registry.tokenizers.register("memql.empty", func=lambda: lambda pipeline: Tokenizer(pipeline.vocab))
+    return spacy.load(directory, exclude=["senter"], config={"nlp": {"tokenizer": {"@tokenizers": "memql.empty"}}})
 
 
 def _join_sentences(document: "Doc") -> list["Span"]:
@@ -122,11 +174,11 @@ def _join_sentences(document: "Doc") -> list["Span"]:
     return spans
 
 
-def _convert_sentence(span: "Span", offset: int, dictionary: frozenset[str]) -> Sentence:
+def _convert_tokens(span: "Span", offset: int, dictionary: frozenset[str], types: _EntityTypes) -> list[Token]:
     """Return a sentence without its white space, as plain objects that outlive the memory zone."""
     words = [word for word in span if not word.is_space]
     indexes = {word.i: index for index, word in enumerate(words)}
-    tokens = [
+    return [
         Token(
             text=word.text.replace(MASK_AS_WORD, MASK),
             lemma=_SHORT_FORMS.get(word.lower_, word.lemma_.lower())
@@ -135,7 +187,7 @@ def _convert_sentence(span: "Span", offset: int, dictionary: frozenset[str]) -> 
             pos=word.pos_,
             tag=word.tag_,
             dep=word.dep_,
-            entity_type=word.ent_type_,
+            find_entity_type=partial(types.find, word.i),
             is_common=not dictionary.isdisjoint(
                 (word.lower_, word.lower_.removesuffix("s"), word.lemma_ if word.pos_ in ("VERB", "AUX") else "")
             ),
@@ -148,6 +200,10 @@ def _convert_sentence(span: "Span", offset: int, dictionary: frozenset[str]) -> 
         )
         for index, word in enumerate(words)
     ]
+
+
+def _create_sentence(tokens: list[Token]) -> Sentence:
+    """Repair the parse, and give each token its children and the ends of its phrase."""
     repair_parse(tokens)
     for token in tokens:
         ancestors = {token}

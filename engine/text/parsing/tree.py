@@ -1,6 +1,6 @@
 """Parsed sentences: tokens with their parts of speech and dependencies, in the labels of spaCy's English models."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 
 SUBJECTS = ("nsubj", "nsubjpass", "csubj", "expl")
@@ -17,7 +17,7 @@ class Token:
     pos: str
     tag: str
     dep: str
-    entity_type: str
+    find_entity_type: Callable[[], str] = field(repr=False)
     is_common: bool
     start: int
     end: int
@@ -26,6 +26,12 @@ class Token:
     first: int
     last: int
     children: list["Token"] = field(default_factory=list, repr=False)
+
+    @property
+    def entity_type(self) -> str:
+        """The type of the entity that has this token, or "". The first use in a paragraph may run a model, so test it
+        after other conditions."""
+        return self.find_entity_type()
 
     @property
     def lower(self) -> str:
