@@ -25,7 +25,7 @@ MUTUALLY_RECURSIVE = ("memql.syntax.ast", "memql.ir", "server.graphql.types")
 """Packages whose types refer to each other: an expression may contain a clause, which contains expressions."""
 
 COMPUTED = "(computed)"
-"""Stands for an import whose name is computed. It could be any module, so it is allowed only in one place."""
+"""Stands for an import by a computed name. It could be any module, so it is allowed only in these places."""
 
 IMPORTERS = {
     "kuzu": ("engine.projections.graph",),
@@ -44,7 +44,7 @@ IMPORTERS = {
         ("pypdfium2", "mammoth", "openpyxl", "markdownify", "bs4"), ("server.importers.documents.converters",)
     ),
     "lark": ("memql.syntax",),
-    COMPUTED: ("engine.projections.graph",),
+    COMPUTED: ("engine.projections.graph", "server.cli.main"),
 }
 """The packages that may import a store, a model or the parser."""
 

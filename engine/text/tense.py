@@ -10,7 +10,7 @@ Tense: TypeAlias = Literal["past", "perfect", "present", "future"]
 
 IRREGULAR_PASTS = read_words("words.tense.irregular_pasts")
 PAST_PARTICIPLES = read_words("words.tense.past_participles")
-_PERFECT = "|".join(sorted(PAST_PARTICIPLES, key=len, reverse=True))
+_PERFECT = "|".join(sorted(PAST_PARTICIPLES, key=lambda word: (-len(word), word)))
 _ADVERB = (
     r"(?:\s+(?:not|just|already|always|never|also|finally|really|recently|only|even|still|probably|now|all|\w{2,}ly))?"
 )

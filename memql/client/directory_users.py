@@ -71,12 +71,17 @@ def delete_if_temporary(directory: Path) -> None:
 
 def wait_until_unused(directory: Path, seconds: float) -> None:
     """Return when the directory has had no user for `seconds`. Nobody can join then until this process ends."""
+    import fcntl
+
     handle = os.open(directory / USERS_FILE, os.O_RDWR | os.O_CREAT, 0o600)
+    if not seconds:
+        fcntl.flock(handle, fcntl.LOCK_EX)
+        return
     used_at, joined_at = time.monotonic(), os.fstat(handle).st_mtime_ns
     while True:
         is_due = time.monotonic() - used_at >= seconds
         if is_due and os.fstat(handle).st_mtime_ns == joined_at and try_lock(handle, is_exclusive=True):
             return
-        if os.fstat(handle).st_mtime_ns != joined_at or (seconds and has_users(directory)):
+        if os.fstat(handle).st_mtime_ns != joined_at or has_users(directory):
             used_at, joined_at = time.monotonic(), os.fstat(handle).st_mtime_ns
         time.sleep(_POLL_SECONDS if seconds < 10 else 1)

@@ -17,7 +17,7 @@ import tempfile
 import threading
 import time
 import weakref
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -97,9 +97,9 @@ class LocalServer:
             mark_temporary(self.directory)
         self._finalizer = weakref.finalize(self, _leave, self.directory, self._user_locks, not directory)
 
-    def find(self, *, start: bool = True) -> Address:
+    def find(self, *, start: bool = True, while_starting: Callable[[], object] | None = None) -> Address:
         """Return the address of the server, once it responds. Start one if none is running, unless `start` is false.
-        Raise `UnavailableError` if that fails."""
+        Raise `UnavailableError` if that fails. `while_starting` is work to do while a new server starts."""
         with self._mutex:
             if not self._finalizer.alive:
                 raise RuntimeError(f"{self.directory} has been closed; open it again")
@@ -110,7 +110,7 @@ class LocalServer:
                 if not start:
                     return self._read_address(_find_holder(self.directory) or _Holder())
                 with _one_starter(self.directory):
-                    return self._find_or_start()
+                    return self._find_or_start(while_starting)
             except OSError as error:
                 message = f"{error.filename or self.directory} can't be used: {error.strerror}"
                 raise _refuse("DATA_UNUSABLE", message, "check the path and its permissions") from None
@@ -119,7 +119,7 @@ class LocalServer:
         """Stop using the server. The last user waits until it has ended, so that the files can be copied or deleted."""
         self._finalizer()
 
-    def _find_or_start(self) -> Address:
+    def _find_or_start(self, while_starting: Callable[[], object] | None) -> Address:
         deadline = time.monotonic() + BUSY_SECONDS
         while (holder := _find_holder(self.directory)) and not holder.url and time.monotonic() < deadline:
             time.sleep(_POLL_SECONDS)
@@ -132,9 +132,9 @@ class LocalServer:
         deadline = time.monotonic() + STOP_SECONDS
         while holder and _find_holder(self.directory) == holder and time.monotonic() < deadline:
             time.sleep(_POLL_SECONDS)
-        return self._read_address(self._start())
+        return self._read_address(self._start(while_starting))
 
-    def _start(self) -> _Holder:
+    def _start(self, while_starting: Callable[[], object] | None) -> _Holder:
         command = [*(self._program or find_program()), "serve", f"--data={self.directory}", *self._options]
         previous = _read_holder(self.directory)
         with (self.directory / LOG_FILE).open("a+", errors="replace") as log:
@@ -148,6 +148,8 @@ class LocalServer:
                 start_new_session=True,
             )
             threading.Thread(target=process.wait, name="memql server", daemon=True).start()
+            if while_starting:
+                while_starting()
             deadline = time.monotonic() + START_SECONDS
             while process.returncode is None and time.monotonic() < deadline:
                 # To test the lock now could make the server find it taken.

@@ -22,7 +22,7 @@ from memql.errors import Reason, Refusal, invalid, unavailable
 from server.cli.consolidation import show_consolidation
 from server.cluster.member_file import find_member
 from server.config.auth_settings import ADMIN_KEY
-from server.config.embedder_choice import create_embedder
+from server.config.embedder_choice import create_embedder, start_embedder
 from server.config.settings import LoadedSettings, Settings
 from server.graphql_calls import build_mutation, parse_refusal, read_data
 from server.installation import find_missing_graph_engine
@@ -171,7 +171,7 @@ async def connect(
             yield (
                 Refusal(Reason.UNAVAILABLE, (problem,))
                 if problem
-                else await _start_in_process(stack, settings, headers)
+                else await _start_in_process(stack, settings, command, headers)
             )
         elif lock and not lock.url:
             yield _directory_in_use(lock)
@@ -235,13 +235,17 @@ async def _create_http_client(stack: AsyncExitStack, url: str, headers: Mapping[
     return Client(await stack.enter_async_context(http), is_in_process=False)
 
 
-async def _start_in_process(stack: AsyncExitStack, settings: Settings, headers: Mapping[str, str]) -> Client:
+async def _start_in_process(
+    stack: AsyncExitStack, settings: Settings, command: str, headers: Mapping[str, str]
+) -> Client:
+    clock = SystemClock()
+    # For a command that is sure to need the model, it is loaded beside the imports.
+    embedder = (start_embedder if command in ("search", "context") else create_embedder)(settings, clock)
     from server.config import log_format
     from server.http import app
 
     log_format.configure_logging(settings.log_format, "warning", sys.stderr)
-    clock = SystemClock()
-    application = app.make_app_from_settings(settings, clock, create_embedder(settings, clock), in_process=True)
+    application = app.make_app_from_settings(settings, clock, embedder, in_process=True)
     await stack.enter_async_context(application.router.lifespan_context(application))
     transport = httpx.ASGITransport(application, raise_app_exceptions=False)
     encoded_headers = httpx.Headers(headers, "utf-8")

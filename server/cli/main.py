@@ -5,6 +5,7 @@ Stores, servers and settings are imported inside the commands that use them, so 
 
 import atexit
 import gc
+import importlib
 import inspect
 import os
 import re
@@ -13,118 +14,82 @@ from typing import Annotated
 
 import typer
 
-from server import __version__
-from server.cli import (
-    accounts,
-    attach,
-    backup,
-    catalog,
-    cluster,
-    codegen,
-    consolidate,
-    context,
-    doctor,
-    embedder,
-    erase,
-    evaluate,
-    export,
-    hook,
-    import_,
-    insights,
-    keys,
-    mcp,
-    model,
-    parser,
-    query,
-    rebuild,
-    recover,
-    restore,
-    retention,
-    schema,
-    search,
-    serve,
-    settings,
-    show,
-    streams,
-    tenants,
-    undo,
-    verify,
-)
+from server import __version__, code_cache
 from server.cli.options import Command, expand_options
-from server.cli.shell import shell
 
 MEMORY, QUERY_FILES, SETUP, MAINTENANCE = "Memory", "Queries in files, and typed clients", "Setup", "Maintenance"
 
-COMMANDS: tuple[tuple[str, str, Command], ...] = (
-    (MEMORY, "serve", serve.serve),
-    (MEMORY, "import", import_.import_files),
-    (MEMORY, "export", export.export),
-    (MEMORY, "search", search.search),
-    (MEMORY, "context", context.print_context),
-    (MEMORY, "evaluate", evaluate.evaluate),
-    (MEMORY, "show", show.show),
-    (MEMORY, "streams", streams.list_streams),
-    (MEMORY, "query", query.query),
-    (MEMORY, "shell", shell.shell),
-    (MEMORY, "mcp", mcp.serve_mcp),
-    (MEMORY, "hook", hook.run_hook),
-    (MEMORY, "consolidate", consolidate.consolidate),
-    (MEMORY, "undo", undo.undo),
-    (MEMORY, "erase", erase.erase),
-    (MEMORY, "insights update", insights.update_insights),
-    (MEMORY, "retention templates", retention.list_templates),
-    (MEMORY, "retention preview", retention.preview_rule),
-    (MEMORY, "retention add", retention.add_rule),
-    (MEMORY, "retention list", retention.list_rules),
-    (MEMORY, "retention apply", retention.apply_rules),
-    (MEMORY, "retention remove", retention.remove_rule),
-    (QUERY_FILES, "check", codegen.check),
-    (QUERY_FILES, "fmt", codegen.fmt),
-    (QUERY_FILES, "describe", codegen.describe),
-    (QUERY_FILES, "codegen", codegen.codegen),
-    (QUERY_FILES, "catalog", catalog.catalog),
-    (QUERY_FILES, "schema", schema.print_schema),
-    (SETUP, "settings", settings.print_settings),
-    (SETUP, "attach", attach.attach),
-    (SETUP, "keys create", keys.create_key),
-    (SETUP, "keys list", keys.list_keys),
-    (SETUP, "keys rotate", keys.rotate_key),
-    (SETUP, "keys revoke", keys.revoke_key),
-    (SETUP, "accounts create", accounts.create_account),
-    (SETUP, "accounts invite", accounts.invite_account),
-    (SETUP, "accounts list", accounts.list_accounts),
-    (SETUP, "accounts change", accounts.change_account),
-    (SETUP, "accounts password", accounts.set_password),
-    (SETUP, "accounts reset", accounts.reset_account),
-    (SETUP, "accounts disable", accounts.disable_account),
-    (SETUP, "accounts enable", accounts.enable_account),
-    (SETUP, "accounts delete", accounts.delete_account),
-    (SETUP, "embedder install", embedder.install_embedder),
-    (SETUP, "embedder status", embedder.show_status),
-    (SETUP, "embedder try", embedder.try_embedder),
-    (SETUP, "parser install", parser.install_parser),
-    (SETUP, "parser try", parser.try_parser),
-    (SETUP, "model try", model.try_model),
-    (SETUP, "model measure", model.measure_model),
-    (MAINTENANCE, "doctor", doctor.doctor),
-    (MAINTENANCE, "backup", backup.backup),
-    (MAINTENANCE, "restore", restore.restore),
-    (MAINTENANCE, "tenants list", tenants.list_tenants),
-    (MAINTENANCE, "tenants create", tenants.create_tenant),
-    (MAINTENANCE, "tenants delete", tenants.delete_tenant),
-    (MAINTENANCE, "verify", verify.verify),
-    (MAINTENANCE, "recover", recover.recover),
-    (MAINTENANCE, "rebuild", rebuild.rebuild),
-    (MAINTENANCE, "cluster start", cluster.start_cluster),
-    (MAINTENANCE, "cluster status", cluster.show_status),
-    (MAINTENANCE, "cluster tenants", cluster.list_tenants),
-    (MAINTENANCE, "cluster move", cluster.move_tenant),
-    (MAINTENANCE, "cluster unpin", cluster.unpin_tenant),
-    (MAINTENANCE, "cluster drain", cluster.drain_node),
-    (MAINTENANCE, "cluster resume", cluster.resume_node),
-    (MAINTENANCE, "cluster remove", cluster.remove_node),
+COMMANDS: tuple[tuple[str, str, str], ...] = (
+    (MEMORY, "serve", "serve.serve"),
+    (MEMORY, "import", "import_.import_files"),
+    (MEMORY, "export", "export.export"),
+    (MEMORY, "search", "search.search"),
+    (MEMORY, "context", "context.print_context"),
+    (MEMORY, "evaluate", "evaluate.evaluate"),
+    (MEMORY, "show", "show.show"),
+    (MEMORY, "streams", "streams.list_streams"),
+    (MEMORY, "query", "query.query"),
+    (MEMORY, "shell", "shell.shell.shell"),
+    (MEMORY, "mcp", "mcp.serve_mcp"),
+    (MEMORY, "hook", "hook.run_hook"),
+    (MEMORY, "consolidate", "consolidate.consolidate"),
+    (MEMORY, "undo", "undo.undo"),
+    (MEMORY, "erase", "erase.erase"),
+    (MEMORY, "insights update", "insights.update_insights"),
+    (MEMORY, "retention templates", "retention.list_templates"),
+    (MEMORY, "retention preview", "retention.preview_rule"),
+    (MEMORY, "retention add", "retention.add_rule"),
+    (MEMORY, "retention list", "retention.list_rules"),
+    (MEMORY, "retention apply", "retention.apply_rules"),
+    (MEMORY, "retention remove", "retention.remove_rule"),
+    (QUERY_FILES, "check", "codegen.check"),
+    (QUERY_FILES, "fmt", "codegen.fmt"),
+    (QUERY_FILES, "describe", "codegen.describe"),
+    (QUERY_FILES, "codegen", "codegen.codegen"),
+    (QUERY_FILES, "catalog", "catalog.catalog"),
+    (QUERY_FILES, "schema", "schema.print_schema"),
+    (SETUP, "settings", "settings.print_settings"),
+    (SETUP, "attach", "attach.attach"),
+    (SETUP, "keys create", "keys.create_key"),
+    (SETUP, "keys list", "keys.list_keys"),
+    (SETUP, "keys rotate", "keys.rotate_key"),
+    (SETUP, "keys revoke", "keys.revoke_key"),
+    (SETUP, "accounts create", "accounts.create_account"),
+    (SETUP, "accounts invite", "accounts.invite_account"),
+    (SETUP, "accounts list", "accounts.list_accounts"),
+    (SETUP, "accounts change", "accounts.change_account"),
+    (SETUP, "accounts password", "accounts.set_password"),
+    (SETUP, "accounts reset", "accounts.reset_account"),
+    (SETUP, "accounts disable", "accounts.disable_account"),
+    (SETUP, "accounts enable", "accounts.enable_account"),
+    (SETUP, "accounts delete", "accounts.delete_account"),
+    (SETUP, "embedder install", "embedder.install_embedder"),
+    (SETUP, "embedder status", "embedder.show_status"),
+    (SETUP, "embedder try", "embedder.try_embedder"),
+    (SETUP, "parser install", "parser.install_parser"),
+    (SETUP, "parser try", "parser.try_parser"),
+    (SETUP, "model try", "model.try_model"),
+    (SETUP, "model measure", "model.measure_model"),
+    (MAINTENANCE, "doctor", "doctor.doctor"),
+    (MAINTENANCE, "backup", "backup.backup"),
+    (MAINTENANCE, "restore", "restore.restore"),
+    (MAINTENANCE, "tenants list", "tenants.list_tenants"),
+    (MAINTENANCE, "tenants create", "tenants.create_tenant"),
+    (MAINTENANCE, "tenants delete", "tenants.delete_tenant"),
+    (MAINTENANCE, "verify", "verify.verify"),
+    (MAINTENANCE, "recover", "recover.recover"),
+    (MAINTENANCE, "rebuild", "rebuild.rebuild"),
+    (MAINTENANCE, "cluster start", "cluster.start_cluster"),
+    (MAINTENANCE, "cluster status", "cluster.show_status"),
+    (MAINTENANCE, "cluster tenants", "cluster.list_tenants"),
+    (MAINTENANCE, "cluster move", "cluster.move_tenant"),
+    (MAINTENANCE, "cluster unpin", "cluster.unpin_tenant"),
+    (MAINTENANCE, "cluster drain", "cluster.drain_node"),
+    (MAINTENANCE, "cluster resume", "cluster.resume_node"),
+    (MAINTENANCE, "cluster remove", "cluster.remove_node"),
 )
-"""The panel, name and function of each command, in the order of `--help`. A name of two words is in a group."""
+"""The panel, name and function of each command, in the order of `--help`. A name of two words is in a group. The
+function is named with its module in this package, which is imported only if the command may run."""
 
 GROUPS = {
     "insights": "Find the themes of the memories.",
@@ -165,7 +130,9 @@ def memql(
     """
 
 
-def _create_app() -> typer.Typer:
+def _create_app(first_argument: str = "") -> typer.Typer:
+    """Create the command or the group that the first argument names, or else all."""
+    named_commands = [entry for entry in COMMANDS if entry[1].split()[0] == first_argument]
     app = typer.Typer(
         add_completion=False,
         no_args_is_help=True,
@@ -175,7 +142,9 @@ def _create_app() -> typer.Typer:
     )
     app.callback(help=_join_lines(memql))(memql)
     groups: dict[str, typer.Typer] = {}
-    for panel, name, command in COMMANDS:
+    for panel, name, path in named_commands or COMMANDS:
+        module, _, function = path.rpartition(".")
+        command: Command = getattr(importlib.import_module(f"server.cli.{module}"), function)
         group, _, word = name.rpartition(" ")
         if group and group not in groups:
             groups[group] = typer.Typer(no_args_is_help=True, help=GROUPS[group])
@@ -193,26 +162,34 @@ def _join_lines(command: Command) -> str:
     return re.sub(r"(?<=\S)\n(?=\S)", " ", inspect.getdoc(command) or "")
 
 
-app = _create_app()
+def __getattr__(name: str) -> typer.Typer:
+    """Create `app`, which has all commands, at its first use."""
+    if name != "app":
+        raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
+    app = globals()["app"] = _create_app()
+    return app
 
 
 def main() -> None:
     # Python's default thresholds suit small programs: a command would spend a quarter of its start searching for cycles
     # among the 300,000 objects of the modules, and an import a tenth of its time.
     gc.set_threshold(500_000, 50, 100)
+    # httpx does without its own command line if that can't be imported, which halves the time of its import.
+    sys.modules.setdefault("httpx._main", None)  # type: ignore[arg-type]
     exit_code = 1
 
     def end_process() -> None:
         for file in (sys.stdout, sys.stderr):
             if file is not None:
                 file.flush()
+        code_cache.save()
         os._exit(exit_code)
 
     # This runs after the threads have ended. Python would then free every object of every module, which takes a command
     # half a second.
     atexit.register(end_process)
     try:
-        app(prog_name="memql")
+        _create_app(*sys.argv[1:2])(prog_name="memql")
     except SystemExit as exit_:
         exit_code = exit_.code if isinstance(exit_.code, int) else int(exit_.code is not None)
         raise

@@ -1,6 +1,7 @@
 """The command `memql mcp`: give a language model access to the memory, by the Model Context Protocol."""
 
 import asyncio
+import importlib
 import os
 import signal
 from contextlib import AsyncExitStack, closing
@@ -57,12 +58,12 @@ def serve_mcp(
 
 
 async def _serve(connection: ConnectionOptions, result_form: str | None) -> "Refusal | None":
-    from server.mcp.tools import create_mcp_server
-
     async with AsyncExitStack() as stack:
         session = _Session(connection, stack)
         if refusal := await session.connect():
             return refusal
+        from server.mcp.tools import create_mcp_server
+
         serving = asyncio.create_task(create_mcp_server(session.execute, result_form).run_stdio_async())
         stop = asyncio.Event()
         for number in (signal.SIGTERM, signal.SIGINT, signal.SIGHUP):
@@ -95,7 +96,7 @@ class _Session:
         options = self._connection
         if self._server:
             try:
-                self._server.find()
+                self._server.find(while_starting=lambda: importlib.import_module("server.mcp.tools"))
             except UnavailableError as error:
                 return unavailable(error.code, error.problems[0].message, error.problems[0].hint)
         client = await self._stack.enter_async_context(

@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Annotated
 
 import typer
 
-from server import __version__
+from server import __version__, code_cache
 from server.cli.data_directory import lock_directory
 from server.cli.options import ListenerOptions, exit_with_problems
 from server.cli.output import abbreviate_home
@@ -53,11 +53,13 @@ def serve(
     [bold]memql serve --host 0.0.0.0 --set hosts=memql.example.org --set tls.certificate=cert.pem --set
     tls.key=key.pem[/bold]
     """
+    _import_structlog_without_rich()
     from engine.clock import SystemClock
     from memql.errors import Problem, Refusal
     from server.auth.local_access import find_key_requirement
     from server.auth.startup import ensure_admin_key, open_key_store, startup_problems
     from server.backup_schedule import find_backup_problems
+    from server.config.embedder_choice import start_embedder
     from server.config.fact_extractor_choice import find_model_problems
     from server.config.listener import local_url, open_listener
     from server.installation import find_missing_graph_engine
@@ -78,6 +80,8 @@ def serve(
     url = local_url(settings, *listener.getsockname()[:2])
     command = "serve" if until_unused is None else f"serve --until-unused {until_unused:g}"
     with closing(listener), lock_directory(settings, command, url):
+        # Much of loading a model needs no interpreter, so it runs beside the imports. Threads don't survive a fork.
+        embedder = start_embedder(settings, SystemClock()) if settings.processes == 1 else None
         from engine.tenant.tenant_source import check_tenant_name
         from server.auth.public_providers import find_open_sign_ins
         from server.cluster.member_file import join_cluster
@@ -128,6 +132,7 @@ def serve(
                 "Ctrl-C stops it."
             )
             sys.stdout.flush()
+            code_cache.save()
             if until_unused is not None:
                 arguments = (settings.data, until_unused)
                 threading.Thread(target=_stop_when_unused, args=arguments, name="users", daemon=True).start()
@@ -141,7 +146,7 @@ def serve(
             signal.signal(signal.SIGTERM, lambda *_: _end_process(settings.data))
         with suppress(KeyboardInterrupt):
             if settings.processes == 1:
-                serving.serve(options.loaded_settings, schema, listener, on_start, node)
+                serving.serve(options.loaded_settings, schema, listener, on_start, node, embedder)
             else:
                 from engine.tenant.registry import finish_maintenance
                 from server.processes.supervisor import Supervisor
@@ -153,6 +158,16 @@ def serve(
 
                 finish_maintenance(settings.data)
                 Supervisor(settings, SystemClock(), serve_in_process).run()
+
+
+def _import_structlog_without_rich() -> None:
+    """Save the tenth of a second in which structlog imports Rich, for tracebacks that the server's log never has."""
+    if "rich" not in sys.modules:
+        sys.modules["rich"] = None  # type: ignore[assignment]
+        try:
+            import structlog  # noqa: F401
+        finally:
+            del sys.modules["rich"]
 
 
 def _stop_when_unused(directory: Path, seconds: float) -> None:
@@ -167,6 +182,7 @@ def _end_process(directory: Path) -> None:
     from memql.client.directory_users import delete_if_temporary
 
     delete_if_temporary(directory)
+    code_cache.save()
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
     signal.raise_signal(signal.SIGTERM)
 

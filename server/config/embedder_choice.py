@@ -4,6 +4,7 @@ Heavy imports and the model itself are loaded only at the first use, or by `warm
 """
 
 import os
+import threading
 from collections.abc import Mapping
 from dataclasses import dataclass, fields
 from typing import TYPE_CHECKING, Literal
@@ -49,6 +50,14 @@ def create_embedder(settings: "Settings", clock: "Clock", environ: Mapping[str, 
         return None
     embedder = create_local_embedder(settings)
     return None if settings.embedder == "auto" and not embedder.has_weights else embedder
+
+
+def start_embedder(settings: "Settings", clock: "Clock") -> "Embedder | None":
+    """Create the embedder of the settings, and begin to load a local model on another thread."""
+    embedder = create_embedder(settings, clock)
+    if settings.embedder in LOCAL_EMBEDDERS:
+        threading.Thread(target=warm_up, args=(embedder,), name="embedder", daemon=True).start()
+    return embedder
 
 
 def create_local_embedder(settings: "Settings") -> "MiniLM":

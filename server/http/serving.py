@@ -97,9 +97,10 @@ def serve(
     listener: socket.socket,
     on_started: Callable[[RunningCheck], None],
     peers: "ClusterNode | ServerProcess | None" = None,
+    embedder: "Embedder | None" = None,
 ) -> None:
     """Serve until told to stop; then finish running requests and close every tenant. `peers` is this server as a node
-    of a cluster, or this process if the server has several."""
+    of a cluster, or this process if the server has several. `embedder` is that of the settings, if it exists."""
     # The modules stay in memory, so the search for cycles need not visit their objects.
     gc.freeze()
     gc.set_threshold(200_000, 50, 100)
@@ -108,7 +109,7 @@ def serve(
     if problem := find_propagator_problem():
         structlog.get_logger(__name__).warning("a propagator is missing", problem=str(problem))
     remove_missing_propagators()
-    embedder = create_embedder(settings, clock)
+    embedder = embedder or create_embedder(settings, clock)
     app = make_app_from_settings(settings, clock, embedder, schema=schema, peers=peers)
     background = ExitStack()
     if problem := find_tracing_problem():
