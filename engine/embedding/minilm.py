@@ -6,7 +6,7 @@ bit, whatever texts it is embedded with and on any number of threads, so that re
 processor may differ slightly. A text without words has the vector that the model assigns to an empty text.
 
 The model multiplies in floats or, faster, in 8-bit integers. Both give vectors of one space, under one model name: the
-two vectors of a text have a cosine of about 0.995.
+two vectors of a text have a cosine of about 0.998.
 
 Only the published files are accepted, identified by their digests. At each load, a few sentences with known vectors are
 embedded: if ONNX Runtime, the tokenizer and this module no longer fit together, nothing is embedded.
@@ -25,8 +25,10 @@ import numpy as np
 import orjson
 from numpy.typing import NDArray
 
+from engine.cache_files import read_cache_file, write_cache_file
 from engine.embedding import minilm_onnx
 from engine.embedding.calibration import Calibration
+from engine.embedding.calibration_texts import CALIBRATION_TEXTS
 from engine.embedding.contract import trace_embedding
 from engine.embedding.minilm_models import ENGLISH, TEST_SENTENCES, VOCABULARY, WEIGHTS, PublishedModel
 from engine.text.passages import PASSAGE_TOKENS, estimate_tokens
@@ -45,13 +47,15 @@ MAX_CHARACTERS = 32_768
 """Characters that are tokenized. In ordinary text, 256 tokens have fewer than 2,000."""
 MAX_BATCH_TEXTS, MAX_BATCH_TOKENS = 32, 1_024
 """Texts, and their tokens, in one batch. Larger batches aren't faster, and 8,192 tokens would take 300 MB."""
+SAMPLE_TEXTS = 18
+"""Texts to which the rounding to 8 bits is fitted."""
 DEFAULT_THREADS = 4
 """Maximum number of threads by default: the model is small, and the processors are shared."""
 
 TOLERANCE = 1e-4
 """A thousand times the difference between processors, and a hundredth of the effect of one wrong token."""
 QUANTIZED_TOLERANCE = 0.04
-"""Three times the effect of rounding to 8 bits. It would hide a wrong token, so the tokens are checked too."""
+"""Several times the effect of rounding to 8 bits. It would hide a wrong token, so the tokens are checked too."""
 FAST_INTEGER_EXTENSIONS = frozenset({"AVX2", "X86_V3", "ASIMDDP"})
 """numpy's names of the instructions without which 8-bit products aren't faster than floats."""
 
@@ -61,6 +65,7 @@ class MiniLM:
 
     width = minilm_onnx.WIDTH
     passage_tokens = PASSAGE_TOKENS
+    is_symmetric = True
 
     def __init__(
         self, directory: Path, threads: int = 0, published: PublishedModel = ENGLISH, precision: Precision = "auto"
@@ -209,23 +214,45 @@ def has_fast_integer_products() -> bool:
 def _open_session(
     directory: Path, threads: int, published: PublishedModel, *, is_quantized: bool
 ) -> "_LoadedModel | Refusal":
-    # Otherwise ONNX Runtime stores an id of this machine, and reports its use to its makers.
-    os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
     try:
-        import onnxruntime
-
         tokenize = _load_tokenizer(directory / VOCABULARY)
         # ONNX Runtime doesn't follow links out of the given folder, and model hubs store files as links.
         weights = (directory / WEIGHTS).resolve()
-        graph = minilm_onnx.build_graph(weights, published.layers, is_quantized=is_quantized)
-        options = _options(weights.parent, threads)
-        if matrices := [onnxruntime.OrtValue.ortvalue_from_numpy(matrix) for matrix in graph.matrices.values()]:
-            options.add_external_initializers(list(graph.matrices), matrices)  # the session copies them
-        session = onnxruntime.InferenceSession(graph.serialized, options, providers=["CPUExecutionProvider"])
-        loaded = _LoadedModel(session, tokenize, is_quantized)
+        if is_quantized:
+            graph = _prepare_quantized_graph(weights, published, tokenize)
+        else:
+            graph = minilm_onnx.build_graph(weights, published.layers)
+        loaded = _LoadedModel(_create_session(graph, weights.parent, threads), tokenize, is_quantized)
         return _self_test(loaded, published) or loaded
     except Exception as error:  # neither package has a class for what it raises
         return _unsupported_refusal(f"{type(error).__name__}: {' '.join(str(error).split())}")
+
+
+def _prepare_quantized_graph(weights: Path, published: PublishedModel, tokenize: Tokenize) -> minilm_onnx.Graph:
+    """Return the graph in 8 bits from the cache, or else fit it to sample texts, which takes half a second."""
+    texts = [tokenize(" ".join(row[number % 3 :])) for number, row in enumerate(CALIBRATION_TEXTS[:SAMPLE_TEXTS])]
+    name = f"{published.name.lower()}.int8"
+    version = repr((published.files[WEIGHTS].sha256, weights.name, texts, Path(minilm_onnx.__file__).read_bytes()))
+    if content := read_cache_file(name, version):
+        return minilm_onnx.Graph.from_bytes(content)
+    session = _create_session(minilm_onnx.build_sampling_graph(weights, published.layers), weights.parent, 1)
+    results = [session.run(None, {"ids": np.array([ids], np.int64)}) for ids in texts]
+    samples = {output.name: np.concatenate(rows) for output, *rows in zip(session.get_outputs(), *results, strict=True)}
+    del session, results
+    graph = minilm_onnx.build_quantized_graph(weights, published.layers, samples)
+    write_cache_file(name, version, graph.to_bytes())
+    return graph
+
+
+def _create_session(graph: minilm_onnx.Graph, folder: Path, threads: int) -> "InferenceSession":
+    # Otherwise ONNX Runtime stores an id of this machine, and reports its use to its makers.
+    os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
+    import onnxruntime
+
+    options = _options(folder, threads)
+    if matrices := [onnxruntime.OrtValue.ortvalue_from_numpy(matrix) for matrix in graph.matrices.values()]:
+        options.add_external_initializers(list(graph.matrices), matrices)  # the session copies them
+    return onnxruntime.InferenceSession(graph.serialized, options, providers=["CPUExecutionProvider"])
 
 
 def _load_tokenizer(vocabulary: Path) -> Tokenize:

@@ -3,7 +3,7 @@
 The graph refers to each weight as a range of that file, which ONNX Runtime maps into memory. So there is no exported,
 transposed or copied version that could differ from the published one. The graph is built at each load, in a few
 milliseconds. Only eight protobuf messages of ONNX are needed: writing them takes fewer lines than the ONNX package
-takes megabytes (31). The quantized graph comes with its matrices as arrays, rounded to integers at each load.
+takes megabytes (31). The quantized graph comes with its matrices as arrays, rounded to integers.
 
 Texts are token ids of equal length, since there is no attention mask and padding would count as words. The output has a
 vector for each token, not for each text: ONNX Runtime sums the tokens of a single text in another order than those of
@@ -11,6 +11,7 @@ several, so the last bits of a vector would depend on the batch of its text.
 """
 
 import json
+import marshal
 import struct
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -42,11 +43,32 @@ class Graph:
     serialized: bytes
     matrices: Mapping[str, NDArray[np.int8]]
 
+    def to_bytes(self) -> bytes:
+        matrices = {name: (matrix.shape, matrix.tobytes()) for name, matrix in self.matrices.items()}
+        return marshal.dumps((self.serialized, matrices))
 
-def build_graph(weights: Path, layers: int, *, is_quantized: bool) -> Graph:
-    """Return the graph from `ids` (texts, tokens) to `tokens` (texts · tokens, WIDTH). A quantized one must be given
-    one text at a time."""
-    return (_QuantizedGraphBuilder if is_quantized else _GraphBuilder)(weights).build(layers)
+    @classmethod
+    def from_bytes(cls, content: bytes) -> "Graph":
+        serialized, matrices = marshal.loads(content)
+        return cls(
+            serialized, {name: np.frombuffer(data, np.int8).reshape(shape) for name, (shape, data) in matrices.items()}
+        )
+
+
+def build_graph(weights: Path, layers: int) -> Graph:
+    """Return the graph from `ids` (texts, tokens) to `tokens` (texts · tokens, WIDTH)."""
+    return _GraphBuilder(weights).build(layers)
+
+
+def build_sampling_graph(weights: Path, layers: int) -> Graph:
+    """Return the same graph with the input of each linear layer as a further output."""
+    return _SamplingGraphBuilder(weights).build(layers)
+
+
+def build_quantized_graph(weights: Path, layers: int, samples: Mapping[str, NDArray[np.float32]]) -> Graph:
+    """Return the graph in 8 bits, which must be given one text at a time. `samples` are the outputs of the sampling
+    graph for some ordinary texts, by name."""
+    return _QuantizedGraphBuilder(weights, samples).build(layers)
 
 
 class _GraphBuilder:
@@ -58,6 +80,7 @@ class _GraphBuilder:
         self._nodes: list[bytes] = []
         self._constants: list[bytes] = []
         self._matrices: dict[str, NDArray[np.int8]] = {}
+        self._outputs = {"tokens": WIDTH}
         self._row_shape = self._integers("row shape", -1, WIDTH)
 
     def build(self, layers: int) -> Graph:
@@ -80,7 +103,7 @@ class _GraphBuilder:
             _text(2, "minilm"),
             *(_message(5, constant) for constant in self._constants),
             _message(11, _value_info("ids", INT64, "texts", "count")),
-            _message(12, _value_info("tokens", FLOAT, "rows", WIDTH)),
+            *(_message(12, _value_info(name, FLOAT, "rows", width)) for name, width in self._outputs.items()),
         ]
         operator_sets = _message(8, _integer(2, OPERATOR_SET)) + _message(8, _text(1, RUNTIME_DOMAIN) + _integer(2, 1))
         return Graph(_integer(1, IR_VERSION) + _message(7, b"".join(fields)) + operator_sets, self._matrices)
@@ -160,15 +183,24 @@ class _GraphBuilder:
         return name
 
 
+class _SamplingGraphBuilder(_GraphBuilder):
+    def _linear(self, rows: str, name: str) -> str:
+        self._outputs[rows] = self._weight_header[f"{name}.weight"]["shape"][1]
+        return super()._linear(rows, name)
+
+
 class _QuantizedGraphBuilder(_GraphBuilder):
     """The same layers, with the products by weights in 8-bit integers. Each operator scales its input by the largest
     and smallest number in it, so the vectors of a batch would depend on each other."""
 
+    def __init__(self, weights: Path, samples: Mapping[str, NDArray[np.float32]]) -> None:
+        super().__init__(weights)
+        self._samples = samples
+
     def _attend(self, rows: str, layer: str) -> str:
         """Return (1, tokens, WIDTH), from one operator for the three projections and the attention."""
         names = [f"{layer}attention.self.{name}" for name in ("query", "key", "value")]
-        matrix, scales = self._quantize(*names)
-        bias = self._floats(f"{layer}biases", self._read_weights([f"{name}.bias" for name in names]))
+        rows, matrix, scales, bias = self._quantize(rows, *names)
         text = self._op("Reshape", f"{layer}text", rows, self._integers(f"{layer}text shape", 1, -1, WIDTH))
         integers, scale, zero = f"{layer}integers", f"{layer}scale", f"{layer}zero"
         self._add_node("DynamicQuantizeLinear", (integers, scale, zero), text)
@@ -176,29 +208,39 @@ class _QuantizedGraphBuilder(_GraphBuilder):
         return self._op(f"{RUNTIME_DOMAIN}.QAttention", f"{layer}context", *inputs, num_heads=HEADS)
 
     def _linear(self, rows: str, name: str) -> str:
-        inputs = (rows, *self._quantize(name), "", self._weight(f"{name}.bias"))
-        return self._op(f"{RUNTIME_DOMAIN}.DynamicQuantizeMatMul", name, *inputs)
+        *inputs, bias = self._quantize(rows, name)
+        return self._op(f"{RUNTIME_DOMAIN}.DynamicQuantizeMatMul", name, *inputs, "", bias)
 
     def _narrow(self, rows: str, name: str) -> str:
         """Scale each token by itself: a few have very large numbers here, which would leave few bits for the others."""
+        _, matrix, scales, bias = self._quantize(rows, name, is_balanced=False)
         largest = self._op("ReduceMax", f"{name} largest", rows, self._integers(f"{name} axis", 1))
         # The rows come from Gelu, which is at least -0.17, and may have no positive number.
         scale = self._op("Max", f"{name} scale", largest, self._floats(f"{name} least", np.array([0.17], np.float32)))
         scaled = self._op("Div", f"{name} scaled", rows, scale)
-        product = self._op(f"{RUNTIME_DOMAIN}.DynamicQuantizeMatMul", f"{name} product", scaled, *self._quantize(name))
-        return self._op("Add", name, self._op("Mul", f"{name} rescaled", product, scale), self._weight(f"{name}.bias"))
+        product = self._op(f"{RUNTIME_DOMAIN}.DynamicQuantizeMatMul", f"{name} product", scaled, matrix, scales)
+        return self._op("Add", name, self._op("Mul", f"{name} rescaled", product, scale), bias)
 
-    def _quantize(self, *names: str) -> tuple[str, str]:
-        """Return the matrices of these linear layers as one of integers, (inputs, outputs), and a scale for each
-        output."""
-        matrix = self._read_weights([f"{name}.weight" for name in names])
-        scales = np.maximum(matrix.max(axis=1), -matrix.min(axis=1)) / np.float32(MAX_QUANTIZED_WEIGHT)
-        matrix /= scales[:, None]
+    def _quantize(self, rows: str, *names: str, is_balanced: bool = True) -> tuple[str, str, str, str]:
+        """Return the operands of these linear layers as one: the input, a matrix of integers (inputs, outputs), and a
+        scale and a bias for each output."""
+        matrix, sample = self._read_weights([f"{name}.weight" for name in names]), self._samples[rows]
+        mean_input = sample.mean(axis=0)
+        if is_balanced:
+            # A few columns of the input are twenty times as large as the others, which would leave those few bits. So
+            # each column shares its range equally with its weights.
+            factors = np.sqrt(np.abs(matrix).max(axis=0) / np.abs(sample).max(axis=0))
+            rows = self._op("Mul", f"{names[0]} balanced", rows, self._floats(f"{names[0]} factors", factors))
+            matrix, mean_input = matrix / factors, mean_input * factors
+        scales = np.abs(matrix).max(axis=1) / np.float32(MAX_QUANTIZED_WEIGHT)
+        integers = np.rint(matrix / scales[:, None])
+        # The mean over a text's tokens evens out rounding errors, except for the part that all tokens have in common.
+        mean_error = ((integers * scales[:, None] - matrix) * mean_input).sum(axis=1)
+        bias = self._read_weights([f"{name}.bias" for name in names]) - mean_error
         name = f"{names[0]} integers"
-        self._matrices[name] = np.rint(matrix, out=matrix).astype(np.int8).T.copy()
-        return self._external(name, INT8, matrix.T.shape, {"location": name}), self._floats(
-            f"{names[0]} scales", scales
-        )
+        self._matrices[name] = integers.astype(np.int8).T.copy()
+        self._external(name, INT8, matrix.T.shape, {"location": name})
+        return rows, name, self._floats(f"{names[0]} scales", scales), self._floats(f"{names[0]} biases", bias)
 
     def _read_weights(self, names: list[str]) -> NDArray[np.float32]:
         """Return these weights, joined along their first axis."""

@@ -14,7 +14,7 @@ import numpy as np
 import pytest
 from numpy.typing import NDArray
 
-from engine.embedding import minilm, minilm_onnx
+from engine.embedding import minilm
 from engine.embedding.calibration_texts import CALIBRATION_TEXTS
 from engine.embedding.minilm import MiniLM, Precision, has_fast_integer_products
 from engine.embedding.minilm_models import ENGLISH, VOCABULARY, WEIGHTS
@@ -108,14 +108,29 @@ def test_both_precisions_give_vectors_of_one_space() -> None:
     quantized, floats = MiniLM(MODEL, 1, precision="int8"), MiniLM(MODEL, 1, precision="float32")
     assert (quantized.model, quantized.digest) == (floats.model, floats.digest)
     cosines = (embed_texts(quantized, *texts) * embed_texts(floats, *texts)).sum(axis=1)
-    assert cosines.mean() > 0.99
+    assert cosines.mean() > 0.997
     assert cosines.min() > 0.97
+
+
+@needs_model
+def test_prepared_model_gives_the_same_vectors(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Whether its file is missing, intact or torn."""
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    expected = embed_texts(MiniLM(MODEL, 1, precision="int8"), *WORDS)
+    (file,) = (tmp_path / "memql").iterdir()
+    written = file.stat()
+    assert np.array_equal(embed_texts(MiniLM(MODEL, 1, precision="int8"), *WORDS), expected)
+    assert file.stat().st_ino == written.st_ino
+    os.truncate(file, written.st_size // 2)
+    assert np.array_equal(embed_texts(MiniLM(MODEL, 2, precision="int8"), *WORDS), expected)
+    assert file.stat().st_size == written.st_size
 
 
 @needs_model
 def test_quantized_weights_cannot_saturate_16_bits() -> None:
     """Processors without VNNI add two products of a weight and an input of up to 255 in 16 bits."""
-    matrices = minilm_onnx.build_graph(MODEL / WEIGHTS, ENGLISH.layers, is_quantized=True).matrices.values()
+    tokenize = minilm._load_tokenizer(MODEL / VOCABULARY)
+    matrices = minilm._prepare_quantized_graph((MODEL / WEIGHTS).resolve(), ENGLISH, tokenize).matrices.values()
     largest = max(int(np.abs(matrix.astype(np.int16)).max()) for matrix in matrices)
     assert 0 < 2 * 255 * largest <= np.iinfo(np.int16).max
 
@@ -281,7 +296,7 @@ def test_failure_of_a_package_is_reported_with_its_cause(monkeypatch: pytest.Mon
 def test_runtime_collects_no_telemetry(tmp_path: Path) -> None:
     """With telemetry, ONNX Runtime writes an id and a queue of events to the user's cache directory."""
     script = "import pathlib, sys; from engine.embedding.minilm import MiniLM; "
-    script += "assert MiniLM(pathlib.Path(sys.argv[1])).warm() is None"
+    script += "assert MiniLM(pathlib.Path(sys.argv[1]), precision='float32').warm() is None"
     environment = {name: value for name, value in os.environ.items() if name in {"PATH", "PYTHONPYCACHEPREFIX"}}
     subprocess.run(
         [sys.executable, "-c", script, MODEL], cwd=ROOT, env=environment | {"HOME": str(tmp_path)}, check=True
