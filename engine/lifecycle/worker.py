@@ -5,7 +5,8 @@ with much text is interrupted for those of other owners, and a short queue or an
 """
 
 from collections import deque
-from collections.abc import Sequence, Set
+from collections.abc import Callable, Iterator, Sequence, Set
+from contextlib import contextmanager
 from typing import NamedTuple
 
 import structlog
@@ -64,6 +65,7 @@ class ConsolidationWorker(Worker):
         self._awaited_position = 0
         """The highest position that a caller waits for."""
         self._awaited_owners: set[str] = set()
+        self._listeners: set[Callable[[], object]] = set()
         self._open_batches: deque[_OpenBatch] = deque()
         """The batches that wait for their next turn. No two have an owner in common."""
         self._first_event_at: float | None = None
@@ -109,6 +111,17 @@ class ConsolidationWorker(Worker):
                 self._awaited_position = position
                 self._condition.notify_all()
             return None
+
+    @contextmanager
+    def report_progress(self, listener: Callable[[], object]) -> Iterator[None]:
+        """Call `listener` on the worker's thread whenever it has processed more, during the block. It must not wait."""
+        with self._condition:
+            self._listeners.add(listener)
+        try:
+            yield
+        finally:
+            with self._condition:
+                self._listeners.discard(listener)
 
     def status(self) -> WorkerStatus:
         """Return the progress: all events up to `position` are processed. After a problem the worker retries with a
@@ -229,11 +242,13 @@ class ConsolidationWorker(Worker):
             next(batch.work)
             self._open_batches.append(batch)
         except StopIteration:
-            self._publish_progress()
+            self._publish_progress(has_finished_batch=True)
         self._current_events = ()
 
-    def _publish_progress(self) -> None:
+    def _publish_progress(self, *, has_finished_batch: bool = False) -> None:
         position = self._context.state.backlog.find_processed_position(self._context.tenant.columns)
         with self._condition:
+            for listener in self._listeners if has_finished_batch or position > self._processed_position else ():
+                listener()
             self._processed_position = position
             self._condition.notify_all()

@@ -4,12 +4,15 @@ A wait that takes too long is refused. The refusal says what is missing, how far
 repeated.
 """
 
+import asyncio
 import threading
 from collections import OrderedDict
 from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
 
 from cachetools import LRUCache
 
+from engine.cancellation import current_cancellation
 from engine.clock import Clock
 from engine.journal.journal import Journal
 from engine.journal.record_log import NOT_OWNER
@@ -28,8 +31,9 @@ from memql.errors import Refusal, unavailable
 
 MAX_WRITERS = 10_000
 """Principals whose last writes are remembered one by one."""
-_MIN_POLL_SECONDS, _MAX_POLL_SECONDS = 0.002, 0.25
-"""Time between two looks at the progress of consolidation. It grows with the time that the read has waited."""
+_MIN_POLL_SECONDS, _MAX_POLL_SECONDS = 0.1, 0.25
+"""Time between two looks at the progress of consolidation, unless it reports some. It grows with the time that the
+read has waited."""
 
 
 class LastWrites:
@@ -123,8 +127,7 @@ class Readiness:
         self._wait_for_position(position, max_seconds)
         if options.wait_for_memories:
             progress = self.memory_progress(position or self._journal.position, options.wait_ms)
-            for delay in progress:
-                threading.Event().wait(delay)
+            progress.wait_sync()
             self.last_writes.add_awaited(principal, progress.memory_position)
             position = max(position, progress.memory_position)
         deadline = self._clock.monotonic() + max_seconds
@@ -185,7 +188,7 @@ class Readiness:
 class MemoryProgress(Iterator[float]):
     """The wait of one read for the memories of events up to a position.
 
-    Iterate over it, and sleep for each value that it yields, in seconds. It ends when the memories exist;
+    As an iterator, it yields the seconds until the next look. It ends when the memories exist;
     `memory_position` is then the position of the last one. It raises `RefusedError` if this takes too long.
     """
 
@@ -208,6 +211,30 @@ class MemoryProgress(Iterator[float]):
         """Since when consolidation has had a problem. Most problems pass, such as a store that is still loading."""
         self._position, self._awaited = position, awaited
         self.memory_position = 0
+
+    def wait_sync(self) -> None:
+        has_progress = threading.Event()
+        with self._worker.report_progress(has_progress.set):
+            for delay in self:
+                has_progress.wait(delay)
+                has_progress.clear()
+
+    async def wait(self) -> None:
+        """Wait without occupying a thread. Raise `RefusedError` also if the request is cancelled."""
+        loop, has_progress = asyncio.get_running_loop(), asyncio.Event()
+
+        def wake() -> None:
+            with suppress(RuntimeError):  # The loop was closed without ending this task.
+                loop.call_soon_threadsafe(has_progress.set)
+
+        with self._worker.report_progress(wake):
+            for delay in self:
+                if current_cancellation().is_cancelled:
+                    raise RefusedError(current_cancellation().refusal)
+                timer = loop.call_later(delay, has_progress.set)
+                await has_progress.wait()
+                timer.cancel()
+                has_progress.clear()
 
     def __next__(self) -> float:
         memory_position = self._worker.find_memory_position(self._position, self._awaited)

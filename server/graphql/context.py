@@ -169,6 +169,17 @@ class Context:
             raise RefusalError(result)
         return result
 
+    async def read_position(self, options: ReadOptions) -> int:
+        """Return the position that a read with these options shows. If it waits for nothing, this needs no thread."""
+        tenant = None if self.is_misplaced or options.wait_for_memories else self._find_open_tenant()
+        if tenant:
+            readiness, position = tenant.readiness, tenant.columns.position
+            awaited = max(options.at_least, readiness.min_position, readiness.session_position(options, self.principal))
+            if position >= awaited and tenant.log.is_current():
+                self.show_position(position)
+                return position
+        return await self.read(lambda builder: builder.view.position, options)
+
     async def count_use(self, items: Iterable[ItemState]) -> None:
         """Count that a search has returned these items. An end user changes nothing that others read, not even this."""
         tenant = await self._get_tenant()
@@ -200,10 +211,7 @@ class Context:
             awaited = self._find_awaited_events(tenant, only_own=only_own or self.awaits_own_events)
             progress = tenant.readiness.memory_progress(options.at_least or tenant.position, options.wait_ms, awaited)
             with self.deadline.paused() if self.deadline else nullcontext():
-                for delay in progress:
-                    if current_cancellation().is_cancelled:
-                        return current_cancellation().refusal
-                    await asyncio.sleep(delay)
+                await progress.wait()
         except RefusedError as error:
             self._notice_move(error.refusal)
             return error.refusal

@@ -106,3 +106,15 @@ def test_batch_outlasts_a_slow_step_of_the_vector_store(world, monkeypatch):
     assert has_timed_out.is_set()
     assert "consolidation paused" not in str(lines)
     assert world.embedder.calls == [["I live in Porto."]]
+
+
+def test_waiting_read_is_woken_by_the_end_of_its_batch(world):
+    is_waiting, is_woken = threading.Event(), threading.Event()
+    world.embedder.actions = [lambda: is_waiting.wait(MAX_SECONDS)]
+    world.record("I live in Porto.")
+    worker, position = world.tenant._lifecycle.consolidation, world.tenant.position
+    with worker.report_progress(is_woken.set):
+        is_waiting.set()
+        while worker.find_memory_position(position) is None:
+            assert is_woken.wait(MAX_SECONDS)
+            is_woken.clear()

@@ -209,9 +209,7 @@ def _create_listing(
 async def _read_position(
     info: ResolverInfo, at_least: AtLeast = None, wait_for_memories: WaitForMemories = False
 ) -> Any:
-    return await info.context.read(
-        lambda builder: builder.view.position, read_options(info.context, None, None, at_least, wait_for_memories)
-    )
+    return await info.context.read_position(read_options(info.context, None, None, at_least, wait_for_memories))
 
 
 def _item_field(kind: str, subject: str) -> Any:
