@@ -1,4 +1,4 @@
-"""Build the input objects of mutations from the values that graphql-core has checked.
+"""Build the input objects of mutations and searches from the values that graphql-core has checked.
 
 Strawberry would resolve the type of every field again for each object, which takes longer than the rest of a small
 mutation.

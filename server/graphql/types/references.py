@@ -7,6 +7,7 @@ import strawberry
 
 from engine.model.command_parsing import build_reference
 from engine.model.references import ItemReference
+from server.graphql.execution.input_conversion import use_fast_conversion
 from server.graphql.types.fields import optional_field
 from server.graphql.types.scalars import Domain
 
@@ -26,6 +27,7 @@ DomainArgument = Annotated[Domain | None, strawberry.argument(description=REFERE
 KindArgument = Annotated[str | None, strawberry.argument(description="Kind of the item with that key. Default: any.")]
 
 
+@use_fast_conversion
 @strawberry.input(
     name="ItemReference",
     description="An item, given by its `id` or by its `key`. A key names an item of your own, unless you add its "

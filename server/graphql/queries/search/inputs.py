@@ -8,6 +8,7 @@ import strawberry
 from engine.model.commands import Embedding
 from engine.search.graph_proximity import DEFAULT_MAX_DISTANCE
 from engine.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE
+from server.graphql.execution.input_conversion import use_fast_conversion
 from server.graphql.queries.arguments import AS_OF, AT_LEAST, AsOf
 from server.graphql.types.command_inputs import input_type_for
 from server.graphql.types.fields import field, optional_field
@@ -57,6 +58,7 @@ class SearchWeights:
     use: float = strawberry.field(default=0.0, description="The activation of an item. It can't be used with `asOf`.")
 
 
+@use_fast_conversion
 @strawberry.input(description="The text to search for, and options.")
 class SearchInput:
     text: str = field(
