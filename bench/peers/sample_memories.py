@@ -119,6 +119,7 @@ class PrecomputedEmbedder:
     model = digest = "precomputed"
     passage_tokens = 128
     reads_all_scripts = False
+    is_symmetric = False
 
     def __init__(self, texts: Sequence[str], vectors: NDArray[np.float32], embedder: Embedder | None = None) -> None:
         self._vectors = vectors

@@ -45,6 +45,11 @@ class Embedder(Protocol):
         """False if its vectors are known to mean little for texts that aren't in Latin letters."""
         ...
 
+    @property
+    def is_symmetric(self) -> bool:
+        """Whether `embed` and `embed_queries` give a text the same vector."""
+        ...
+
     def count_tokens(self, texts: Sequence[str]) -> Sequence[int]:
         """Return the number of tokens of each text; an estimate if the tokenizer isn't available."""
         ...

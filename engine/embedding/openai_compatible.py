@@ -98,6 +98,10 @@ class RemoteEmbedder:
         return self._budget.spent
 
     @property
+    def is_symmetric(self) -> bool:
+        return self._options.query_prefix == self._options.document_prefix
+
+    @property
     def problem(self) -> Refusal | None:
         """Why no requests are sent at the moment, or None."""
         return self._client.problem

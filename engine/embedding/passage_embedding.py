@@ -26,14 +26,15 @@ def embed_accepted_texts(
 ) -> list[Embedding | Refusal] | Refusal:
     """Return for each text its embedding, or why the embedder rejects this text. Return a refusal alone if the
     embedder is not available. The texts in `spoken` are messages of people: their sentences get vectors too."""
-    return finish(embed_in_turns(embedder, texts, spoken))
+    return finish(embed_in_turns(embedder, texts, spoken, {}))
 
 
 def embed_in_turns(
-    embedder: Embedder, texts: Sequence[str], spoken: Set[str]
+    embedder: Embedder, texts: Sequence[str], spoken: Set[str], vectors: dict[str, bytes]
 ) -> InTurns[list[Embedding | Refusal] | Refusal]:
-    """Do the same as `embed_accepted_texts`, with a turn for each call of the embedder."""
-    embeddings = (yield from _embed_all(embedder, texts, spoken)) if texts else []
+    """Do the same as `embed_accepted_texts`, with a turn for each call of the embedder. `vectors` has those of
+    the passages that need no call, and gets those of the others."""
+    embeddings = (yield from _embed_all(embedder, texts, spoken, vectors)) if texts else []
     if not isinstance(embeddings, Refusal):
         return [*embeddings]
     if embeddings.reason is not Reason.INVALID:
@@ -42,24 +43,25 @@ def embed_in_turns(
         return [embeddings]
     results: list[Embedding | Refusal] = []
     for half in (texts[: len(texts) // 2], texts[len(texts) // 2 :]):
-        half_results = yield from embed_in_turns(embedder, half, spoken)
+        half_results = yield from embed_in_turns(embedder, half, spoken, vectors)
         if isinstance(half_results, Refusal):
             return half_results
         results += half_results
     return results
 
 
-def _embed_all(embedder: Embedder, texts: Sequence[str], spoken: Set[str]) -> InTurns[list[Embedding] | Refusal]:
+def _embed_all(
+    embedder: Embedder, texts: Sequence[str], spoken: Set[str], vectors: dict[str, bytes]
+) -> InTurns[list[Embedding] | Refusal]:
     passages_by_text = [
         split_passages(text, embedder.passage_tokens, embedder.count_tokens)
         + (find_embedded_sentences(text) if text in spoken else [])
         for text in texts
     ]
     parts_by_text = [list(_read_parts(text, spans)) for text, spans in zip(texts, passages_by_text, strict=True)]
-    distinct_parts = list(dict.fromkeys(part for parts in parts_by_text for part in parts))
-    vectors: dict[str, bytes] = {}
-    for call in _split_calls(embedder, distinct_parts):
-        if vectors:
+    distinct_parts = list(dict.fromkeys(part for parts in parts_by_text for part in parts if part not in vectors))
+    for number, call in enumerate(_split_calls(embedder, distinct_parts)):
+        if number:
             yield
         rows = embedder.embed(call)
         if isinstance(rows, Refusal):
@@ -103,4 +105,5 @@ def _split_calls(embedder: Embedder, parts: Sequence[str]) -> Iterator[list[str]
             yield call
             call, characters = [], len(part)
         call.append(part)
-    yield call
+    if call:
+        yield call

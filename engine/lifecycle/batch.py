@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field
 
 from engine.embedding.contract import Embedder
+from engine.embedding.recent_vectors import RecentVectors
 from engine.lifecycle.state import ConsolidationState
 from engine.llm.findings import Findings
 from engine.model.commands import (
@@ -99,6 +100,7 @@ class Batch:
     """Why an event gets no memory, by its id."""
     texts: Sequence[CleanText] = ()
     """The texts of the events, held so that each is cleaned only once."""
+    recent_vectors: RecentVectors | None = None
     parses: Mapping[str, ParsedText] = field(default_factory=dict)
     """The parsed texts of people. This and the next three are by the ids of events."""
     mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias
 
+from engine.embedding.recent_vectors import RecentVectors
 from engine.journal.record_log import NOT_OWNER
 from engine.lifecycle.fact_worker import FactWorker
 from engine.lifecycle.insights.worker import InsightWorker
@@ -25,6 +26,7 @@ class LifecycleWorkers:
     """The workers of a tenant; none without `consolidate`."""
 
     def __init__(self, tenant: TenantInterface, *, consolidate: bool) -> None:
+        self._recent_vectors = RecentVectors(tenant.columns)
         self.consolidation = ConsolidationWorker(tenant) if consolidate else None
         self._vectors = VectorWorker(tenant, tenant.embedder) if consolidate and tenant.embedder else None
         self._usage = UsageWorker(tenant) if consolidate else None
@@ -49,6 +51,8 @@ class LifecycleWorkers:
 
     def notify(self, records: Sequence[Record]) -> None:
         """Process committed records."""
+        if any(record.erases_content for record in records):
+            self._recent_vectors.clear()
         for worker in self._workers:
             worker.notify(records)
 

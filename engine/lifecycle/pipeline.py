@@ -13,6 +13,7 @@ from dataclasses import replace
 import structlog
 
 from engine.embedding.passage_embedding import embed_in_turns
+from engine.embedding.recent_vectors import MAX_TEXTS, RecentVectors
 from engine.lifecycle.alias_proposals import propose_aliases
 from engine.lifecycle.batch import (
     GONE_SOURCE_CODES,
@@ -58,7 +59,7 @@ _EXISTS_CODE = "EXTERNAL_KEY_TAKEN"
 
 def read_batch(context: StepContext, max_events: int, only: Set[str] | None, excluded: Set[str]) -> Batch:
     """Return the next unprocessed events of the owners in `only`, or else of all, except for the `excluded`."""
-    state = context.state
+    state, recent_vectors = context.state, RecentVectors(context.tenant.columns)
     with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
         state.update_entities(view)
         state.update_run(view)
@@ -74,7 +75,7 @@ def read_batch(context: StepContext, max_events: int, only: Set[str] | None, exc
         for event in events
         if event.id not in remembered_ids
     ]
-    return Batch(events, pending, remembered_ids)
+    return Batch(events, pending, remembered_ids, recent_vectors=recent_vectors)
 
 
 def consolidate(context: StepContext, batch: Batch) -> InTurns[None]:
@@ -124,8 +125,13 @@ def embed_events(context: StepContext, batch: Batch) -> InTurns[None]:
     if not context.embedder:
         return
     texts = [read_memory_text(pending.event) for pending in batch.pending]
-    spoken = {read_content(pending.event) for pending in batch.pending if is_from_person(pending.event)}
-    results = unwrap((yield from embed_in_turns(context.embedder, texts, spoken)))
+    spoken = [(each.event.owner, read_content(each.event)) for each in batch.pending if is_from_person(each.event)]
+    recent = batch.recent_vectors if context.embedder.is_symmetric and len(spoken) <= MAX_TEXTS else None
+    vectors = {text: vector for owner, text in spoken if recent and (vector := recent.find(owner, text))}
+    results = unwrap((yield from embed_in_turns(context.embedder, texts, {text for _, text in spoken}, vectors)))
+    for owner, text in spoken:
+        if recent and text in vectors:
+            recent.add(owner, text, vectors[text])
     embedded_events = []
     for pending, result in zip(batch.pending, results, strict=True):
         if isinstance(result, Refusal):

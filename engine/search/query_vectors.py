@@ -9,6 +9,7 @@ from typing import NamedTuple
 import numpy as np
 
 from engine.embedding.calibration import REFERENCE, Calibration
+from engine.embedding.recent_vectors import MAX_TEXTS, RecentVectors
 from engine.projections.texts.terms import tokenize_query
 from engine.read.read_view import ReadView
 from engine.search.signals import Vector
@@ -36,6 +37,7 @@ class QueryVectors:
             view = replace(view, embedder=None)  # Its vectors and its calibration don't fit the given one.
         self._view, self._given = view, given
         self._vectors: dict[str, Vector | None] = {}
+        self._recent = RecentVectors(view.scope.columns)
         spaces, embedder = view.stores.vectors.spaces(), view.embedder
         self.model = embedder.model if embedder else next((model for model, _ in spaces), "none")
         widths = [width for model, width in spaces if model == self.model]
@@ -73,6 +75,11 @@ class QueryVectors:
             hint = "search for fewer rows, or raise `limits.search_texts`"
             message = f"a query can search for at most {max_texts:,} texts by meaning (`search_texts`)"
             return Refusal(Reason.LIMIT, (Problem("Q404", message, "", hint),))
+        owner, uses_cache = self._view.scope.principal.id, embedder.is_symmetric and len(new_texts) <= MAX_TEXTS
+        for text in new_texts if uses_cache else ():
+            if cached := self._recent.find(owner, text):
+                self._vectors[text] = np.frombuffer(cached, "<f4")
+        new_texts = [text for text in new_texts if text not in self._vectors]
         for start in range(0, len(new_texts), BATCH_TEXTS):
             if self._view.is_overdue():
                 return self._view.abort_refusal()
@@ -81,8 +88,11 @@ class QueryVectors:
             if isinstance(embedded, Refusal):
                 self._add_notice(f"found by words alone: {embedded.problems[0].message}")
                 self._vectors.update(dict.fromkeys(batch))
-            else:
-                self._vectors.update(zip(batch, embedded, strict=True))
+                continue
+            for text, vector in zip(batch, embedded, strict=True):
+                self._vectors[text] = vector
+                if uses_cache:
+                    self._recent.add(owner, text, vector.astype("<f4").tobytes())
         return None
 
     def embed_sentences(self, sentences: Sequence[str]) -> Vector | None:

@@ -22,6 +22,7 @@ class HashEmbedder:
     digest = "0"
     passage_tokens = 250
     reads_all_scripts = True
+    is_symmetric = False
 
     def __init__(self) -> None:
         self.failure: Refusal | None = None
