@@ -297,24 +297,19 @@ async def _respond_to_error(request: Request, error: Exception) -> Response:
     return error_response(error.status_code, "NOT_HERE", message or "bad request", request.state.request_id)
 
 
-_M_TRIM_THRESHOLD, _M_MMAP_THRESHOLD, _M_ARENA_MAX = -1, -3, -8
+_M_ARENA_MAX = -8
 _ARENAS = 2
-_REUSED_BLOCK_BYTES = 16 * 2**20
 
 
 def limit_malloc_arenas() -> None:
-    """Limit glibc's allocator to two arenas, which keep up to 32 MB of free memory each.
+    """Limit glibc's allocator to two arenas.
 
     By default it has eight per processor, and each keeps its peak size. Every commit of texts allocates 15 MB on
     another thread, so that 130 MB stayed allocated, and 24 MB with two arenas. An arena limit in the environment takes
     precedence; other allocators have no such setting.
-
-    To return those 15 MB to the system after each commit, and get them again, would take a third of its time.
     """
     if "MALLOC_ARENA_MAX" not in os.environ and hasattr(libc := ctypes.CDLL(None), "mallopt"):
         libc.mallopt(_M_ARENA_MAX, _ARENAS)
-        libc.mallopt(_M_MMAP_THRESHOLD, _REUSED_BLOCK_BYTES)
-        libc.mallopt(_M_TRIM_THRESHOLD, 2 * _REUSED_BLOCK_BYTES)
 
 
 def make_app_from_settings(
