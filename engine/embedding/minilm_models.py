@@ -66,7 +66,7 @@ ENGLISH = PublishedModel(
     },
     layers=6,
     reads_all_scripts=False,
-    keeps_recall_in_8_bits=False,
+    keeps_recall_in_8_bits=True,
     calibration=REFERENCE,
     directory_setting="embedding.minilm_directory",
     install_command="embedder install",

@@ -74,7 +74,7 @@ class Embedding(BaseModel):
     """Processors that MiniLM uses; 0 means those available to the process, up to 4, since other tasks run here, too."""
     precision: Literal["auto", "int8", "float32"] = "auto"
     """Numbers that MiniLM multiplies: int8 is faster, and float32 gives the published model's vectors exactly. auto is
-    int8 only for a model that loses no recall by it; none does so far. Stored vectors stay valid."""
+    int8 for the English model, on processors with AVX2 or Arm's dot product. Stored vectors stay valid."""
     base_url: str = Field("https://api.openai.com/v1", min_length=1)
     """The API that embedder = openai uses; any that is compatible with OpenAI's. Its key is read from the variable
     MEMQL_EMBEDDING_KEY, or OPENAI_API_KEY for OpenAI itself, because files and flags are copied and logged."""
