@@ -20,6 +20,8 @@ from engine.cache_files import read_cache_file, write_cache_file
 
 MAX_ENTRIES = 12_000
 """Entries from which those that this process hasn't used are dropped, such as those of earlier releases."""
+_MIN_NEW_SHARE = 0.002
+"""A few patterns are joined from sets, such as that of `tokenize`, and so are new in each process."""
 _FILE_NAME = f"code.{sys.hexversion:x}"
 
 _Key: TypeAlias = str | tuple[str | bytes, int]
@@ -30,7 +32,7 @@ _compile_regex: Any = getattr(_regex_compiler, "compile", None)
 _entries: dict[_Key, bytes] = {}
 """Marshalled, since a process uses only some of them."""
 _used_keys: set[_Key] = set()
-_has_new_entries = threading.Event()
+_new_keys: set[_Key] = set()
 _save_lock = threading.Lock()
 
 
@@ -44,10 +46,10 @@ def install() -> None:
 
 
 def save() -> None:
-    """Write the cache, if imports have added to it."""
+    """Write the cache, if imports have added enough to it."""
     with _save_lock:
-        if _has_new_entries.is_set():
-            _has_new_entries.clear()
+        if len(_new_keys) > _MIN_NEW_SHARE * len(_entries):
+            _new_keys.clear()
             entries = _entries.copy()
             if len(entries) > MAX_ENTRIES:
                 entries = {key: entry for key, entry in entries.items() if key in _used_keys}
@@ -92,7 +94,7 @@ def _find(key: _Key) -> Any:
 def _add(key: _Key, value: Any) -> None:
     _entries[key] = marshal.dumps(value)
     _used_keys.add(key)
-    _has_new_entries.set()
+    _new_keys.add(key)
 
 
 def _is_importing() -> bool:

@@ -60,6 +60,16 @@ def test_command_imports_no_other_commands():
 
 
 @pytest.mark.slow
+def test_second_server_leaves_the_cache_as_it_is(tmp_path, monkeypatch):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+    memql.open(settings={"embedder": "none"}).close()
+    (file,) = (tmp_path / "memql").iterdir()
+    written_at = file.stat().st_mtime_ns
+    memql.open(settings={"embedder": "none"}).close()
+    assert file.stat().st_mtime_ns == written_at
+
+
+@pytest.mark.slow
 @needs_parser
 def test_program_that_only_reads_never_imports_spacy(tmp_path):
     python, *launcher = find_program()
