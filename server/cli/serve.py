@@ -181,8 +181,8 @@ def _end_process(directory: Path) -> None:
     """End as SIGTERM does, and delete a temporary directory: the program that created it may have been killed."""
     from memql.client.directory_users import delete_if_temporary
 
-    delete_if_temporary(directory)
     code_cache.save()
+    delete_if_temporary(directory)
     signal.signal(signal.SIGTERM, signal.SIG_DFL)
     signal.raise_signal(signal.SIGTERM)
 
