@@ -74,6 +74,8 @@ class Selection:
         if sentence not in self._draft.sentences and self._draft.size + len(sentence.text) > max_bytes:
             return False
         needed = find_needed(self._corpus, sentence)
+        if not sentence.message.is_section and (words := _read_log_words(sentence)):
+            needed = [each for each in needed if each is sentence or _read_log_words(each) != words]
         if sentence.message.is_section:  # A step or a row can mislead without the others.
             whole = self._create_unit([*needed, *sentence.message.sentences], cause)
             is_first = not any(each.is_section for each in self._draft.entries)
@@ -229,6 +231,11 @@ class Selection:
         return any(_says_the_same(each, sentence) for each in shown) and not (
             sentence.is_small_talk or mentions_time(sentence.text)
         )
+
+
+def _read_log_words(sentence: Sentence) -> frozenset[str] | None:
+    """Return the words of a line of a log. Another with the same ones adds nothing to it, not even as its frame."""
+    return None if sentence.is_prose else find_log_words(sentence.text)
 
 
 def _is_statement(sentence: Sentence) -> bool:
