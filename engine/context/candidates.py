@@ -84,7 +84,7 @@ def _find_messages(corpus: Corpus, request: Request, ranking: Ranking) -> Number
     on_topic = np.unique(np.concatenate([hits[:0], *(corpus.find_any(topic_terms(each)) for each in request.topics)]))
     if query.vector is not None:
         by_sentence = view.stores.vectors.search(
-            query.model + SENTENCES, query.vector, mask=corpus.keep, limit=count // 2
+            query.model + SENTENCES, query.vector, mask=corpus.keep, limit=count // 2, within=view.scope.rows
         )
         found.append(corpus.select(unwrap(by_sentence)[0]))
         on_topic = on_topic[np.argsort(unwrap(view.stores.vectors.scores(query.model, query.vector, on_topic)))]

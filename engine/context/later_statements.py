@@ -60,7 +60,7 @@ class LaterStatements:
     def _read_history(self, owner: str) -> "_History":
         if owner not in self._histories:
             corpus = self._corpus
-            dense_ids = corpus.select_memories(np.flatnonzero(corpus.keep), owner)
+            dense_ids = corpus.select_memories(corpus.view.scope.list_versions(corpus.keep), owner)
             if len(dense_ids) > _NEWEST_MEMORIES:
                 on_topic = (corpus.find_any(topic_terms(topic))[-_TOPIC_MEMORIES:] for topic in self._topics)
                 related = corpus.select_memories(np.concatenate([self._hits, *on_topic]), owner)

@@ -135,9 +135,10 @@ def _search_similar(
             scope = ("", ORGANIZATION) if event.domain == ORGANIZATION else (event.owner, event.domain)
             numbers_by_scope.setdefault(scope, []).append(number)
     for (owner, domain), numbers in numbers_by_scope.items():
-        keep = _linkable_mask(view.scope, owner, domain)
+        own_scope = view.scope.for_owner(owner)
+        keep = _linkable_mask(own_scope, domain)
         hits = view.stores.vectors.find_similar(
-            model, embedded.rows[numbers], mask=keep, min_cosine=min_cosine, limit=limit
+            model, embedded.rows[numbers], mask=keep, min_cosine=min_cosine, limit=limit, within=own_scope.rows
         )
         ids = _item_ids(view, np.unique(np.concatenate([dense_ids for dense_ids, _ in hits])))
         for number, stored in zip(numbers, hits, strict=True):
@@ -145,9 +146,9 @@ def _search_similar(
     return similar
 
 
-def _linkable_mask(scope: Scope, owner: str, domain: str) -> Mask:
-    """Return the mask of the memories of that owner and domain, and those of the organization."""
-    scope, domains = scope.for_owner(owner), scope.columns.column("domain")
+def _linkable_mask(scope: Scope, domain: str) -> Mask:
+    """Return the mask of the memories of that domain in an owner's scope, and those of the organization."""
+    domains = scope.columns.column("domain")
     linkable_domains = [DOMAINS.index(ORGANIZATION), DOMAINS.index(domain)]
     return scope.select(scope.visible_of_kinds("Memory"), lambda rows: isin_codes(domains[rows], linkable_domains))
 

@@ -10,7 +10,7 @@ from functools import partial
 import numpy as np
 
 from engine.embedding.calibration import REFERENCE
-from engine.projections.columns.shared_access import NO_SHARED_ACCESS, isin_sorted
+from engine.projections.columns.shared_access import NO_SHARED_ACCESS, isin_sorted, unite
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes, visible_owners
 from engine.projections.texts.word_query import WordQuery, look_up_scores
 from engine.read.read_view import ReadView
@@ -202,7 +202,8 @@ class SearchScorer:
         self._model = query_vectors.model
 
         def search(group: Mask, limit: int) -> Hits | Refusal:
-            return self._view.stores.vectors.search(self._model, vector, mask=group, limit=limit)
+            view = self._view
+            return view.stores.vectors.search(self._model, vector, mask=group, limit=limit, within=view.scope.rows)
 
         limit, best = self._max_candidates, _NO_IDS
         for search_group in (partial(search, group) for group in self._groups):
@@ -244,7 +245,7 @@ class SearchScorer:
 
     def _candidates(self) -> DenseIds:
         """Return the best items of each signal; for a question also their neighbours, if the filter keeps them."""
-        best = _unite(_NO_IDS, *self._best)
+        best = unite(_NO_IDS, *self._best)
         if self._question is None:
             return best
         for group in self._groups:
@@ -252,14 +253,14 @@ class SearchScorer:
                 best = np.union1d(best, self._said_during(self._question.time_spans, group))
             if self._question.is_about_speakers:
                 best = np.union1d(best, self._said_by(self._question.speakers, group))
-        pool = _unite(best, *self._find_neighbours(best))
+        pool = unite(best, *self._find_neighbours(best))
         pool = pool[(pool > 0) & (pool < len(self._keep))]
         candidates: DenseIds = pool[self._keep[pool]]
         return candidates
 
     def _said_during(self, spans: Sequence[TimeSpan], group: Mask) -> DenseIds:
         """Return the first items of a group that were said at one of these times."""
-        dense_ids = np.flatnonzero(group)
+        dense_ids = self._view.scope.list_versions(group)
         moments = self._view.scope.columns.column("valid_from")[dense_ids]
         is_then = np.zeros(len(dense_ids), np.bool_)
         for span in spans:
@@ -268,7 +269,7 @@ class SearchScorer:
 
     def _said_by(self, speakers: Collection[int], group: Mask) -> DenseIds:
         """Return the last items of a group that these authors said."""
-        dense_ids = np.flatnonzero(group)
+        dense_ids = self._view.scope.list_versions(group)
         is_theirs = isin_codes(self._view.scope.columns.column("author")[dense_ids], sorted(speakers))
         return dense_ids[is_theirs][-self._max_candidates :]
 
@@ -367,15 +368,6 @@ class SearchScorer:
         if self._view.is_overdue():
             return self._view.abort_refusal()
         return replace(ranking, notices=tuple(dict.fromkeys(self._notices)))
-
-
-def _unite(*parts: DenseIds) -> DenseIds:
-    """Return the distinct dense ids, ascending. For some hundred, `np.unique` takes several times as long."""
-    dense_ids = np.concatenate(parts)
-    dense_ids.sort()
-    is_first = np.ones(len(dense_ids), np.bool_)
-    is_first[1:] = dense_ids[1:] != dense_ids[:-1]
-    return dense_ids[is_first]
 
 
 def _split_shared(view: ReadView, mask: Mask) -> list[Mask]:

@@ -87,7 +87,7 @@ def _count_by_group(view: ReadView, versions: Numbers, min_count: int) -> list[G
 def find_themes(scope: Scope) -> Mask:
     """Return the mask of the insights that are themes: they have a community, like the memories that they quote."""
     mask = scope.of_kinds(scope.accessible_mask, "Insight")
-    versions, communities = np.flatnonzero(mask), scope.columns.state.get("community", {})
+    versions, communities = scope.list_versions(mask), scope.columns.state.get("community", {})
     mask[versions] = [root in communities for root in scope.columns.column("root")[versions].tolist()]
     return mask
 
@@ -95,7 +95,7 @@ def find_themes(scope: Scope) -> Mask:
 def find_repeating_insights(scope: Scope) -> Mask:
     """Return the mask of the insights that only repeat memories: themes, and those of episodes, which have streams."""
     mask, column = scope.of_kinds(scope.accessible_mask, "Insight"), scope.columns.column
-    versions, communities = np.flatnonzero(mask), scope.columns.state.get("community", {})
+    versions, communities = scope.list_versions(mask), scope.columns.state.get("community", {})
     versions = versions[column("stream")[versions] == 0]
     mask[versions] = [root in communities for root in column("root")[versions].tolist()]
     return mask
@@ -105,7 +105,7 @@ def group_versions(view: ReadView, key: GroupKey, kind: str, *, includes_ended: 
     """Return the visible versions of that kind in a group; with `includes_ended` also those that are no longer
     valid. Those that end with their events are left out: an insight would quote them afterwards."""
     scope, columns = view.scope.for_owner(key.owner), view.scope.columns
-    versions = np.flatnonzero(scope.of_kinds(scope.current_mask if includes_ended else scope.visible_mask, kind))
+    versions = scope.list_versions(scope.of_kinds(scope.current_mask if includes_ended else scope.visible_mask, kind))
     is_in_group = columns.column("owner")[versions] == columns.codes.get(key.owner, -1)
     is_in_group &= columns.column("domain")[versions] == DOMAINS.index(key.domain)
     return remove_temporary(view, versions[is_in_group])

@@ -51,3 +51,12 @@ def isin_sorted(numbers: NDArray[np.int64], ascending: NDArray[np.int64]) -> NDA
         return np.zeros(np.shape(numbers), np.bool_)
     is_included: NDArray[np.bool_] = ascending.take(ascending.searchsorted(numbers), mode="clip") == numbers
     return is_included
+
+
+def unite(*parts: NDArray[np.int64]) -> NDArray[np.int64]:
+    """Return the distinct dense ids, ascending. For some hundred, `np.unique` takes several times as long."""
+    dense_ids = np.concatenate(parts)
+    dense_ids.sort()
+    is_first = np.ones(len(dense_ids), np.bool_)
+    is_first[1:] = dense_ids[1:] != dense_ids[:-1]
+    return dense_ids[is_first]

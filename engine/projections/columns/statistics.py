@@ -51,7 +51,7 @@ class StatisticsCollector:
 def _collect_statistics(scope: Scope, adjacency: Adjacency) -> Statistics:
     names = scope.columns.names
     kinds = scope.columns.column("kind")[: scope.count]
-    visible = scope.visible_mask.nonzero()[0]
+    visible = scope.list_versions(scope.visible_mask)
     counts = np.bincount(kinds[visible])
     items = tuple(
         sorted((names[code], round_to_power_of_two(int(counts[code]))) for code in np.flatnonzero(counts).tolist())

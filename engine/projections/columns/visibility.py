@@ -24,7 +24,7 @@ from engine.model.references import DOMAINS
 from engine.model.state import NEVER
 from engine.projections.columns.array_file import Arrays, capacity_for
 from engine.projections.columns.grouped_rows import GroupedRows
-from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, isin_sorted
+from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, isin_sorted, unite
 
 Numbers: TypeAlias = NDArray[np.int64]
 Mask: TypeAlias = NDArray[np.bool_]
@@ -363,7 +363,7 @@ class Scope:
             index, audiences = self.columns.by_audience, [_SHARED, *self._owner_codes]
             max_rows = self.count // _MIN_ROWS_PER_OWN_ROW - len(self._granted)
             if (rows := index.find_few(audiences, self.count, max_rows)) is not None:
-                return np.sort(np.concatenate([rows, self._granted]), kind="stable") if len(self._granted) else rows
+                return unite(rows, self._granted) if len(self._granted) else rows
         return slice(0, self.count)
 
     @cached_property
@@ -375,6 +375,11 @@ class Scope:
         """Return a mask of accessible versions without the erased ones: itself if it has none."""
         has_erased = isinstance(self.rows, slice) or (mask[self.rows] & self._column("erased")[self.rows]).any()
         return self.columns.remove_erased(mask) if has_erased else mask
+
+    def list_versions(self, mask: Mask) -> Numbers:
+        """Return the dense ids of a mask of accessible versions, ascending. Only `rows` are read."""
+        rows = self.rows
+        return np.flatnonzero(mask) if isinstance(rows, slice) else rows[mask[rows]]
 
     def select_granted(self, mask: Mask) -> Numbers:
         """Return the versions of a mask that the principal reads only by a grant, in ascending order."""

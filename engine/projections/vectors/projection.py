@@ -27,6 +27,7 @@ from engine.limits import Limits
 from engine.model.events import ItemErased, ItemRecorded, VectorRecorded, VersionsErased
 from engine.model.record_format import Record
 from engine.projections.columns.shared_access import isin_sorted
+from engine.projections.columns.visibility import Rows
 from engine.projections.contract import StoreDamagedError
 from engine.projections.vectors.index_builder import IndexBuilder
 from engine.projections.vectors.nearest import (
@@ -42,6 +43,7 @@ from engine.projections.vectors.nearest import (
     rank_newest_first,
 )
 from engine.projections.vectors.snapshot import (
+    ALL_ROWS,
     PassageRows,
     SearchPlan,
     SpaceSnapshot,
@@ -311,9 +313,12 @@ class VectorIndex:
         spaces = self._spaces
         return [spaces[key] for key in ((model, width), (model + ADDED, width)) if key in spaces]
 
-    def search(self, model: str, query: NDArray[np.float32], *, mask: Mask | None, limit: int) -> Hits | Refusal:
+    def search(
+        self, model: str, query: NDArray[np.float32], *, mask: Mask | None, limit: int, within: Rows = ALL_ROWS
+    ) -> Hits | Refusal:
         """Return the `limit` versions nearest to the query, among the dense ids for which `mask` is true. Without a
-        mask, search all. Return no hits if the tenant has no vector of that model."""
+        mask, search all. Return no hits if the tenant has no vector of that model. `within` are the `rows` of the
+        mask's scope."""
         spaces_and_query = self._resolve_query(model, query)
         if isinstance(spaces_and_query, Refusal):
             return spaces_and_query
@@ -321,25 +326,17 @@ class VectorIndex:
         hits = NO_HITS
         for space in spaces if limit > 0 else ():
             snapshot = space.snapshot
-            plan = self._plan_indexed(space, snapshot, mask)
+            plan = self._plan_indexed(space, snapshot, mask, within)
             hits = merge_hits(hits, search_snapshot(snapshot, direction, plan, limit), limit)
         return hits
 
-    def _plan_indexed(self, space: Space, snapshot: SpaceSnapshot, mask: Mask | None) -> SearchPlan:
+    def _plan_indexed(self, space: Space, snapshot: SpaceSnapshot, mask: Mask | None, within: Rows) -> SearchPlan:
         """Plan a search, and begin to build the parts of the index that it misses."""
-        builder, plan = self._builder, plan_search(snapshot, mask, space.min_indexed_rows)
+        builder, plan = self._builder, plan_search(snapshot, mask, space.min_indexed_rows, within)
         if len(plan.exact_offsets) >= space.min_indexed_rows and not space.file.is_damaged:
             space.needs_index, builder.has_backlog = True, False
             builder.start(self._spaces.values())
         return plan
-
-    def _find_similar_in(
-        self, space: Space, queries: UnitVectors, mask: Mask | None, min_cosine: float, limit: int
-    ) -> list[Hits]:
-        snapshot = space.snapshot
-        # In memory, one product for all queries costs less than the index for each.
-        plan = plan_search(snapshot, mask, np.inf) if space.is_resident else self._plan_indexed(space, snapshot, mask)
-        return find_similar_versions(snapshot, queries, plan, min_cosine, limit)
 
     def plan_search(self, model: str, width: int, mask: Mask | None) -> list[SearchPlan]:
         """Return how `search` would search each space."""
@@ -348,12 +345,26 @@ class VectorIndex:
         ]
 
     def find_similar(
-        self, model: str, queries: UnitVectors, *, mask: Mask | None, min_cosine: float, limit: int
+        self,
+        model: str,
+        queries: UnitVectors,
+        *,
+        mask: Mask | None,
+        min_cosine: float,
+        limit: int,
+        within: Rows = ALL_ROWS,
     ) -> list[Hits]:
         """Return, for each query (a unit vector), the `limit` versions with the highest cosine above `min_cosine`.
         Cosines are rounded to four decimals, and equal ones are ordered newest first."""
         spaces = self._combined_spaces(model, queries.shape[1])
-        hits_by_space = [self._find_similar_in(space, queries, mask, min_cosine, limit) for space in spaces]
+        hits_by_space = []
+        for space in spaces:
+            snapshot = space.snapshot
+            if space.is_resident:  # One product for all queries costs less than the index for each.
+                plan = plan_search(snapshot, mask, np.inf, within)
+            else:
+                plan = self._plan_indexed(space, snapshot, mask, within)
+            hits_by_space.append(find_similar_versions(snapshot, queries, plan, min_cosine, limit))
         if len(spaces) < 2:
             return hits_by_space[0] if spaces else [NO_HITS for _ in queries]
         return [

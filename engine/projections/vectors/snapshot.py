@@ -7,6 +7,7 @@ from typing import NamedTuple
 import numpy as np
 
 from engine.projections.columns.shared_access import isin_sorted
+from engine.projections.columns.visibility import Rows
 from engine.projections.vectors.index_parts import IndexPart
 from engine.projections.vectors.nearest import (
     NO_HITS,
@@ -30,8 +31,7 @@ from engine.projections.vectors.nearest import (
 from engine.projections.vectors.vector_file import VectorFile
 
 ROWS_PER_BATCH = 16_384
-_TYPICAL_PASSAGES = 16
-"""Rows that the versions of a mask seldom exceed on average. A mask that is small even then needs no sample."""
+ALL_ROWS = slice(None)
 _SAMPLE = (np.arange(1_024) * (5**0.5 - 1) / 2) % 1
 """Places from 0 to 1 that are evenly spread and have no period, as the rows of a mask may have."""
 INITIAL_PROBES = 28
@@ -67,10 +67,15 @@ class SearchPlan(NamedTuple):
     exact_offsets: Offsets
 
 
-def plan_search(snapshot: SpaceSnapshot, mask: Mask | None, min_indexed_rows: float) -> SearchPlan:
-    """Return how to search the rows of a mask: by the index if at least `min_indexed_rows` of its rows qualify."""
-    if not snapshot.parts or (mask is not None and np.count_nonzero(mask) * _TYPICAL_PASSAGES < min_indexed_rows):
-        return SearchPlan(mask, [], _select_rows(snapshot, mask, 0, len(snapshot.dense_ids)))
+def plan_search(
+    snapshot: SpaceSnapshot, mask: Mask | None, min_indexed_rows: float, within: Rows = ALL_ROWS
+) -> SearchPlan:
+    """Return how to search the rows of a mask: by the index if at least `min_indexed_rows` of its rows qualify.
+    The mask has no other versions than those `within`, which saves a pass over it."""
+    if mask is not None and not isinstance(within, slice):
+        offsets, _ = _locate(snapshot, within[mask[within]])
+        if len(offsets) < min_indexed_rows:
+            return SearchPlan(mask, [], offsets)
     samples = [(part, (_SAMPLE * (part.end - part.start)).astype(np.intp) + part.start) for part in snapshot.parts]
     parts = [(part, float(_qualifies(snapshot, mask, offsets).mean())) for part, offsets in samples if part.is_usable]
     parts = [(part, share) for part, share in parts if share]

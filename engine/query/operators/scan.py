@@ -100,7 +100,7 @@ def _visible_items(execution: QueryExecution, operator: Scan) -> Numbers:
     else:
         kinds = operator.kinds
         mask = view.scope.visible_mask if kinds is None else view.scope.visible_of_kinds(*kinds)
-        dense_ids = np.flatnonzero(mask)
+        dense_ids = view.scope.list_versions(mask)
     return dense_ids
 
 
