@@ -1,5 +1,5 @@
 """Cache the code that Python compiles during imports and keeps in no `.pyc` file: the methods of dataclasses, and
-regular expressions. Compiling them is a third of a server's start.
+regular expressions. Compiling them is a sixth of the time to a first context.
 
 An entry's key is its complete source, so none can be stale. Only imports add entries: a pattern that is compiled later
 may contain a user's words. The hooks are private parts of the standard library, so only MemQL's own processes install
