@@ -1,6 +1,6 @@
 """Count the messages in which something is masked as a secret, and print each place, to be judged by reading.
 
-    python -m bench.secrets JSON_FILE…
+    python -m bench.secret_masking JSON_FILE…
 
 A message is any `content` or `text` in the files, so this reads LoCoMo, BEAM and most exports of chats.
 """
