@@ -14,6 +14,7 @@ from engine.model.commands import Embedding, EraseItem, EventInput, Link, Princi
 from engine.model.record_format import Receipt
 from engine.query.queries import QueryResult, run
 from engine.read.read_options import ReadOptions
+from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 
 if TYPE_CHECKING:
@@ -29,7 +30,7 @@ class MemQL(UserMemoryDatabase):
     def __init__(self, path: Path, embedder: Embedder) -> None:
         super().__init__(path, embedder)
         # Otherwise themes would be derived during the measurement or not, depending on how long it takes.
-        limits = Limits(wait_ms=600_000, theme_quiet_ms=3_600_000)
+        limits = Limits(wait_ms=600_000, memory_wait_ms=3_600_000, theme_quiet_ms=3_600_000)
         tenant = Tenant.open("memories", path, Environment(CLOCK, limits, embedder=embedder, consolidate=True))
         assert isinstance(tenant, Tenant), tenant
         self._tenant = tenant
@@ -104,7 +105,7 @@ class MemQL(UserMemoryDatabase):
             receipt = self._tenant.write_sync(RecordEvents(stream=f"session-{session}", events=events), _ADMIN)
             assert isinstance(receipt, Receipt), receipt
         options = ReadOptions(stores=("vectors", "texts"), at_least=receipt.position, wait_for_memories=True)
-        self._tenant.read_sync(lambda _: None, _ADMIN, options)
+        unwrap(self._tenant.read_sync(lambda _: None, _ADMIN, options))
 
     def find_messages(self, conversation: "Conversation", question: str) -> list[str]:
         query = f"{_SEARCH} LIMIT {RESULT_COUNT} MATCH (m)-[:DERIVED_FROM]->(e:Event) RETURN e.external_key"
