@@ -135,6 +135,7 @@ def test_bound_variables_are_matched_again_at_other_times(seed: int) -> None:
         tenant.read_sync(check, principal)
 
 
+@example(32_866)  # An entry of a stored map is a map itself.
 @laws
 @given(st.integers(0, 2**32))
 @pytest.mark.slow

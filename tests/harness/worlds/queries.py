@@ -27,7 +27,7 @@ TEMPLATES: dict[str, list[str]] = {
             @int WHEN 1, 2 THEN 0 WHEN @int THEN @int END ; COUNT { @pattern } ; COUNT { @matched } ; @date.year ;
             @datetime.month ; reduce(t = 0, v IN @ints | t + v % 3) ; toInteger(@str) ; head(@ints) ; @ints[@int % 3] ;
             last(@ints) ; length(@path) ; size(COLLECT { @collected }) ; sign(@float) ; CASE WHEN @bool THEN @int END ;
-            size([@bare | 1]) ; @map.a % 5
+            size([@bare | 1]) ; toIntegerOrNull(@map.a) % 5
         """,
         "float": """
             @float + @float ; @float * 0.5 ; @int / 2.0 ; sqrt(abs(@float)) ; toFloat(@int) ; round(@float) ;
