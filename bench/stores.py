@@ -154,6 +154,7 @@ def benchmark_vector_search() -> None:
             limits = Limits(vector_memory=budget)
             with temporary_directory() as path:
                 store = VectorIndex(path, tenant="bench", limits=limits)
+                store.load()
                 store.apply(list(create_records(rows)))
                 store.close()  # waits for the index
                 store = VectorIndex(path, tenant="bench", limits=limits)

@@ -51,6 +51,7 @@ def main() -> None:
     for size in options.sizes:
         with temporary_directory() as path:
             store = VectorIndex(path, tenant="bench", limits=Limits(vector_index_rows=1))
+            store.load()
             store.apply(list(create_records(rows[QUERIES : QUERIES + size])))
             store.close()
             (expected, exact_ms), (hits, index_ms) = (search_all(path, queries, n) for n in (count, 1))
