@@ -35,8 +35,7 @@ ALL_ROWS = slice(None)
 _SAMPLE = (np.arange(1_024) * (5**0.5 - 1) / 2) % 1
 """Places from 0 to 1 that are evenly spread and have no period, as the rows of a mask may have."""
 INITIAL_PROBES = 28
-"""Partitions of the index that a search reads first: a quarter of those of all vectors that fit in memory. Of real
-embeddings, a fifth finds 96 % of the nearest, and a third 99 %."""
+"""Partitions that a search reads first in each part of the index: a fifth of those of a full one."""
 OVERSAMPLING = 1.5
 """The ranking of the index is approximate, so it is queried for this many times the requested rows."""
 

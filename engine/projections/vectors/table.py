@@ -70,7 +70,7 @@ class Table:
         table = lancedb.connect(path.parent).create_table(path.stem, data=reader)
         if len(list((path / "data").iterdir())) != 1:
             raise ValueError("the ids of rows are their numbers only in a table of one fragment")
-        # More partitions are hardly faster at the same recall, and longer training doesn't raise it.
+        # More partitions are hardly faster at the same recall. Training is short, since a purge may wait for it.
         partitions = max(int(len(rows) ** 0.5 / 4), 1)
         config = lancedb.index.IvfSq(
             distance_type=_METRIC, num_partitions=partitions, max_iterations=15, sample_rate=64
