@@ -50,9 +50,15 @@ class CompiledQuery:
     def parameters(self) -> tuple[ir.QueryParameter, ...]:
         return self.query.parameters
 
+    @cached_property
+    def write_operators(self) -> tuple[operators.WriteOperator, ...]:
+        """The operators that write, in the order in which they run."""
+        parts = reversed(list(traversal.walk_operators(self.plan)))
+        return tuple(part for part in parts if isinstance(part, operators.WriteOperator))
+
     @property
     def writes(self) -> bool:
-        return self.query.writes
+        return bool(self.write_operators)
 
     @property
     def warnings(self) -> tuple[Problem, ...]:

@@ -125,7 +125,7 @@ def open_result(tenant: TenantInterface, request: QueryRequest) -> Iterator[tupl
     compiled = unwrap(compile_cached(request.text, tenant.catalog, statistics))
     if not compiled.writes:
         yield from _read_result(tenant, compiled, request, now)
-    elif not request.writes and (refusal := refuse_writes(request.text)):
+    elif not request.writes and (refusal := refuse_writes(compiled)):
         raise RefusedError(refusal)
     else:
         yield from _write_result(tenant, compiled, request)
@@ -288,7 +288,7 @@ def execute(
         return QueryResult(
             columns, [], view.position, compiled.notices, text, None if stage in ("AST", "BOUND") else tree
         )
-    if compiled.writes and (refusal := refuse_writes(compiled.text)):
+    if refusal := refuse_writes(compiled):
         return refusal  # A read view alone cannot write.
     parameters = bind_parameters(compiled.parameters, params)
     if isinstance(parameters, Refusal):

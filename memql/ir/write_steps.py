@@ -75,6 +75,7 @@ class WriteClause:
     """The verbs of a statement, as one clause."""
 
     steps: tuple[WriteStep, ...]
+    span: Span = field(default=NO_LOCATION, compare=False, repr=False)
 
 
 SUMMARY_COLUMNS = ("remembered", "linked", "corrected", "superseded", "forgotten")

@@ -73,7 +73,7 @@ def _lower_writes(source: Operator, clause: WriteClause) -> Operator:
 
     for step in clause.steps:
         steps.append(step.rewrite(extract))
-    return operators.Write(operator, tuple(steps))
+    return operators.Write(operator, tuple(steps), span=clause.span)
 
 
 # Patterns

@@ -3,10 +3,11 @@
 A row has a value for each bound variable. The optimizer replaces a plan by faster ones with the same rows.
 """
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 from memql import ir
+from memql.errors import Span
 from memql.ir import BoundPath, Expression, GroupStep, Pattern, RelationStep, Variable
 from memql.ir.write_steps import WriteStep
 from memql.planner.path_routes import Route
@@ -325,11 +326,17 @@ class Union(Operator):
 
 
 @dataclass(frozen=True, slots=True)
-class Write(Operator):
-    """Execute each step for all rows, then return them with the items and relations that the steps created. This is the
-    only operator that writes."""
+class WriteOperator(Operator):
+    """Base class of the operators that write. A read request refuses a plan that has one, at its `span`."""
 
     source: Operator
+    span: Span = field(compare=False, repr=False, kw_only=True)
+
+
+@dataclass(frozen=True, slots=True)
+class Write(WriteOperator):
+    """Execute each step of the verbs for all rows, then return them with the items and relations that were created."""
+
     steps: tuple[WriteStep, ...]
 
 

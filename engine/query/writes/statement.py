@@ -34,8 +34,6 @@ from memql.explain.store_calls import StoreCall
 from memql.ir import Variable
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
-from memql.syntax import ast
-from memql.syntax.parser import parse_statement
 from memql.types.graph_values import Datum, Node, Path, Relation
 from memql.types.values import FOREVER, to_json
 
@@ -84,17 +82,14 @@ def build_request(compiled: CompiledQuery, parameters: Mapping[str, Any]) -> Cur
     return Curate(statement=compiled.text, parameters=text, read_at=0, read=(), steps=())
 
 
-def refuse_writes(text: str) -> Refusal | None:
-    """Return a refusal if the text is a statement that writes, for callers that only allow reads."""
-    statement = parse_statement(text)
-    if isinstance(statement, Refusal) or statement.prefix == "explain":
+def refuse_writes(compiled: CompiledQuery) -> Refusal | None:
+    """Return a refusal if running the plan would write, for callers that only allow reads."""
+    if not compiled.writes or compiled.statement.prefix == "explain":
         return None
-    verb = next((c for part in statement.query.parts for c in part.clauses if isinstance(c, ast.VERBS)), None)
-    if verb is None:
-        return None
+    span = compiled.write_operators[0].span
     hint = "run it with the mutation `memqlWrite`, or preview it with EXPLAIN"
-    place = f"line {verb.span.line}, column {verb.span.column}"
-    return Refusal(Reason.INVALID, (Problem(READ_ONLY_CODE, "a query cannot write", place, hint, verb.span),))
+    place = f"line {span.line}, column {span.column}"
+    return Refusal(Reason.INVALID, (Problem(READ_ONLY_CODE, "a query cannot write", place, hint, span),))
 
 
 def original_read(record: Record) -> tuple[int, int]:

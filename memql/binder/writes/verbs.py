@@ -50,7 +50,7 @@ def bind_verbs(
                 _bind_link(builder, verb)
             case ast.Forget():
                 _bind_forget(builder, verb)
-    return WriteClause(tuple(builder.steps)), builder.scope
+    return WriteClause(tuple(builder.steps), verbs[0].span), builder.scope
 
 
 # Patterns

@@ -1,5 +1,6 @@
 """The field `memql`: run a query and return its rows, or the errors in it with their location."""
 
+import asyncio
 from collections.abc import Sequence
 from typing import Annotated, Any, Union
 
@@ -9,6 +10,8 @@ from strawberry.scalars import JSON
 from engine.query.queries import Column, QueryRequest, QueryResult, collect_items, json_rows, open_result, refuse_writes
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
+from memql.catalog.catalog import Catalog
+from memql.compiler import compile_query
 from memql.errors import Reason, Refusal, invalid
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -128,7 +131,8 @@ async def run_query(
     result = await context.run_on_tenant(work)
     if isinstance(result, Refusal) and result.reason is Reason.NOT_FOUND:
         # The tenant doesn't exist yet. A statement that writes can create it: say that it needs another field.
-        result = refuse_writes(text) or result
+        compiled = await asyncio.to_thread(compile_query, text, Catalog(open=True))
+        result = result if isinstance(compiled, Refusal) else refuse_writes(compiled) or result
     return to_outcome(result, text)
 
 
