@@ -276,9 +276,15 @@ class Limits(BaseModel):
     take this space in the folder for temporary files."""
 
     # Writes in MemQL
+    plain_nodes: Literal["anyone", "admins", "nobody"] = "anyone"
+    """Who may create nodes with undeclared labels and properties, and relations with undeclared types, as CREATE and
+    MERGE do. For the others, an unknown name in a query is an error as long as they see no such node."""
     curated_rows: int = Field(1_000, ge=1)
-    """Rows that the reading part of a writing statement may return: a mistake in a pattern should not retire all
-    items."""
+    """Rows that a verb may write for, and matched items and relations that SET, REMOVE and DELETE may change in one
+    statement: a mistake in a pattern should not retire all items."""
     curated_steps: int = Field(10_000, ge=1)
     """Items and relations that one statement may create, change or retire: they form one record, and other writers wait
     for it."""
+
+    def allows_plain_nodes(self, *, is_admin: bool) -> bool:
+        return self.plain_nodes == "anyone" or (self.plain_nodes == "admins" and is_admin)

@@ -1,5 +1,6 @@
 """What queries, live queries and consolidation need of a tenant."""
 
+import threading
 from collections.abc import Iterable, Sequence
 from contextlib import AbstractContextManager
 from typing import Protocol
@@ -42,12 +43,16 @@ class TenantInterface(Protocol):
     statistics: StatisticsCollector
     slow_queries: SlowQueryLog
     search_counts: SearchCounts
+    retry_lock: threading.Lock
+    """Held by a statement that runs again after a conflict. New statements wait for it, so that it succeeds."""
 
     @property
     def position(self) -> int: ...
 
     @property
     def catalog(self) -> Catalog: ...
+
+    def catalog_for(self, principal: Principal) -> Catalog: ...
 
     def position_at(self, time: int) -> int: ...
 

@@ -139,3 +139,11 @@ def suggest_name(name: str, known_names: Iterable[str]) -> str:
         long_names = [each for each in names if len(each) > 3]
         match = process.extractOne(name, long_names, processor=str.lower, score_cutoff=75)
     return f"did you mean `{match[0]}`?" if match else ""
+
+
+def is_typo(name: str, known_names: Iterable[str]) -> bool:
+    """Return whether at most one in four characters differs from a known name, ignoring case."""
+    names = list(known_names)
+    return bool(
+        process.extractOne(name, names, scorer=OSA.normalized_similarity, processor=str.lower, score_cutoff=0.75)
+    )

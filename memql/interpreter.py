@@ -19,7 +19,7 @@ from memql.ir import Expression, Variable, visitor
 from memql.limits import VALUE_LENGTH
 from memql.step_counter import StepCounter
 from memql.types.comparison import Truth, and_, compare, evaluate_quantifier, is_equal, or_
-from memql.types.graph_values import Datum, GraphAccess, Node, Relation, node_property
+from memql.types.graph_values import Datum, GraphAccess, Node, Relation, node_property, relation_property
 
 Row: TypeAlias = tuple[Datum, ...]
 Slots: TypeAlias = Mapping[Variable, int]
@@ -84,11 +84,14 @@ class Evaluator:
 
     def _property(self, expression: ir.Property, slots: Slots) -> CompiledExpression:
         operand, name = self.compile(expression.operand, slots), expression.name
+        is_entity = expression.operand.type.name in ("node", "relation")
 
         def run(row: Row) -> Datum:
             value = operand(row)
-            if type(value) is Node:
-                return node_property(value, name)
+            if type(value) is dict:
+                return value.get(name)
+            if is_entity and value is not None and not value.is_deleted:
+                return node_property(value, name) if type(value) is Node else relation_property(value, name)
             try:
                 return read_property(value, name)
             except UndefinedResultError as error:

@@ -420,7 +420,7 @@ def _state_checksum(root: int, code: int, value: float) -> int:
     return zlib.crc32(struct.pack("<qqd", root, code, value))
 
 
-def author_of(event: ItemRecorded) -> str | None:
+def author_of(event: ItemRecorded | ItemState) -> str | None:
     """Return the author of an event or a memory; None for other kinds."""
     author = event.properties.get("author") if event.kind in ("Event", "Memory") else None
     return author if isinstance(author, str) else None

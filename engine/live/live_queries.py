@@ -114,7 +114,7 @@ class LiveQueries(Worker):
     ) -> AsyncGenerator[LiveMessage, None]:
         """Yield the rows of a LIVE query, then their changes; with a cursor only the changes since. The last value is a
         refusal, or the cursor to resume from."""
-        await asyncio.to_thread(compile_cached, text, self._tenant.catalog)
+        await asyncio.to_thread(self._compile, text, principal)
         subscriber = self.subscribe(text, params, principal, after)
         if isinstance(subscriber, Refusal):
             yield subscriber
@@ -130,7 +130,7 @@ class LiveQueries(Worker):
     ) -> Subscriber | Refusal:
         """Subscribe to the rows from now on, or from the cursor on. Call it in the event loop that will read the
         messages, and call `unsubscribe` in the end."""
-        compiled = compile_cached(text, self._tenant.catalog)
+        compiled = self._compile(text, principal)
         if isinstance(compiled, Refusal):
             return compiled
         if compiled.statement.prefix != "live":
@@ -149,6 +149,12 @@ class LiveQueries(Worker):
             self._queries.setdefault(key, _LiveQuery(text, dict(params), principal)).new_subscribers.append(subscriber)
             self.wake()
         return subscriber
+
+    def _compile(self, text: str, principal: Principal) -> CompiledQuery | Refusal:
+        try:
+            return compile_cached(text, self._tenant.catalog_for(principal))
+        except RefusedError as error:
+            return error.refusal
 
     def unsubscribe(self, subscriber: Subscriber) -> None:
         """End a subscription. A query without subscribers is not run again."""
@@ -357,8 +363,9 @@ class LiveQueries(Worker):
         max_rows = self._limits.live_rows
         if len(rows.rows) > max_rows:
             return _limit_refusal("live_rows", max_rows, "rows of a live query")
-        compiled = compile_cached(query.text, view.catalog)
-        assert isinstance(compiled, CompiledQuery)
+        compiled = self._compile(query.text, query.principal)
+        if isinstance(compiled, Refusal):
+            return compiled
         reads = _bind_footprint(view, compiled, query)
         has_order, shared = is_ordered(compiled.query), view.scope.shared
         return _Result(

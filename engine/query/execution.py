@@ -29,6 +29,7 @@ from engine.query.columns.version_overlap import overlap_mask
 from engine.query.expression_traits import ExpressionTraits, analyze_expression
 from engine.query.lazy_values import LazyGraph
 from engine.query.read_times import early_read_notice, resolve_read_time, view_at
+from engine.read.draft_view import DraftView
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from memql import ir
@@ -223,7 +224,7 @@ class QueryExecution:
 
     def property_column(self, name: str, rows: int) -> PropertyColumn | None:
         """Return the in-memory column of a property; None where reading the few rows is cheaper."""
-        if rows < MIN_COLUMN_ROWS:
+        if rows < MIN_COLUMN_ROWS or isinstance(self.view, DraftView):
             return None
         view = self.view
         return view.properties.get_column(name, view.scope.count, rows, view.index, self.graph.check)

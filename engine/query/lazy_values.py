@@ -17,6 +17,7 @@ from engine.read.activation import read_activation
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 from memql.catalog.catalog import COUNTERS, STATE
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.functions import UndefinedResultError
 from memql.types.graph_values import Change, Node, Relation
 from memql.types.values import instant
@@ -90,7 +91,14 @@ class LazyGraph:
         return {state.dense: as_node(state, time) for state in self.views[time].items(dense_ids)}
 
     def _read_relations(self, rows: list[int], time: int) -> dict[int, Relation]:
-        return {state.row: as_relation(state, time) for state in self.views[time].relations(rows)}
+        return {state.row: self.as_relation(state, time) for state in self.views[time].relations(rows)}
+
+    def as_relation(self, state: RelationState, time: int = 0) -> Relation:
+        columns, is_plain = self.view.scope.columns, False
+        if code := columns.codes.get(PLAIN_KIND):
+            kinds = columns.column("kind")
+            is_plain = code in (kinds[state.source], kinds[state.target])
+        return Relation(state.id, state.kind, state.weight, state.properties, state, time, is_plain)
 
     # GraphAccess
 
@@ -114,7 +122,7 @@ class LazyGraph:
         view = self.views[version.time]
         if isinstance(version, Node):
             return [as_node(state, version.time) for state in view.history(version.id)]
-        return [as_relation(state, version.time) for state in view.relation_history(version.state.root)]
+        return [self.as_relation(state, version.time) for state in view.relation_history(version.state.root)]
 
     def change(self, version: Node | Relation, *, retirement: bool) -> Change | None:
         if (key := _change_key(version, retirement)) not in self._changes:
@@ -184,7 +192,3 @@ def _change_key(version: Node | Relation, retirement: bool) -> ChangeKey:
 
 def as_node(state: ItemState, time: int = 0) -> Node:
     return Node(state.id, state.kind, state.labels, state.properties, state, time)
-
-
-def as_relation(state: RelationState, time: int = 0) -> Relation:
-    return Relation(state.id, state.kind, state.weight, state.properties, state, time)

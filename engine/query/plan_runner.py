@@ -42,7 +42,10 @@ from memql.types.graph_values import Datum
 
 
 def run_operator(execution: QueryExecution, operator: Operator, argument: Batch = UNIT) -> Iterator[Batch]:
-    """Return the rows of a plan as batches. `argument` holds the rows of the outer plan."""
+    """Return the rows of a plan as batches. `argument` holds the rows of the outer plan, or those of the last `Update`,
+    which has run before."""
+    if isinstance(operator, operators.Update):
+        return iter((argument,) if argument.size else ())
     result = _dispatch(execution, operator, argument)
     return result if execution.monotonic is None else execution.profile(operator, result)
 

@@ -15,7 +15,7 @@ import numpy as np
 from engine import tracing
 from engine.clock import Clock
 from engine.model.commands import Principal
-from engine.model.record_format import Receipt, create_receipt
+from engine.model.record_format import create_receipt
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Nodes, dense_ids_of
 from engine.query.columns.column_filters import COLUMN_PROPERTIES
@@ -34,6 +34,7 @@ from engine.query.read_times import (
 )
 from engine.query.result import Column, QueryResult, collect_items, json_rows, result_columns
 from engine.query.run_result import collect_rows, run_or_refuse
+from engine.query.writes.retries import write_with_retries
 from engine.query.writes.statement import (
     WriteStatement,
     build_request,
@@ -42,7 +43,6 @@ from engine.query.writes.statement import (
     original_read,
     preview_statement,
     refuse_writes,
-    write_draft,
 )
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
@@ -122,7 +122,7 @@ def open_result(tenant: TenantInterface, request: QueryRequest) -> Iterator[tupl
     it is refused. Blocks the calling thread."""
     now = tenant.clock.now() if request.options.now is None else request.options.now
     statistics = tenant.statistics.statistics(request.principal, now)
-    compiled = unwrap(compile_cached(request.text, tenant.catalog, statistics))
+    compiled = unwrap(compile_cached(request.text, tenant.catalog_for(request.principal), statistics))
     if not compiled.writes:
         yield from _read_result(tenant, compiled, request, now)
     elif not request.writes and (refusal := refuse_writes(compiled)):
@@ -174,10 +174,9 @@ class QueryPlan:
 
 def plan_query(tenant: TenantInterface, text: str, principal: Principal) -> QueryPlan | Refusal:
     """Return the plan by which the query would run now."""
-    compiled = compile_cached(text, tenant.catalog, tenant.statistics.statistics(principal, tenant.clock.now()))
-    if isinstance(compiled, Refusal):
-        return compiled
     try:
+        statistics = tenant.statistics.statistics(principal, tenant.clock.now())
+        compiled = unwrap(compile_cached(text, tenant.catalog_for(principal), statistics))
         with tenant.read_view(principal) as view:
             return QueryPlan(compiled, *_explain_plan(view, compiled, {}, "", past=False))
     except RefusedError as error:
@@ -246,18 +245,18 @@ def _write_result(
     earlier_record = unwrap(tenant.find_previous(identity, principal, key)) if key is not None else None
     min_position = _required_position(tenant, compiled, request.params, tenant.clock.now())
     options = replace(options, at_least=max(options.at_least, min_position))
+    receipt = None
+    if not earlier_record:
+        draft, receipt = write_with_retries(tenant, statement, options, key)
+        if receipt and receipt.repeated:  # The same request has overtaken this one.
+            earlier_record = tenant.record(receipt.position)
     if earlier_record:
         as_of, valid_at = original_read(earlier_record)
-        options = replace(options, as_of=as_of, valid_at=valid_at)
-    with tenant.read_view(principal, options) as view:
-        draft = unwrap(draft_statement(statement, view))
-    receipt: Receipt | None
-    if earlier_record:
+        with tenant.read_view(principal, replace(options, as_of=as_of, valid_at=valid_at)) as view:
+            draft = unwrap(draft_statement(statement, view, earlier_record.ids))
         receipt = create_receipt(earlier_record, repeated=True)
-    else:
-        receipt = unwrap(write_draft(statement, draft, lambda command: tenant.write_sync(command, principal, key)))
     position = receipt.position if receipt else draft.position
-    record = tenant.record(position)
+    record = tenant.record(position) if receipt else None
     options = ReadOptions(as_of=position, stores=compiled.required_stores)
     with tenant.read_view(principal, options) as view:
         yield view, unwrap(build_result(statement, view, draft, receipt, record))

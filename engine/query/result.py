@@ -202,5 +202,12 @@ def _plain_value(value: Any, ids: Mapping[int, str]) -> Any:
 
 
 def _with_properties(fields: dict[str, Any], properties: Mapping[str, Any], ids: Mapping[int, str]) -> dict[str, Any]:
-    """Return these fields and the properties of an item or relation. A property doesn't replace a field of its name."""
-    return fields | {name: _plain_value(value, ids) for name, value in properties.items() if name not in fields}
+    """Return these fields and the properties of an item or relation. If one differs from the field of its name, as the
+    `id` of a plain node does, `properties` has all of them too."""
+    values = {name: _plain_value(value, ids) for name, value in properties.items()}
+    result = fields | {name: value for name, value in values.items() if name not in fields}
+    return (
+        result | {"properties": values}
+        if any(values.get(name, each) != each for name, each in fields.items())
+        else result
+    )

@@ -6,6 +6,7 @@ since; only erasures also apply to the past.
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import NamedTuple
 
 import numpy as np
@@ -18,6 +19,7 @@ from engine.limits import Limits
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.adjacency import Adjacency, Direction, RelationSteps
 from engine.projections.columns.grants import Grants
+from engine.projections.columns.key_index import KeyIndexes
 from engine.projections.columns.property_cache import PropertyColumns
 from engine.projections.columns.visibility import Mask, Numbers, Scope, visible_owners
 from engine.projections.stores import Stores
@@ -26,9 +28,6 @@ from engine.projections.texts.word_query import WordQuery
 from engine.read.version_cache import VersionCache
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, Reason, Refusal, over_limit
-
-_MIN_ARRAY_ITEMS = 8
-"""Items from which it is faster to take their numbers from the columns in memory."""
 
 
 class Derivation(NamedTuple):
@@ -52,6 +51,7 @@ class ReadView:
     adjacency: Adjacency
     grants: Grants
     properties: PropertyColumns
+    key_indexes: KeyIndexes
     stores: Stores
     property_text_index: PropertyTextIndex
     catalog: Catalog
@@ -92,15 +92,9 @@ class ReadView:
         """Return these versions, in the given order. Visibility is not checked: pass only visible ones."""
         numbers = np.fromiter(dense_ids, np.int64)
         have_ended = self.scope.columns.column("died")[numbers] <= self.position
-        return self.item_cache.read(numbers.tolist(), have_ended.tolist(), self._load_items)
-
-    def _load_items(self, dense_ids: list[int]) -> dict[int, ItemState]:
-        """Read versions from the index. The numbers of current ones are in memory."""
-        if len(dense_ids) < _MIN_ARRAY_ITEMS:
-            return self.index.items(dense_ids)
-        items = self.index.items_with_numbers(self.scope.columns.expected_rows(sorted(set(dense_ids))))
-        remaining_ids = set(dense_ids) - items.keys()
-        return items | self.index.items(remaining_ids) if remaining_ids else items
+        return self.item_cache.read(
+            numbers.tolist(), have_ended.tolist(), partial(self.scope.columns.read_items, self.index)
+        )
 
     def page(
         self, kinds: Sequence[str] = (), *, after: int = 0, limit: int, stream: int = 0, newest_first: bool = False

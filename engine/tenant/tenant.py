@@ -1,6 +1,7 @@
 """One tenant: its journal, its projections, and the async API to them. This module connects the parts of the engine."""
 
 import asyncio
+import threading
 from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from pathlib import Path
@@ -31,6 +32,7 @@ from engine.projections.columns.checkpoint import open_columns
 from engine.projections.columns.checkpoint_writer import CheckpointWriter
 from engine.projections.columns.column_file import ColumnFile
 from engine.projections.columns.column_writer import ColumnWriter
+from engine.projections.columns.plain_names import PlainNameCollector
 from engine.projections.columns.property_cache import PropertyColumns
 from engine.projections.columns.statistics import StatisticsCollector
 from engine.projections.columns.visibility import Scope
@@ -93,6 +95,8 @@ class Tenant:
         self.properties = PropertyColumns(self.columns, column_file, self.limits)
         self.relation_cache: VersionCache[RelationState] = VersionCache(self.columns, self.limits.relation_memory)
         self.statistics = StatisticsCollector(self.columns, self.adjacency)
+        self._plain_names = PlainNameCollector(journal, self.columns, self.adjacency, self.limits)
+        self.retry_lock = threading.Lock()
         self.committer = Committer(log, index, self.columns, self.adjacency, environment, self._on_commit)
         self.item_cache, self.grants = self.committer.item_cache, self.committer.grants
         self._column_writer = ColumnWriter(journal, self.columns, column_file, lambda: self.catalog, self.limits)
@@ -203,6 +207,14 @@ class Tenant:
     @property
     def catalog(self) -> Catalog:
         return self.committer.catalog
+
+    def catalog_for(self, principal: Principal) -> Catalog:
+        """Return the catalog with the names of the plain nodes that the principal sees. Raise `RefusedError` if the
+        journal is damaged. Blocks the calling thread."""
+        try:
+            return self._plain_names.extend_catalog(self.catalog, principal)
+        except JOURNAL_READ_ERRORS as error:
+            raise RefusedError(self._report_damage(error)) from error
 
     # Writing
 
@@ -398,8 +410,8 @@ class Tenant:
     def _create_view(self, scope: Scope, index: ItemIndex) -> ReadView:
         cancellation, deadline = current_cancellation(), self.clock.monotonic() + self.limits.read_ms / 1000
         return ReadView(
-            scope, index, self.adjacency, self.grants, self.properties, self.stores, self.property_text_index,
-            self.catalog, self.limits,
+            scope, index, self.adjacency, self.grants, self.properties, self.committer.key_indexes, self.stores,
+            self.property_text_index, self.catalog, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self.embedder,
             self.missing_vector_count, self.clock.now(),

@@ -1,6 +1,6 @@
 """The records of one commit while they are decided, and the tenant as the next command sees it."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
@@ -67,7 +67,8 @@ class CommitGroup:
     relation_changes: RelationChanges = field(default_factory=RelationChanges)
     """The changes of the first `compared_count` records. See `_find_relation_changes`."""
     compared_count: int = 0
-    link_targets: Mapping[str, ItemState] = field(default_factory=dict)
+    read_items: dict[str, ItemState] = field(default_factory=dict)
+    """The items that were read since the last record, by id."""
 
     def __post_init__(self) -> None:
         self.vectors = RecordedVectors(self.columns)
@@ -90,7 +91,9 @@ class CommitGroup:
         return entropy
 
     def item(self, id_: str) -> ItemState | None:
-        return self.link_targets.get(id_) or self.index.item(id_)
+        if (item := self.read_items.get(id_)) is None and (item := self.index.item(id_)):
+            self.read_items[id_] = item
+        return item
 
     def item_by_root(self, root: int) -> ItemState:
         dense = self.index.newest_version(root)
@@ -127,6 +130,16 @@ class CommitGroup:
 
     def recorded_versions(self, root: int) -> list[ItemState]:
         return [state for _, state in sorted(self.index.items(self.index.versions(root)).items())]
+
+    def versions_after(self, position: int) -> tuple[list[ItemState], list[RelationState]]:
+        if position >= self.position:
+            return [], []
+        dense, row = (each.column("born").searchsorted(position, "right") for each in (self.columns, self.adjacency))
+        items, relations = (
+            self.index.items(range(dense, self.next_dense)),
+            self.index.relations(range(row, self.next_row)),
+        )
+        return list(items.values()), list(relations.values())
 
     def stream_items(self, stream: int) -> list[int]:
         columns = self.columns
@@ -176,7 +189,7 @@ class CommitGroup:
 
     def decide(self, request: CommandRequest) -> Decision | Refusal:
         if not isinstance(request.command, EXCLUSIVE_COMMANDS):
-            self.link_targets = read_link_targets(self.index, request.command, self._read_newest)
+            self.read_items = dict(read_link_targets(self.index, request.command, self._read_newest))
             return decide(self, request)
         data = StoredItems(self.index, self.columns, self.adjacency, self.record)
         return decide_exclusive(self, data, request, self.position + 1)
@@ -241,6 +254,7 @@ class CommitGroup:
     def _add_record(self, record: Record, stored_record: StoredRecord) -> None:
         """Add the record of a decided command to the transaction and to this view."""
         apply_record(self.journal, self.index, record, stored_record)
+        self.read_items = {}
         self.records.append(record)
         self.batch.append(stored_record)
         for event in record.events:

@@ -28,6 +28,7 @@ from engine.model.state import ItemState
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.grants import Grants
 from engine.projections.columns.grouped_rows import DistinctValues
+from engine.projections.columns.key_index import KeyIndexes
 from engine.projections.columns.visibility import Columns
 from engine.read.version_cache import VersionCache
 from engine.write.commit_group import CommitGroup
@@ -92,6 +93,7 @@ class Committer:
         self._on_commit = on_commit
         self.item_cache: VersionCache[ItemState] = VersionCache(columns, self._limits.item_memory)
         """Items that were read or written lately, for reads and for the next commands."""
+        self.key_indexes = KeyIndexes(columns)
         self.failure_count = 0
         """Commands that were not written through no fault of their own, such as on a full disk."""
         self._queue: deque[PendingCommand] = deque()

@@ -1,11 +1,11 @@
-"""Read the items that the links of a command name together, since most commands with links have several."""
+"""Read the items that the links of a command name, or that a statement has read, in one query."""
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 
 import orjson
 
 from engine.journal.item_index import ItemIndex
-from engine.model.commands import Command, Link
+from engine.model.commands import Command, Curate, Link
 from engine.model.state import ItemState
 
 
@@ -16,6 +16,7 @@ def read_link_targets(
     the versions with these dense ids."""
     links: Sequence[Link] = getattr(command, "links", ())
     ids = [link.target.id for link in links if link.target.id and not link.target.id.startswith("rel_")]
+    ids += [id_ for id_ in command.read if not id_.startswith("rel_")] if isinstance(command, Curate) else []
     if len(ids) < 2:
         return {}
     versions = index.db.execute(

@@ -34,6 +34,7 @@ from engine.write.decide.staged_view import StagedView
 from engine.write.erasure.stored_items import StoredItems
 from engine.write.undone_records import select_records, unknown_record
 from memql.catalog.catalog import RULE_KIND
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 
 VersionState: TypeAlias = ItemState | RelationState
@@ -236,7 +237,7 @@ def _check_result(view: DecisionView, result: StagedView, changes: Mapping[str, 
             facts.check_contradictions(result, event)
         elif isinstance(event, RelationRecorded):
             source, target = result.item_by_root(event.source), result.item_by_root(event.target)
-            kind = view.catalog.relation(event.kind)
+            kind = view.catalog.relation(event.kind, is_plain=PLAIN_KIND in (source.kind, target.kind))
             forgotten_ends = [end for end in (source, target) if end.retired and end.died > changes[event.id].start]
             if forgotten_ends and not (kind and kind.lasting):
                 end = forgotten_ends[0]

@@ -5,22 +5,23 @@ that one mistake is reported only once.
 """
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, fields
-from typing import Any
+from dataclasses import dataclass
 
 from memql import ir
 from memql.binder.calls import SCORE_PARTS
 from memql.binder.clauses import bind_parts
 from memql.binder.expressions import bind_condition, bind_expression
 from memql.binder.live_restrictions import check_live
+from memql.binder.names import find_written_names
 from memql.binder.read_times import bind_times
 from memql.binder.scope import BindingContext, VariableScope
-from memql.binder.writes.unsupported_cypher import refuse_unsupported
+from memql.binder.unsupported import refuse_unsupported
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, Reason, Refusal
 from memql.ir import QueryParameter, Variable
 from memql.limits import QUERY_CLAUSES
 from memql.syntax import ast
+from memql.syntax.traversal import walk_syntax
 from memql.types.expression_types import Type
 
 
@@ -30,6 +31,8 @@ def bind(statement: ast.Statement, catalog: Catalog, text: str) -> ir.Query | Re
     if refusal := _check_size(query):
         return refusal
     context = BindingContext(catalog, text)
+    if updates := tuple(each for part in query.parts for each in part.clauses if isinstance(each, ast.UpdateClause)):
+        context.plain_names, context.has_updates = context.plain_names.union(find_written_names(catalog, updates)), True
     context.query_time = context.time = bind_times(context, query.times)
     parts = bind_parts(context, query, VariableScope(), is_nested=False)
     if statement.is_live:
@@ -53,9 +56,14 @@ def bind(statement: ast.Statement, catalog: Catalog, text: str) -> ir.Query | Re
 def _check_writes(context: BindingContext, statement: ast.Statement) -> bool:
     """Return whether the statement writes. One that does must be a single query without UNION, AS OF or LIVE."""
     query = statement.query
-    verbs = [clause for part in query.parts for clause in part.clauses if isinstance(clause, ast.VERBS)]
+    verbs = [
+        clause for part in query.parts for clause in part.clauses if isinstance(clause, ast.Verb | ast.UpdateClause)
+    ]
     if not verbs:
         return False
+    if context.has_updates and (verb := next((each for each in verbs if isinstance(each, ast.Verb)), None)):
+        message = "MemQL's verbs cannot be mixed with CREATE, MERGE, SET, REMOVE, DELETE and FOREACH"
+        context.add_problem("Q312", message, verb.span, "use one of the two styles, or run two statements")
     if len(query.parts) > 1:
         hint = "use one query for all of it, or run two statements"
         context.add_problem("Q312", "the parts of a UNION cannot write", verbs[0].span, hint)
@@ -92,14 +100,12 @@ _STEP_COUNTS: dict[type, int] = {
 
 def _check_size(query: ast.Query) -> Refusal | None:
     """Refuse a query with too many clauses and patterns."""
-    steps, pending = 0, [query]
-    while pending:
-        item: Any = pending.pop()
-        if isinstance(item, tuple):
-            pending += item
-        elif isinstance(item, ast.SyntaxNode):
-            steps += _STEP_COUNTS.get(type(item), 0)
-            pending += [getattr(item, field.name) for field in fields(item) if field.name != "span"]
+    steps = 0
+    for node in walk_syntax(query):
+        steps += _STEP_COUNTS.get(type(node), 0)
+        if isinstance(node, ast.Create | ast.Merge):  # Their patterns become no operators.
+            paths = node.paths if isinstance(node, ast.Create) else (node.path,)
+            steps -= sum(len(path.nodes) + len(path.relations) for path in paths)
     if steps <= QUERY_CLAUSES.maximum:
         return None
     hint = "use several queries, and pass results as parameters"

@@ -1,7 +1,7 @@
 """Bind the clauses of a query in their order, and subqueries inside of expressions."""
 
 from dataclasses import replace
-from itertools import takewhile
+from itertools import dropwhile, takewhile
 from typing import Literal
 
 from memql import ir
@@ -12,12 +12,14 @@ from memql.binder.projections import bind_projection
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.searches import bind_search
 from memql.binder.type_checker import as_list, check_operand
-from memql.binder.writes.unsupported_cypher import bind_unsupported
+from memql.binder.unsupported import bind_unsupported
+from memql.binder.writes.updates import bind_update
 from memql.binder.writes.verbs import bind_verbs
 from memql.errors import Span
 from memql.ir import Expression, Variable, visitor
 from memql.ir.write_steps import COUNT_TYPE, SUMMARY_COLUMNS
 from memql.syntax import ast
+from memql.syntax.traversal import walk_syntax
 from memql.types.expression_types import ANY, BOOLEAN, INTEGER, PATH, list_of
 
 
@@ -84,7 +86,10 @@ def _bind_part(
                 hint = "write in the enclosing query, for each row that the subquery returns"
                 context.add_problem("Q312", "a subquery cannot write", clause.span, hint)
                 return ir.Part(tuple(clauses), columns)
-            case _ if isinstance(clause, ast.UNSUPPORTED_CLAUSES):
+            case _ if isinstance(clause, ast.UpdateClause):
+                update, scope = bind_update(context, scope, clause)
+                clauses.append(update)
+            case _ if isinstance(clause, ast.UnsupportedClause):
                 scope = bind_unsupported(context, scope, clause)
             case _ if isinstance(clause, ast.VERBS):
                 if index and isinstance(part.clauses[index - 1], ast.VERBS):
@@ -92,10 +97,20 @@ def _bind_part(
                 verbs = _leading_verbs(context, part.clauses[index:])
                 write_clause, scope = bind_verbs(context, scope, verbs)
                 clauses.append(write_clause)
-                columns = tuple(context.create_variable(name, COUNT_TYPE) for name in SUMMARY_COLUMNS)
-    if must_return and not isinstance(part.clauses[-1], ast.Return | ast.Verb | ast.UnsupportedClause):
+    _check_reads_after_updates(context, part)
+    if isinstance(part.clauses[-1], ast.Verb | ast.UpdateClause):
+        columns = tuple(context.create_variable(name, COUNT_TYPE) for name in SUMMARY_COLUMNS)
+    elif must_return and not isinstance(part.clauses[-1], ast.Return | ast.UnsupportedClause):
         context.add_problem("Q006", "the query returns nothing", part.clauses[-1].span, "end it with RETURN …")
     return ir.Part(tuple(clauses), columns)
+
+
+def _check_reads_after_updates(context: BindingContext, part: ast.Part) -> None:
+    """Refuse the reads that could not see what the statement has written before them."""
+    for node in walk_syntax(tuple(dropwhile(lambda clause: not isinstance(clause, ast.UpdateClause), part.clauses))):
+        if isinstance(node, ast.Search | ast.ReadTimes):
+            name = "SEARCH" if isinstance(node, ast.Search) else "a read at another time"
+            context.add_problem("Q312", f"{name} cannot follow a write", node.span, "move it before the first write")
 
 
 def _leading_verbs(context: BindingContext, clauses: tuple[ast.Clause, ...]) -> list[ast.Verb]:
@@ -106,7 +121,7 @@ def _leading_verbs(context: BindingContext, clauses: tuple[ast.Clause, ...]) -> 
         if isinstance(clause, ast.VERBS)
     ]
     for next_clause in clauses[len(verbs) : len(verbs) + 1]:
-        if not isinstance(next_clause, (ast.Return, *ast.UNSUPPORTED_CLAUSES)):
+        if not isinstance(next_clause, ast.Return | ast.UpdateClause | ast.UnsupportedClause):
             hint = "read first, then write; RETURN shows the result"
             context.add_problem("Q312", "only verbs and RETURN may follow a verb", next_clause.span, hint)
     return verbs

@@ -5,7 +5,7 @@ from datetime import date
 from typing import Any
 
 from memql import ir
-from memql.binder.names import can_have_stream, check_labels, check_relation_kinds, property_type
+from memql.binder.names import can_have_stream, check_labels, check_relation_kinds, is_plain_property, property_type
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import (
     as_list,
@@ -18,6 +18,7 @@ from memql.binder.type_checker import (
     describe_type,
 )
 from memql.catalog.catalog import STATE
+from memql.catalog.plain_nodes import ACCESS_PROPERTIES
 from memql.errors import Span, suggest_name
 from memql.functions import FUNCTIONS, OPERATORS, Function
 from memql.ir import Expression, visitor
@@ -36,6 +37,7 @@ from memql.types.expression_types import (
     list_of,
     parse_type,
 )
+from memql.types.graph_values import NODE_PROPERTIES, RELATION_PROPERTIES, TIME_PROPERTIES
 from memql.types.temporal import InvalidTimeError, parse_temporal, to_python
 from memql.types.values import INT64, PARAMETER_TYPES, ValueMismatch, instant, parse_instant
 
@@ -153,16 +155,27 @@ def _bind_property(context: BindingContext, scope: VariableScope, syntax: ast.Pr
         span = Span(span.line, span.column + shift, len(syntax.name), end - len(syntax.name)) if on_one_line else span
     if syntax.name == "stream" and can_have_stream(context, operand.type):
         return new_call(context, FUNCTIONS["stream"], (operand,), syntax.span)
-    declared_type = property_type(context, operand.type, syntax.name, span)
+    return bind_property_read(context, operand, syntax.name, span, syntax.span)
+
+
+def bind_property_read(context: BindingContext, operand: Expression, name: str, key: Span, span: Span) -> Expression:
+    """Return the expression `operand.name`. `key` is the place of the name."""
+    built_in_names = NODE_PROPERTIES if operand.type.name == "node" else RELATION_PROPERTIES
+    # A time keeps its type as long as it can: the texts of parameters are converted by it.
+    is_built_in = name in ACCESS_PROPERTIES or (
+        name in TIME_PROPERTIES and not is_plain_property(context, operand.type, name)
+    )
+    if name in built_in_names and not is_built_in and context.may_be_plain(operand.type):
+        return ir.Index(operand, ir.Constant(name, type=STRING.as_non_null()), type=ANY, span=span)
+    declared_type = property_type(context, operand.type, name, key)
     if declared_type is None:
-        state = ir.StateValue(operand, syntax.name, type=parse_type(STATE[syntax.name]), span=syntax.span)
-        if not context.catalog.open:
+        state = ir.StateValue(operand, name, type=parse_type(STATE[name]), span=span)
+        if not context.catalog.open and not is_plain_property(context, operand.type, name):
             return state
-        # An open catalog takes a property of any name, and the user's value wins.
-        stored = ir.Property(operand, syntax.name, type=ANY, span=syntax.span)
-        return new_call(context, FUNCTIONS["coalesce"], (stored, state), syntax.span)
+        # A property may have any name, and the user's value wins.
+        return new_call(context, FUNCTIONS["coalesce"], (ir.Property(operand, name, type=ANY, span=span), state), span)
     value_type = declared_type.as_nullable() if operand.type.nullable else declared_type
-    return ir.Property(operand, syntax.name, type=value_type, span=syntax.span)
+    return ir.Property(operand, name, type=value_type, span=span)
 
 
 def _bind_index(context: BindingContext, scope: VariableScope, syntax: ast.Index) -> Expression:

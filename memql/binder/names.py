@@ -5,8 +5,10 @@ from collections.abc import Collection, Iterable, Mapping
 from memql.binder.scope import BindingContext
 from memql.binder.type_checker import describe_type
 from memql.catalog.catalog import ADDED_STATE, ANSWER_KIND, STATE, Catalog, Property
+from memql.catalog.plain_nodes import PlainNames
 from memql.errors import Span, suggest_name
 from memql.syntax import ast
+from memql.syntax.traversal import walk_syntax
 from memql.types.expression_types import ANY, DATETIME, FLOAT, INTEGER, STRING, Type, list_of, parse_type
 from memql.types.graph_values import NODE_PROPERTIES, RELATION_PROPERTIES
 from memql.types.temporal import COMPONENTS, STRING_COMPONENTS, canonical_component
@@ -22,22 +24,34 @@ _RESERVED_TYPES = {
 # Labels and kinds
 
 
-def check_labels(context: BindingContext, labels: ast.LabelExpression) -> None:
+def check_labels(context: BindingContext, labels: ast.LabelExpression, *, allows_plain: bool = True) -> None:
     """Report each name that is neither a kind nor a label."""
-    known_names = (*context.catalog.kinds, *sorted(context.catalog.labels))
+    plain_labels = context.plain_names.labels if allows_plain else ()
+    known_names = (*context.catalog.kinds, *sorted(context.catalog.labels.union(plain_labels)))
     for label in _labels_in(labels):
         if label.name not in known_names:
             hint = _list_names(known_names, "declareKind, declareLabel")
-            context.add_unknown_name("Q101", f"label `{label.name}`", label.name, label.span, known_names, hint)
+            hint += "" if allows_plain else "; CREATE takes any label"
+            context.add_unknown_name(
+                "Q101", f"label `{label.name}`", label.name, label.span, known_names, hint, allows_plain=allows_plain
+            )
 
 
-def check_relation_kinds(context: BindingContext, kinds: ast.LabelExpression) -> None:
+def check_relation_kinds(context: BindingContext, kinds: ast.LabelExpression, *, allows_plain: bool = True) -> None:
     """Report each name that is not a kind of relation."""
-    known_names = context.catalog.relations
+    known_names = dict.fromkeys((*context.catalog.relations, *sorted(context.plain_names.relation_types)))
     for label in _labels_in(kinds):
         if label.name not in known_names:
             hint = _list_names(known_names, "declareRelationKind")
-            context.add_unknown_name("Q103", f"relation kind `{label.name}`", label.name, label.span, known_names, hint)
+            context.add_unknown_name(
+                "Q103",
+                f"relation kind `{label.name}`",
+                label.name,
+                label.span,
+                known_names,
+                hint,
+                allows_plain=allows_plain,
+            )
 
 
 _MAX_LISTED_NAMES = 20
@@ -71,12 +85,17 @@ def _labels_in(labels: ast.LabelExpression) -> Iterable[ast.Label]:
 
 def matching_kinds(context: BindingContext, labels: ast.LabelExpression | None) -> frozenset[str] | None:
     """Return the kinds of the items that match the labels; None for any kind."""
-    return _matching_names(labels, context.catalog.kinds, frozenset(context.catalog.labels), context.catalog.open)
+    catalog, plain_names = context.catalog, context.plain_names
+    return _matching_names(
+        labels, catalog.kinds, catalog.labels | plain_names.labels, catalog.open or plain_names.has_nodes
+    )
 
 
 def matching_relation_kinds(context: BindingContext, labels: ast.LabelExpression | None) -> frozenset[str] | None:
     """Return the kinds of relations that match; None for any kind, or if they cannot be listed."""
-    return _matching_names(labels, context.catalog.relations, frozenset(), context.catalog.open)
+    return _matching_names(
+        labels, context.catalog.relations, frozenset(), context.catalog.open or context.plain_names.has_nodes
+    )
 
 
 def _matching_names(
@@ -120,7 +139,35 @@ def plain_kinds(labels: ast.LabelExpression) -> tuple[str, ...] | None:
     return None
 
 
+def required_labels(labels: ast.LabelExpression) -> list[str] | None:
+    """Return the names of `A:B`, or None for other label expressions."""
+    match labels:
+        case ast.Label(name=name):
+            return [name]
+        case ast.LabelOperation(operator="&", operands=operands):
+            names_by_operand = [required_labels(operand) for operand in operands]
+            return None if None in names_by_operand else [name for names in names_by_operand for name in names or ()]
+    return None
+
+
+def find_written_names(catalog: Catalog, clauses: tuple[ast.UpdateClause, ...]) -> PlainNames:
+    """Return the labels and relation types that these clauses name. They are known in the whole statement."""
+    labels: set[str] = set()
+    relation_types: set[str] = set()
+    for node in walk_syntax(clauses):
+        if isinstance(node, ast.NodePattern | ast.Setting) and node.labels:
+            labels.update(label.name for label in _labels_in(node.labels))
+        elif isinstance(node, ast.RelationPattern) and node.kinds:
+            relation_types.update(label.name for label in _labels_in(node.kinds))
+    return PlainNames(True, frozenset(labels.difference(catalog.kinds)), frozenset(relation_types))
+
+
 # Properties
+
+
+def is_plain_property(context: BindingContext, value_type: Type, name: str) -> bool:
+    """Return whether a node or relation of this type may have the property without a declaration."""
+    return name in context.plain_properties(value_type) or (context.has_updates and context.may_be_plain(value_type))
 
 
 def property_type(context: BindingContext, value_type: Type, name: str, span: Span) -> Type | None:
@@ -130,7 +177,10 @@ def property_type(context: BindingContext, value_type: Type, name: str, span: Sp
             if name in NODE_PROPERTIES:
                 return _RESERVED_TYPES[name]
             declarations = _declarations(context, value_type, name)
-            is_own_property = context.catalog.open and name in ADDED_STATE and _reads_past(context, value_type)
+            may_be_stored = (context.catalog.open and name in ADDED_STATE) or is_plain_property(
+                context, value_type, name
+            )
+            is_own_property = may_be_stored and _reads_past(context, value_type)
             if not declarations and name in STATE and not is_own_property:
                 check_not_past(context, value_type, name, span)
                 return None
@@ -163,7 +213,8 @@ def can_have_stream(context: BindingContext, value_type: Type) -> bool:
     # In an open catalog, programs of earlier releases may have given their insights a property of this name.
     kinds = {"Event", "Memory", ANSWER_KIND, *(() if context.catalog.open else ("Insight",))}
     is_in_stream = value_type.name == "node" and (value_type.kinds is None or kinds & value_type.kinds)
-    return bool(is_in_stream) and not _declarations(context, value_type, "stream")
+    is_property = _declarations(context, value_type, "stream") or is_plain_property(context, value_type, "stream")
+    return bool(is_in_stream) and not is_property
 
 
 def _reads_past(context: BindingContext, value_type: Type) -> bool:
@@ -197,12 +248,18 @@ def describe_kinds(value_type: Type) -> str:
 def _declared_type(
     context: BindingContext, value_type: Type, name: str, span: Span, declarations: list[Property]
 ) -> Type:
+    if is_plain_property(context, value_type, name):
+        return ANY
     if not declarations:
-        declared_names = set[str]().union(*declared_properties(context.catalog, value_type))
+        declared_names = context.plain_properties(value_type).union(*declared_properties(context.catalog, value_type))
         built_in_names = {*NODE_PROPERTIES, *STATE} if value_type.name == "node" else RELATION_PROPERTIES
         description = f"property `{name}` on {describe_kinds(value_type)}"
         known_names = sorted(declared_names | built_in_names)
-        context.add_unknown_name("Q102", description, name, span, known_names, list_properties(declared_names))
+        hint, allows_plain = (
+            list_properties(declared_names),
+            value_type.kinds is None or context.may_be_plain(value_type),
+        )
+        context.add_unknown_name("Q102", description, name, span, known_names, hint, allows_plain=allows_plain)
         return ANY
     types = {declaration.type for declaration in declarations}
     return parse_type(types.pop()) if len(types) == 1 and not context.catalog.open else ANY

@@ -5,14 +5,13 @@ from dataclasses import dataclass, field, replace
 from typing import TypeAlias
 
 from memql import ir
-from memql.binder.expressions import BINDERS, bind_condition, bind_expression, refuse_subqueries
+from memql.binder.expressions import BINDERS, bind_condition, bind_expression, bind_property_read, refuse_subqueries
 from memql.binder.names import (
     check_labels,
     check_relation_kinds,
     matching_kinds,
     matching_relation_kinds,
     plain_kinds,
-    property_type,
 )
 from memql.binder.paths import (
     check_group_isolated,
@@ -28,7 +27,7 @@ from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import check_comparison, describe_type
 from memql.ir import Expression, Variable, visitor
 from memql.syntax import ast
-from memql.types.expression_types import BOOLEAN, INTEGER, NODE, PATH, RELATION, Type, list_of, parse_type
+from memql.types.expression_types import BOOLEAN, INTEGER, NODE, PATH, RELATION, Type, list_of
 
 PatternElement: TypeAlias = tuple[ast.NodePattern | ast.RelationPattern, Variable]
 """A node or relation of the syntax tree, and its variable."""
@@ -229,6 +228,7 @@ def _bind_node(context: BindingContext, builder: _PatternBuilder, node: ast.Node
             builder.prior_variables.add(existing)
         return existing
     value_type = Type("node", optional, kinds=matching_kinds(context, node.labels), is_historical=context.reads_past)
+    value_type = replace(value_type, may_be_plain=context.may_be_plain(value_type))
     variable = context.create_variable(node.variable.name if node.variable else "", value_type)
     builder.new_nodes.add(variable)
     if node.variable:
@@ -324,12 +324,7 @@ def _property_conditions(
     for (name, syntax), key in zip(properties.entries, properties.key_locations, strict=True):
         with context.allow_aggregates(False):
             value = bind_expression(context, scope, syntax)
-        value_type = property_type(context, operand.type, name, key)
-        left: Expression = (
-            ir.StateValue(operand, name, type=parse_type("float"), span=operand.span)
-            if value_type is None
-            else ir.Property(operand, name, type=value_type, span=operand.span)
-        )
+        left = bind_property_read(context, operand, name, key, operand.span)
         left, value = check_comparison(context, "=", left, value)
         conditions.append(ir.Comparison("=", left, value, type=BOOLEAN, span=syntax.span))
     return conditions

@@ -1,12 +1,13 @@
 """The state of binding one query: the catalog, the variables in scope, and the problems found so far."""
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from itertools import count
 
 from memql.catalog.catalog import Catalog
-from memql.errors import Problem, Span, suggest_name
+from memql.catalog.plain_nodes import PlainNames
+from memql.errors import Problem, Span, is_typo, suggest_name
 from memql.ir import QueryParameter, ReadTime, Variable
 from memql.syntax import ast
 from memql.types.expression_types import ANY, Type
@@ -41,6 +42,10 @@ class BindingContext:
 
     def __init__(self, catalog: Catalog, text: str) -> None:
         self.catalog = catalog
+        self.plain_names = catalog.plain_names or PlainNames()
+        """The names of plain nodes: those in use, and those that the statement writes."""
+        self.has_updates = False
+        """Whether the statement has updating clauses, which may set properties of any name."""
         self.text = text
         self.time: ReadTime | None = None
         """The time at which the current clause reads: its own, or that of the query."""
@@ -82,12 +87,29 @@ class BindingContext:
         if len(self.warnings) < MAX_PROBLEMS and warning not in self.warnings:
             self.warnings.append(warning)
 
+    def may_be_plain(self, value_type: Type) -> bool:
+        """Return whether a node or relation of this type may be a plain node, or a relation of one."""
+        if value_type.name == "relation" and value_type.kinds is not None:
+            return not value_type.kinds.isdisjoint(self.plain_names.relation_types)
+        return value_type.name in ("node", "relation") and value_type.kinds is None and self.plain_names.has_nodes
+
+    def plain_properties(self, value_type: Type) -> frozenset[str]:
+        """Return the undeclared properties that nodes or relations of this type are known to have."""
+        if not self.may_be_plain(value_type):
+            return frozenset()
+        return self.plain_names.node_properties if value_type.name == "node" else self.plain_names.relation_properties
+
     def add_unknown_name(
-        self, code: str, description: str, name: str, span: Span, known_names: Iterable[str], hint: str = ""
-    ) -> None:
-        """Report a name that is not in the catalog: an error for a closed catalog, a warning for an open one."""
+        self, code: str, description: str, name: str, span: Span, known_names: Collection[str], hint: str = "",
+        *, allows_plain: bool = False,
+    ) -> None:  # fmt: skip
+        """Report a name that is not in the catalog. It is a warning if the catalog is open, or if a plain node could
+        get the name. For those who have no plain nodes, a typing error in a known name stays an error."""
         suggestion = suggest_name(name, known_names) or hint
-        if self.catalog.open:
+        is_first_use = allows_plain and not self.plain_names.has_nodes and self.catalog.plain_names is not None
+        if is_first_use and not self.catalog.open and not is_typo(name, known_names):
+            self.plain_names = replace(self.plain_names, has_nodes=True)
+        if self.catalog.open or (allows_plain and self.plain_names.has_nodes):
             self.add_warning(f"Q9{code[2:]}", f"unknown {description}", span, suggestion)
         else:
             self.add_problem(code, f"unknown {description}", span, suggestion)

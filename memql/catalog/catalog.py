@@ -5,10 +5,11 @@ them.
 """
 
 import re
-from collections.abc import Mapping, Set
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
+from memql.catalog.plain_nodes import PLAIN_KIND, PlainNames
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.types.values import SCALARS
 
@@ -491,10 +492,27 @@ class Catalog:
     open: bool = False
     version: int = 0
     predicates: Mapping[str, Predicate] = field(default_factory=lambda: PREDICATES)
+    was_open: bool = False
+    """Whether it has been open before, so that items of any kind may have undeclared names."""
+    plain_names: PlainNames | None = None
+    """What one principal sees of plain nodes. None if it can have none, or if the catalog is nobody's in particular."""
 
-    def relation(self, name: str) -> RelationKind | None:
-        """Return the relation kind with that name, or None. In an open catalog every valid name is a relation kind."""
+    def kinds_with_labels(self, labels: Sequence[str]) -> frozenset[str] | None:
+        """Return the kinds of the items that may have all these labels; None for any kind."""
+        for label in (label for label in labels if label not in self.labels):
+            if kind := self.kinds.get(label):
+                # Plain nodes may have had the label before it was declared.
+                return frozenset({label, PLAIN_KIND} if kind.is_declared else {label})
+            if not (self.open or self.was_open):
+                return frozenset({PLAIN_KIND})
+        return None
+
+    def relation(self, name: str, *, is_plain: bool = False) -> RelationKind | None:
+        """Return the relation kind with that name, or None. In an open catalog every valid name is a relation kind. The
+        relations of plain nodes may have any name; of the built-in rules, only those of provenance apply to them."""
         relation = self.relations.get(name)
+        if is_plain and not (relation and (relation.is_declared or relation.lasting)):
+            return RelationKind(name)
         return relation or (RelationKind(name) if self.open and NAME.match(name) else None)
 
     def is_redeclared(self, owner: str, name: str) -> bool:
@@ -537,7 +555,7 @@ class Catalog:
         return replace(self, predicates=predicates, version=self.version + 1)
 
     def with_open(self, is_open: bool) -> "Catalog":
-        return replace(self, open=is_open, version=self.version + 1)
+        return replace(self, open=is_open, was_open=self.was_open or self.open, version=self.version + 1)
 
     def text_of(self, kind: str, properties: Mapping[str, object]) -> str:
         """Return the text by which search finds an item of that kind; empty if it has none."""

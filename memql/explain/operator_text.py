@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from memql import ir
 from memql.explain.expression_text import as_text, name_of
+from memql.explain.update_text import update_text
 from memql.ir import Expression, Variable
 from memql.ir.write_steps import WriteStep
 from memql.planner import operators
@@ -65,6 +66,8 @@ def describe_operator(operator: Operator) -> tuple[str, str]:
             return "TimeScope", time_text(time)
         case operators.Write(steps=steps):
             return "Write", ", ".join(map(_write_step_text, steps))
+        case operators.Update(clauses=clauses):
+            return "Update", " ".join(map(update_text, clauses))
         case operators.Argument(variables=variables):
             return "Row", ", ".join(name_of(each) for each in variables)
     return type(operator).__name__, ""
@@ -77,8 +80,8 @@ def _scan(scan: operators.Scan) -> tuple[str, str]:
             case ir.ListLiteral(members=(only,)):
                 return "Lookup", f"{node} by id {as_text(only)}"
         return "Lookup", f"{node} by id in {as_text(scan.ids)}"
-    if scan.equals:
-        return "Scan", f"{node} by {', '.join(f'{name} = {as_text(value)}' for name, value in scan.equals)}"
+    if values := ", ".join(f"{name} = {as_text(value)}" for name, value in scan.keys or scan.equals):
+        return "Lookup" if scan.keys else "Scan", f"{node} by {values}"
     return "Scan", node
 
 

@@ -11,6 +11,7 @@ from memql.errors import Problem, Refusal
 from memql.explain.nullability import TypeInference, infer_projection, resolve_function
 from memql.invalidation.footprint import compute_footprint
 from memql.ir import Expression, Variable, visitor
+from memql.ir.updates import Merge, UpdateClause
 from memql.syntax import ast
 from memql.types.expression_types import ANY, Type, common_type, list_of, parse_type
 
@@ -125,6 +126,10 @@ def _describe_clause(inference: TypeInference, clause: ir.Clause, rows: Cardinal
             types = [each.as_nullable() for each in types] if optional else types
             inference.types.update(zip(columns, types, strict=True))
             return _multiply(rows, "one" if optional and inner == "at most one" else inner)
+        case _ if isinstance(clause, UpdateClause):
+            # It may remove a property that a condition has tested.
+            inference.non_null = {each for each in inference.non_null if isinstance(each, ir.Local)}
+            return "many" if isinstance(clause, Merge) else rows
     return rows
 
 

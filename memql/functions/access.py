@@ -2,10 +2,11 @@
 
 from collections.abc import Sequence
 
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.functions.function import UndefinedResultError, describe_value, raise_type_error
 from memql.functions.times import is_temporal, temporal_component
 from memql.syntax import ast
-from memql.types.graph_values import Datum, Node, Relation, node_property, relation_property
+from memql.types.graph_values import Datum, Node, Relation, entity_property
 
 
 def matches_labels(labels: ast.LabelExpression, kind: str, other_labels: Sequence[str]) -> bool:
@@ -19,7 +20,12 @@ def matches_labels(labels: ast.LabelExpression, kind: str, other_labels: Sequenc
             return all(matches_labels(each, kind, other_labels) for each in operands)
         case ast.LabelOperation(operands=operands):
             return any(matches_labels(each, kind, other_labels) for each in operands)
-    return True
+    return kind != PLAIN_KIND or bool(other_labels)
+
+
+def check_not_deleted(entity: Node | Relation) -> None:
+    if entity.is_deleted:
+        raise UndefinedResultError("Q213", "this statement has deleted it", "read its values with WITH before DELETE")
 
 
 def read_property(value: Datum, name: str) -> Datum:
@@ -27,10 +33,9 @@ def read_property(value: Datum, name: str) -> Datum:
     match value:
         case None:
             return None
-        case Node():
-            return node_property(value, name)
-        case Relation():
-            return relation_property(value, name)
+        case Node() | Relation():
+            check_not_deleted(value)
+            return entity_property(value, name)
         case dict():
             return value.get(name)
     if is_temporal(value):

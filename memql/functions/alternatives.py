@@ -16,7 +16,7 @@ _NAMES_BY_ALTERNATIVE = {
     "datetime()": "now current_timestamp getdate sysdate",
     "duration.between(a, b)": "datediff date_diff timediff age",
     "join(collect(x), ', ')": "group_concat string_agg listagg",
-    "new items get an id by themselves": "randomuuid uuid gen_random_uuid",
+    "randomUUID()": "uuid gen_random_uuid",
     "percentileCont(x, 0.5)": "median",
     "size(x)": "len strlen array_length cardinality",
     "substring(x, 0, 3), counted from 0": "substr mid",

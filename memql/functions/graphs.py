@@ -1,5 +1,7 @@
 """Functions of nodes, relations and paths, and of their provenance and similarity."""
 
+from memql.catalog.plain_nodes import list_labels
+from memql.functions.access import check_not_deleted
 from memql.functions.function import Function, raise_type_error
 from memql.types.expression_types import DATETIME, INTEGER, NODE, RELATION, STRING, Type, list_of
 from memql.types.graph_values import Datum, GraphAccess, Node, Path, Relation, finite_instant
@@ -19,6 +21,11 @@ def _require_node(name: str, value: Datum) -> Node:
 
 def _require_path(name: str, value: Datum) -> Path:
     return value if isinstance(value, Path) else raise_type_error(name, "a path", value)
+
+
+def _labels(value: Datum) -> list[str]:
+    check_not_deleted(_require_node("labels", value))
+    return list_labels(value.kind, value.labels)
 
 
 def _properties(value: Datum) -> dict[str, Datum]:
@@ -49,8 +56,7 @@ FUNCTIONS = (
     Function("kind", ("entity",), "string", "the kind of the node or relation",
              lambda value: require_entity("kind", value).kind),
     Function("labels", ("node",), lambda arguments: list_of(STRING.as_non_null()),
-             "the kind of the node, then its other labels",
-             lambda value: [_require_node("labels", value).kind, *value.labels]),
+             "the kind of the node unless it is plain, then its other labels", _labels),
     Function("type", ("relation",), "string", "the kind of the relation",
              lambda value: _require_relation("type", value).kind),
     Function("properties", ("map|entity",), "map", "the properties as a map", _properties),

@@ -238,6 +238,12 @@ def _is_nan(value: Datum) -> bool:
     return isinstance(value, float) and math.isnan(value)
 
 
+def _random_uuid(graph: GraphAccess) -> str:
+    digits = "".join(f"{int(_random(graph) * 2**32):08x}" for _ in range(4))
+    variant = "89ab"[int(digits[16], 16) % 4]
+    return f"{digits[:8]}-{digits[8:12]}-4{digits[13:16]}-{variant}{digits[17:20]}-{digits[20:]}"
+
+
 def _random(graph: GraphAccess) -> float:
     number = graph.random_number()
     if number is None:
@@ -303,6 +309,8 @@ FUNCTIONS = (
     _float_function("haversin", lambda x: (1 - math.cos(x)) / 2, "half the versine, to compute distances on a sphere"),
     _float_function("degrees", math.degrees, "an angle in radians, in degrees"),
     _float_function("radians", math.radians, "an angle in degrees, in radians"),
+    Function("randomUUID", (), "string", "a random UUID of version 4", _random_uuid, needs_graph=True,
+             is_random=True),
     Function("rand", (), "float", "a random number from 0 up to but not including 1", _random, needs_graph=True,
              is_random=True),
     Function("isNaN", ("number",), "boolean", "whether the value is NaN", _is_nan),

@@ -5,6 +5,7 @@ from typing import Literal, TypeAlias
 
 from memql.errors import Problem
 from memql.ir.expressions import AggregateCall, Expression, Variable
+from memql.ir.updates import UpdateClause
 from memql.ir.write_steps import WriteClause
 from memql.syntax import ast
 from memql.syntax.ast import Direction
@@ -184,7 +185,7 @@ class Apply:
     optional: bool = False
 
 
-Clause: TypeAlias = Match | Unwind | Search | Project | Apply | WriteClause
+Clause: TypeAlias = Match | Unwind | Search | Project | Apply | WriteClause | UpdateClause
 
 
 @dataclass(frozen=True, slots=True)

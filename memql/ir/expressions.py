@@ -49,7 +49,8 @@ class Local(TypedExpression):
 
 @dataclass(frozen=True, slots=True)
 class Property(TypedExpression):
-    """A property of a node, relation, map, date or time."""
+    """A property of a node, relation, map, date or time. If the operand's type is node or relation, a name such as `id`
+    means the built-in value. Where it may be that of a plain node, the binder uses `Index` instead."""
 
     operand: "Expression"
     name: str

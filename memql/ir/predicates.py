@@ -17,3 +17,11 @@ def is_id(expression: Expression, node: Variable) -> bool:
         case ir.Call(function="id" | "elementId", arguments=(of,)):
             return is_variable(of, node)
     return False
+
+
+def property_name(expression: Expression, variable: Variable) -> str:
+    """Return the name of the variable's property that `expression` reads; empty for any other expression."""
+    match expression:
+        case ir.Property(operand=of, name=name) | ir.Index(operand=of, index=ir.Constant(value=str() as name)):
+            return name if is_variable(of, variable) else ""
+    return ""

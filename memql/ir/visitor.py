@@ -20,6 +20,7 @@ from memql.ir import (
     TypedExpression,
     Variable,
 )
+from memql.ir.updates import UpdatePart
 from memql.syntax import ast
 from memql.types.expression_types import Type
 
@@ -49,6 +50,8 @@ def _direct_expressions(value: Any) -> Iterator[Expression]:
     elif isinstance(value, tuple):
         for member in value:
             yield from _direct_expressions(member)
+    elif isinstance(value, UpdatePart):
+        yield from children(value)
     elif isinstance(value, Pattern):
         yield from value.conditions
         if value.selection is not None:
@@ -146,7 +149,7 @@ def rewrite_expression(expression: E, replace_part: Any) -> E:
 
 
 def _rewrite_value(value: Any, replace_part: Any) -> Any:
-    if isinstance(value, TypedExpression | Pattern | RelationStep | GroupStep | Selection):
+    if isinstance(value, TypedExpression | Pattern | RelationStep | GroupStep | Selection | UpdatePart):
         return rewrite_expression(value, replace_part)
     if isinstance(value, tuple):
         members = tuple(_rewrite_value(member, replace_part) for member in value)

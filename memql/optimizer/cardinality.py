@@ -56,6 +56,8 @@ def _reason(operator: Operator, statistics: Statistics) -> str:
     match operator:
         case operators.Scan(ids=ids) if ids is not None:
             return "starts at an id"
+        case operators.Scan(keys=keys) if keys:
+            return "starts at a hash index"
         case operators.Scan(kinds=kinds, equals=equals):
             item_count = f"{statistics.item_count(kinds):,.0f} items"
             return (
@@ -182,6 +184,7 @@ def _condition_selectivity(condition: Expression, statistics: Statistics) -> flo
     match condition:
         case ir.Comparison(operator="=", left=left, right=right):
             by_id = any(isinstance(part, ir.Property) and part.name == "id" for part in (left, right))
+            by_id |= isinstance(left, ir.Index) and isinstance(left.index, ir.Constant) and left.index.value == "id"
             return 1 / max(1.0, statistics.item_count()) if by_id else EQUAL_SHARE
         case ir.Comparison(operator="<>"):
             return 1 - EQUAL_SHARE

@@ -134,6 +134,8 @@ def _always_has_value(expression: Expression) -> bool:
             case ir.Property(operand=of):
                 if of.type.name not in ("node", "relation", "map", "date", "datetime"):
                     return False
+            case ir.Index(operand=of, index=ir.Constant(value=str())) if of.type.name in ("node", "relation"):
+                pass
             case ir.BooleanOperation(operands=operands):
                 if any(operand.type.name not in ("boolean", "null") for operand in operands):
                     return False

@@ -13,6 +13,7 @@ from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.optimizer.filter_pushdown import cannot_fail, push_down_filters
 from memql.optimizer.graph_engine import use_graph_engine
 from memql.optimizer.index_scans import push_down_kinds, use_id_lookups, use_property_lookups
+from memql.optimizer.key_lookups import use_key_lookups
 from memql.optimizer.paging import defer_projections, merge_projections, use_top_n_sorts
 from memql.optimizer.path_selectors import use_path_search
 from memql.optimizer.relation_scans import use_relation_scans
@@ -32,6 +33,7 @@ OPTIMIZER_RULES: tuple[Rule, ...] = (
     push_down_kinds,
     use_id_lookups,
     use_property_lookups,
+    use_key_lookups,
     use_relation_scans,
     defer_projections,
     use_top_n_sorts,

@@ -5,7 +5,7 @@ from dataclasses import replace
 from memql import ir
 from memql.catalog.statistics import UNKNOWN, Statistics
 from memql.ir import Expression, Variable, visitor
-from memql.ir.predicates import is_id, is_variable
+from memql.ir.predicates import is_id, is_variable, property_name
 from memql.optimizer.join_order import choose_join_order
 from memql.planner import operators, traversal
 from memql.planner.lowering import expand_steps, may_be_retired
@@ -91,7 +91,7 @@ def start_cost(node: Variable, conditions: tuple[Expression, ...]) -> int:
             case ir.Comparison(operator="=", left=left, right=right) if node not in visitor.free_variables(right):
                 if is_id(left, node):
                     return 0
-                if isinstance(left, ir.Property) and is_variable(left.operand, node):
+                if property_name(left, node):
                     lowest = min(lowest, 1)
             case ir.Call(function="IN", arguments=(left, right)) if node not in visitor.free_variables(right):
                 if is_id(left, node):

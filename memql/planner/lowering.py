@@ -5,16 +5,19 @@ This plan is simple rather than fast. It defines the rows that every optimized p
 
 from collections.abc import Iterable, Set
 from dataclasses import replace
-from typing import Any
+from typing import Any, TypeVar
 
 from memql import ir
 from memql.catalog.catalog import LASTING
 from memql.ir import Expression, Variable, visitor
+from memql.ir.updates import UpdateClause
 from memql.ir.write_steps import WriteClause
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
 from memql.syntax.ast import OPPOSITE_DIRECTIONS
 from memql.types.expression_types import BOOLEAN
+
+E = TypeVar("E", Expression, UpdateClause)
 
 
 def lower(query: ir.Query) -> Operator:
@@ -34,7 +37,7 @@ def _lower_union(parts: tuple[ir.Part, ...], union_all: tuple[bool, ...], source
 
 
 def _lower_part(part: ir.Part, source: Operator) -> Operator:
-    if isinstance(part.clauses[-1], WriteClause):
+    if isinstance(part.clauses[-1], WriteClause | UpdateClause):
         return _lower_clauses(part.clauses, source)  # Its columns are counts, which are known after the last step.
     # Scores that are passed along are not columns.
     return _keep_columns(_lower_clauses(part.clauses, source), part.columns)
@@ -60,7 +63,17 @@ def _lower_clauses(clauses: tuple[ir.Clause, ...], source: Operator) -> Operator
                 operator = join(operator, operators.Project(inner, columns), clause.columns)
             case WriteClause():
                 operator = _lower_writes(operator, clause)
+            case _:
+                operator = _lower_update(operator, clause)
     return operator
+
+
+def _lower_update(source: Operator, clause: UpdateClause) -> Operator:
+    """Add an updating clause. Adjacent ones share an operator, since a script may have hundreds in one statement."""
+    source, clause = _extract_subqueries(source, clause)
+    if isinstance(source, operators.Update):
+        return replace(source, clauses=(*source.clauses, clause))
+    return operators.Update(source, (clause,), span=clause.span)
 
 
 def _lower_writes(source: Operator, clause: WriteClause) -> Operator:
@@ -282,7 +295,7 @@ def add_filter(source: Operator, conditions: tuple[Expression, ...]) -> Operator
     return operators.Filter(operator, tuple(rewritten_conditions)) if rewritten_conditions else operator
 
 
-def _extract_subqueries(source: Operator, expression: Expression) -> tuple[Operator, Expression]:
+def _extract_subqueries(source: Operator, expression: E) -> tuple[Operator, E]:
     """Replace the subqueries in an expression by variables. The returned plan computes these variables for each row."""
     operator = source
 

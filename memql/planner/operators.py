@@ -9,6 +9,7 @@ from typing import Literal, TypeAlias
 from memql import ir
 from memql.errors import Span
 from memql.ir import BoundPath, Expression, GroupStep, Pattern, RelationStep, Variable
+from memql.ir.updates import UpdateClause
 from memql.ir.write_steps import WriteStep
 from memql.planner.path_routes import Route
 from memql.syntax.ast import Direction, Selector
@@ -50,6 +51,10 @@ class Scan(Operator):
     time: ReadTime | None = None
     match_number: int = 0
     reads_all: bool = False
+    labels: tuple[str, ...] = ()
+    """Labels that a filter above requires."""
+    keys: tuple[tuple[str, Expression], ...] = ()
+    """Property values that a filter above requires, sorted by name. They are looked up for each row."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -338,6 +343,13 @@ class Write(WriteOperator):
     """Execute each step of the verbs for all rows, then return them with the items and relations that were created."""
 
     steps: tuple[WriteStep, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class Update(WriteOperator):
+    """Read all rows, then execute each updating clause for all of them. The operators above see the changes."""
+
+    clauses: tuple[UpdateClause, ...]
 
 
 @dataclass(frozen=True, slots=True)

@@ -5,7 +5,7 @@ from dataclasses import fields, replace
 from typing import Any, TypeAlias
 
 from memql import ir
-from memql.ir import Expression, RelationStep, Variable
+from memql.ir import Expression, RelationStep, Variable, updates, visitor
 from memql.ir.write_steps import WriteStep
 from memql.planner.operators import (
     Aggregate,
@@ -26,6 +26,7 @@ from memql.planner.operators import (
     Union,
     Unit,
     Unwind,
+    Update,
     Write,
 )
 from memql.planner.path_routes import Route
@@ -82,6 +83,8 @@ def _expressions_in(value: Any) -> Iterator[Expression]:
         yield from (item for item in (value.as_of, value.valid_at, value.during, value.until) if item is not None)
     elif isinstance(value, WriteStep):
         yield from value.expressions()
+    elif isinstance(value, updates.UpdatePart):
+        yield from visitor.children(value)
     elif isinstance(value, RelationStep):
         yield from _expressions_in(value.element_condition)
     elif isinstance(value, Route):
@@ -131,6 +134,8 @@ def row_variables(operator: Operator) -> frozenset[Variable]:
             return frozenset(variable for variable, _ in (*keys, *aggregates))
         case Write(source=source, steps=steps):
             return row_variables(source) | {step.subject for step in steps if step.creates_subject}
+        case Update(source=source, clauses=clauses):
+            return row_variables(source).union(*map(updates.new_variables, clauses))
         case Unit():
             return frozenset()
     return row_variables(operator.source)  # type: ignore[attr-defined]

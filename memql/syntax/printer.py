@@ -37,8 +37,8 @@ def print_tree(tree: ast.Statement | ast.Query | ast.Clause | ast.Expression) ->
             return _clause(tree)
         case _ if isinstance(tree, ast.VERBS):
             return _verb(tree)
-        case _ if isinstance(tree, ast.UNSUPPORTED_CLAUSES):
-            return _unsupported_clause(tree)
+        case _ if isinstance(tree, ast.UpdateClause | ast.UnsupportedClause):
+            return _cypher_clause(tree)
     return _expression(tree, 0)
 
 
@@ -77,7 +77,7 @@ def _clause(clause: ast.Clause) -> str:
             return f"{'OPTIONAL ' if clause.optional else ''}CALL{import_list} {_braces(query)}"
         case _ if isinstance(clause, ast.VERBS):
             return _verb(clause)
-    return _unsupported_clause(clause)
+    return _cypher_clause(clause)
 
 
 def _braces(query: ast.Query) -> str:
@@ -167,7 +167,7 @@ def _details(details: ast.Details) -> str:
     return text
 
 
-def _unsupported_clause(clause: ast.UnsupportedClause) -> str:
+def _cypher_clause(clause: ast.UpdateClause | ast.UnsupportedClause) -> str:
     match clause:
         case ast.Create(paths=paths):
             return f"CREATE {_paths(paths)}"
@@ -181,7 +181,7 @@ def _unsupported_clause(clause: ast.UnsupportedClause) -> str:
         case ast.Delete(targets=targets, detach=detach):
             return f"{'DETACH ' if detach else ''}DELETE {_expression_list(targets)}"
         case ast.Foreach(variable=variable, source=source, clauses=clauses):
-            body = " ".join(map(_unsupported_clause, clauses))
+            body = " ".join(map(_cypher_clause, clauses))
             return f"FOREACH ({quote_name(variable.name)} IN {_expression(source, 0)} | {body})"
         case ast.LoadCsv(source=source, variable=variable, headers=headers, separator=separator):
             suffix = f" FIELDTERMINATOR {_expression(separator, 0)}" if separator is not None else ""

@@ -36,6 +36,8 @@ class Type:
     kinds: frozenset[str] | None = None
     fields: "tuple[tuple[str, Type], ...] | None" = None
     is_historical: bool = False
+    may_be_plain: bool = False
+    """Whether a node of a pattern may be a plain node."""
 
     def __str__(self) -> str:
         if self.name == "list":

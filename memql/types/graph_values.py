@@ -9,15 +9,16 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Protocol, TypeAlias
 
+from memql.catalog.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
 from memql.types.values import FOREVER, Value, instant
 
 
-@dataclass(frozen=True, slots=True, eq=False)
+@dataclass(slots=True, eq=False, weakref_slot=True)
 class Node:
     """One version of an item.
 
     `state` is the engine's record of the version, which results return. `time` is the number of the read time, among
-    those of the query, at which it was read.
+    those of the query, at which it was read. Updating clauses change it in place, so that all rows see the change.
     """
 
     id: str
@@ -26,6 +27,7 @@ class Node:
     properties: Mapping[str, Value]
     state: Any
     time: int = 0
+    is_deleted: bool = False
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Node) and self.id == other.id
@@ -34,7 +36,7 @@ class Node:
         return hash(self.id)
 
 
-@dataclass(frozen=True, slots=True, eq=False)
+@dataclass(slots=True, eq=False, weakref_slot=True)
 class Relation:
     """One version of a relation. `GraphAccess` returns its endpoints."""
 
@@ -44,6 +46,9 @@ class Relation:
     properties: Mapping[str, Value]
     state: Any
     time: int = 0
+    is_plain: bool = False
+    """Whether one of its ends is a plain node."""
+    is_deleted: bool = False
 
     def __eq__(self, other: object) -> bool:
         return isinstance(other, Relation) and self.id == other.id
@@ -71,16 +76,16 @@ class Path:
 Datum: TypeAlias = Any
 """A value, node, relation or path, or a list or map of them. The type of the expression says which."""
 
-_TIME_PROPERTIES = ("valid_from", "valid_to", "recorded_at", "retired_at")
-NODE_PROPERTIES = frozenset({"id", "kind", "labels", "version", "owner", "domain", *_TIME_PROPERTIES})
-RELATION_PROPERTIES = frozenset({"id", "kind", "weight", "version", *_TIME_PROPERTIES})
+TIME_PROPERTIES = ("valid_from", "valid_to", "recorded_at", "retired_at")
+NODE_PROPERTIES = frozenset({"id", "kind", "labels", "version", "owner", "domain", *TIME_PROPERTIES})
+RELATION_PROPERTIES = frozenset({"id", "kind", "weight", "version", *TIME_PROPERTIES})
 
 
 def node_property(node: Node, name: str) -> Datum:
     """Return a property of a node, built in or declared; None if it has none of that name."""
     if name not in NODE_PROPERTIES:
         return node.properties.get(name)
-    if name in _TIME_PROPERTIES:
+    if name in TIME_PROPERTIES:
         return finite_instant(getattr(node.state, name))
     return list(node.labels) if name == "labels" else getattr(node.state, name)
 
@@ -89,7 +94,18 @@ def relation_property(relation: Relation, name: str) -> Datum:
     """Return a property of a relation, built in or declared; None if it has none of that name."""
     if name not in RELATION_PROPERTIES:
         return relation.properties.get(name)
-    return finite_instant(getattr(relation.state, name)) if name in _TIME_PROPERTIES else getattr(relation.state, name)
+    return finite_instant(getattr(relation.state, name)) if name in TIME_PROPERTIES else getattr(relation.state, name)
+
+
+def entity_property(entity: Node | Relation, name: str) -> Datum:
+    """Return a property as a query sees it: on plain nodes and their relations, names such as `id` are the user's."""
+    if isinstance(entity, Node):
+        is_own = entity.kind == PLAIN_KIND and name not in ACCESS_PROPERTIES
+        return entity.properties.get(name) if is_own else node_property(entity, name)
+    if not entity.is_plain:
+        return relation_property(entity, name)
+    # LINK and `relate` set a weight without the property.
+    return entity.properties.get(name, entity.weight if name == "weight" and entity.weight != 1 else None)
 
 
 def finite_instant(us: int) -> datetime | None:

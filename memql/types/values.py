@@ -124,6 +124,15 @@ def check_printable(text: str) -> ValueMismatch | None:
     return check_text(text)
 
 
+def is_identical(left: object, right: object) -> bool:
+    """Return whether two values are stored alike. For Python, 1, 1.0 and true are equal."""
+    if isinstance(left, list) and isinstance(right, list):
+        return len(left) == len(right) and all(map(is_identical, left, right))
+    if isinstance(left, dict) and isinstance(right, dict):
+        return left.keys() == right.keys() and all(is_identical(value, right[key]) for key, value in left.items())
+    return type(left) is type(right) and left == right
+
+
 def convert_value(value: object, expected_type: str) -> "Value | ValueMismatch":
     """Convert a value to a type, for example an integer to a float, or return why that is impossible.
 

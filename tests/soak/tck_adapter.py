@@ -3,9 +3,8 @@
 All scenarios share a temporary tenant with the real stores. Each scenario has its own owner, who does not see the items
 of the others. The scenarios are not part of this repository.
 
-MemQL differs from openCypher in two ways, and only this module compensates for them. Graphs of openCypher may have
-properties whose names are reserved in MemQL, such as `id`: their last letter becomes a capital, in the graph and in the
-query. And nodes of openCypher have no kind: the kind of the test nodes is removed from lists of labels.
+The tenant has the default settings and catalog. The adapter compensates for one difference: a statement without RETURN
+returns a row of counts in MemQL, and no row in openCypher.
 """
 
 import atexit
@@ -13,7 +12,6 @@ import sys
 import tempfile
 from collections.abc import Mapping
 from contextlib import ExitStack
-from itertools import zip_longest
 from pathlib import Path
 from types import ModuleType
 from typing import Any, Self
@@ -21,41 +19,21 @@ from typing import Any, Self
 from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.limits import Limits
-from engine.model.catalog_commands import SetCatalog
 from engine.model.commands import AddItem, Principal, Relate
-from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
 from engine.query.queries import QueryResult, run
 from engine.query.result import PathState
 from engine.tenant.tenant import Tenant
-from memql.catalog.catalog import RESERVED, Catalog
+from memql.catalog.catalog import Catalog
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.compiler import compile_query
 from memql.errors import Problem, Refusal
+from memql.planner.operators import WriteOperator
 from memql.syntax.lexer import tokenize_leniently
-from memql.types.graph_values import RELATION_PROPERTIES
 from memql.types.temporal import TEMPORAL_TYPES, from_python
 from tests.harness.worlds.tenants import ENGINE
 
 ADMIN = Principal("usr_root", admin=True)
-KIND = "Scratch"
-"""The kind of all nodes: openCypher has only labels."""
-MEMQL_NAMES = {name: name[:-1] + name[-1].upper() for name in RESERVED | RELATION_PROPERTIES}
-"""Maps reserved property names to the names used instead. These have the same length, so that locations in the query
-remain correct."""
-OPENCYPHER_NAMES = {memql_name: opencypher_name for opencypher_name, memql_name in MEMQL_NAMES.items()}
-
-
-def replace_reserved_names(query: str) -> str:
-    """Replace the reserved property names in a query."""
-    result = query
-    tokens = tokenize_leniently(query)
-    for previous, token, following in zip_longest(tokens, tokens[1:], tokens[2:]):
-        if token is None:
-            break
-        is_key = previous.text in "{," and following is not None and following.text == ":"
-        if token.text in MEMQL_NAMES and (previous.text == "." or is_key):
-            result = result[: token.start] + MEMQL_NAMES[token.text] + result[token.end :]
-    return result
 
 
 class RefusedQueryError(Exception):
@@ -105,9 +83,11 @@ class MemQL:
             self._tenant = tenant
             self._resources.callback(tenant.close)
             atexit.register(self._resources.close)
-            receipt = tenant.write_sync(SetCatalog(open=True), ADMIN)
-            assert isinstance(receipt, Receipt), receipt
         return self._tenant
+
+    @property
+    def catalog(self) -> Catalog:
+        return self.tenant.catalog_for(self._principal)
 
     def load(self, scenario: Mapping[str, Any]) -> bool:
         """Record the scenario's graph with the commands that clients use. Return False if one of them is refused."""
@@ -115,7 +95,7 @@ class MemQL:
         ids = {}
         for node in graph["nodes"]:
             item = AddItem(
-                kind=KIND, labels=tuple(node["labels"]), properties=self._to_stored_properties(node["props"])
+                kind=PLAIN_KIND, labels=tuple(node["labels"]), properties=self._to_stored_properties(node["props"])
             )
             result = self.tenant.write_sync(item, self._principal)
             if isinstance(result, Refusal):
@@ -136,8 +116,7 @@ class MemQL:
     def _to_stored_properties(self, properties: Mapping[str, Any]) -> dict[str, Any]:
         """Convert properties to the stored ones. A temporal value is given as the expression that creates it."""
         stored_properties = {}
-        for opencypher_name, value in properties.items():
-            name = MEMQL_NAMES.get(opencypher_name, opencypher_name)
+        for name, value in properties.items():
             if isinstance(value, dict) and "$expr" in value:
                 stored_properties[name] = self.evaluate(value["$expr"], {})
             elif value is not None:
@@ -155,25 +134,26 @@ class MemQL:
         return result.rows[0][0]
 
     def parse(self, query: str) -> None:
-        """Raise an error if the query does not compile. The graph does not matter."""
-        compiled = compile_query(query, Catalog().with_open(True))
+        """Raise an error if the query does not compile."""
+        compiled = compile_query(query, self.catalog)
         if isinstance(compiled, Refusal):
             raise RefusedQueryError(compiled.problems[0], "compile")
 
     def run(self, query: str, params: Mapping[str, Any]) -> tuple[list[str], list[list[Any]]]:
         """Return the names of the columns, and the rows in the runner's types."""
-        compiled = compile_query(query, self.tenant.catalog)
+        compiled = compile_query(query, self.catalog)
         if isinstance(compiled, Refusal):
             raise RefusedQueryError(compiled.problems[0], "compile")
-        rows = self.run_query(replace_reserved_names(query), params)
+        rows = self.run_query(query, params)
         if isinstance(rows, Refusal):
             raise RefusedQueryError(rows.problems[0], "run")
+        if isinstance(compiled.plan, WriteOperator):
+            return [], []
         return [each.name for each in compiled.columns], [
             [self._to_runner_value(each) for each in row] for row in rows.rows
         ]
 
     def run_query(self, query: str, params: Mapping[str, Any]) -> QueryResult | Refusal:
-        """Run a query in which the reserved names have been replaced."""
         if self._limits.pattern_store == "graph":
             assert self.tenant._workers["graph"].wait(self.tenant.position, 60)  # Otherwise the cache would answer.
         return run(self.tenant, query, params, self._principal)
@@ -194,9 +174,7 @@ class MemQL:
                     forward,
                 )
             case list():
-                return [self._to_runner_value(each) for each in value if each != KIND]
+                return [self._to_runner_value(each) for each in value]
             case dict():
-                return {OPENCYPHER_NAMES.get(key, key): self._to_runner_value(each) for key, each in value.items()}
-            case str():
-                return OPENCYPHER_NAMES.get(value, value)
+                return {key: self._to_runner_value(each) for key, each in value.items()}
         return str(from_python(value)) if type(value) in TEMPORAL_TYPES else value

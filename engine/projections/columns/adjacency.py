@@ -3,9 +3,10 @@
 Expanding from many start nodes takes half a millisecond here and fifty milliseconds in Cypher.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
+from copy import copy
 from dataclasses import dataclass
-from typing import Any, Literal
+from typing import Any, Literal, Self
 
 import numpy as np
 from numpy.typing import NDArray
@@ -14,7 +15,7 @@ from engine.journal.index_rows import RELATION_COLUMNS
 from engine.journal.item_index import ItemIndex
 from engine.model.events import RelationRecorded, RelationRetired, RelationsErased
 from engine.model.record_format import Record
-from engine.model.state import NEVER
+from engine.model.state import NEVER, RelationState
 from engine.projections.columns.array_file import Arrays
 from engine.projections.columns.end_index import MAX_UNSORTED_ROWS, EndIndex
 from engine.projections.columns.visibility import (
@@ -23,6 +24,7 @@ from engine.projections.columns.visibility import (
     Numbers,
     Scope,
     Table,
+    copy_rows,
     double_capacity,
     isin_codes,
     load_table,
@@ -116,6 +118,18 @@ class Adjacency:
         arrays = {name: self.column(name) for name in self._arrays}
         return arrays | {name: arrays[name].copy() for name in ("died", "erased")}
 
+    def copy_with(self, columns: Columns, relations: Sequence[RelationState], deleted: Set[int]) -> Self:
+        """Return a copy with these new or changed versions and without the deleted ones, for a `DraftView`."""
+        result = copy(self)
+        result.count = max([self.count, *(relation.row + 1 for relation in relations)])
+        result._columns, result._bounds, result._block_changes = columns, {}, {}
+        arrays = result._arrays = copy_rows(self._arrays, self.count, result.count)
+        for relation in relations:
+            for name in _COLUMN_TYPES:
+                arrays[name][relation.row] = columns.codes[relation.kind] if name == "kind" else getattr(relation, name)
+        arrays["died"][list(deleted)] = columns.position
+        return result
+
     def apply(self, record: Record) -> None:
         """Add the relations of a committed record, and mark those that it ends."""
         for event in record.events:
@@ -160,6 +174,10 @@ class Adjacency:
         first_rows = np.asarray(roots, np.int64)
         rows = self._find_rows(np.unique(self._arrays["source"][first_rows[first_rows < self.count]]), "out")
         return np.sort(rows[np.isin(self._arrays["root"][rows], first_rows)])
+
+    def count_at(self, roots: Numbers) -> int:
+        """Return how many versions of relations start or end at these identities, regardless of visibility."""
+        return len(self._find_rows(roots, "out")) + len(self._find_rows(roots, "in"))
 
     def rows_at(self, roots: Numbers) -> Numbers:
         """Return all versions of the relations that start or end at these identities, regardless of visibility, without

@@ -41,10 +41,10 @@ class EndIndex:
     def find(self, column: Numbers, roots: Numbers) -> Numbers:
         """Return the rows at these distinct identities: old ones in the order of the roots, then recent ones."""
         known = roots[roots < len(self.starts) - 1]
-        parts = [self.rows[_concatenate_ranges(self.starts[known], self.starts[known + 1])]]
+        parts = [self.rows[concatenate_ranges(self.starts[known], self.starts[known + 1])]]
         if len(self.recent_rows):
             begins, ends = (self.recent_ends.searchsorted(roots, side) for side in ("left", "right"))
-            parts.append(np.unique(self.recent_rows[_concatenate_ranges(begins, ends)]))
+            parts.append(np.unique(self.recent_rows[concatenate_ranges(begins, ends)]))
         if len(unsorted := column[self.end_row :]):
             is_match = unsorted == roots[0] if len(roots) == 1 else isin_sorted(unsorted, np.sort(roots))
             parts.append(is_match.nonzero()[0] + self.end_row)
@@ -78,7 +78,7 @@ def _row_type(count: int) -> type[np.int32 | np.int64]:
     return np.int32 if count < 2**31 else np.int64
 
 
-def _concatenate_ranges(begins: Numbers, ends: Numbers) -> Numbers:
+def concatenate_ranges(begins: Numbers, ends: Numbers) -> Numbers:
     lengths = ends - begins
     totals = lengths.cumsum()
     if not len(totals) or not totals[-1]:

@@ -36,7 +36,7 @@ column's texts, for a short list of strings the index of its JSON, for a datetim
 `NOT_STORED` marks integers that a float cannot represent exactly, other lists, maps and other types of time."""
 
 LABELS: Final = "labels"
-"""The column with the labels of each version, if it has any. No property can have this name."""
+"""The column with the labels of each version, if it has any. A property of this name has no column."""
 IDS: Final = "\0id"
 """The column with the id of each version, by which items are sorted. It is not on disk, and no query can name it."""
 _METADATA_PREFIX = "\0metadata"
@@ -256,8 +256,8 @@ def read_properties(index: ItemIndex, first: int, count: int) -> list[dict[str, 
         # Parsing one array takes two thirds of the time of as many objects.
         contents = orjson.loads(b"[%b]" % b",".join([body or b"{}" for _, _, _, body in rows]))
         return [
-            {**content.get("properties", {}), LABELS: labels} if (labels := content.get(LABELS))
-            else content.get("properties", {})
+            {**content.get("properties", {}), LABELS: content.get(LABELS) or None}
+            if LABELS in content or LABELS in content.get("properties", ()) else content.get("properties", {})
             for content in contents
         ]  # fmt: skip
     except (TypeError, ValueError, AttributeError):

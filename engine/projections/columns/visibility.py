@@ -5,10 +5,11 @@ all rows, or over those that the principal may access if these are few.
 """
 
 import sqlite3
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence, Set
+from copy import copy
 from dataclasses import dataclass, replace
 from functools import cached_property
-from typing import Any, Literal, TypeAlias
+from typing import Any, Literal, Self, TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -21,10 +22,11 @@ from engine.model.events import ItemErased, ItemRecorded, ItemRetired, StateFold
 from engine.model.local_time import MAX_CLOCK_SKEW
 from engine.model.record_format import Record
 from engine.model.references import DOMAINS
-from engine.model.state import NEVER
+from engine.model.state import NEVER, ItemState
 from engine.projections.columns.array_file import Arrays, capacity_for
 from engine.projections.columns.grouped_rows import GroupedRows
 from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, isin_sorted, unite
+from memql.catalog.plain_nodes import PLAIN_KIND
 
 Numbers: TypeAlias = NDArray[np.int64]
 Mask: TypeAlias = NDArray[np.bool_]
@@ -48,6 +50,8 @@ _COLUMN_TYPES: Mapping[str, type[np.generic]] = {
 }
 _ALWAYS = np.iinfo(np.int64).min
 _ROWS_PER_FETCH = 2_000
+_MIN_ARRAY_ITEMS = 8
+"""Items from which it is faster to take their numbers from the columns in memory."""
 _MAX_COMPARED_CODES = 6
 _ORGANIZATION = DOMAINS.index("organization")
 _SHARED = -1
@@ -109,6 +113,13 @@ def double_capacity(arrays: dict[str, NDArray[Any]]) -> None:
         larger = np.zeros(2 * len(array), array.dtype)
         larger[: len(array)] = array
         arrays[name] = larger
+
+
+def copy_rows(arrays: Mapping[str, NDArray[Any]], count: int, new_count: int) -> dict[str, NDArray[Any]]:
+    """Return copies of the first `count` rows, followed by zeros up to `new_count`."""
+    return {
+        name: np.concatenate([each[:count], np.zeros(new_count - count, each.dtype)]) for name, each in arrays.items()
+    }
 
 
 def _load_items(index: ItemIndex, codes: Mapping[str, int]) -> Table:
@@ -201,6 +212,45 @@ class Columns:
         for name in _COLUMN_TYPES:
             numbers[:, ITEM_COLUMNS.index(name)] = self._columns[name][numbers[:, 0]]
         return numbers
+
+    def read_items(self, index: ItemIndex, dense_ids: Sequence[int]) -> dict[int, ItemState]:
+        """Read versions from the index. The numbers of current ones are taken from these columns."""
+        if len(dense_ids) < _MIN_ARRAY_ITEMS:
+            return index.items(dense_ids)
+        items = index.items_with_numbers(self.expected_rows(sorted(set(dense_ids))))
+        remaining_ids = set(dense_ids) - items.keys()
+        return items | index.items(remaining_ids) if remaining_ids else items
+
+    def has_plain_nodes(self, dense_ids: Numbers) -> bool:
+        return PLAIN_KIND in self.codes and bool((self._columns["kind"][dense_ids] == self.codes[PLAIN_KIND]).any())
+
+    def copy_with(
+        self, count: int, position: int, items: Sequence[ItemState], deleted: Set[int], names: Set[str]
+    ) -> Self:
+        """Return a copy of the first `count` rows as of `position`, for a `DraftView`. It has these new or changed
+        versions, without the deleted ones, and codes for `names`. Its indexes by owner and stream lack the new rows."""
+        result = copy(self)
+        result.count = max([count, *(item.dense + 1 for item in items)])
+        result.position = position
+        result.last_current_mask = None, np.empty(0, np.bool_)
+        result.codes, result.names = dict(self.codes), dict(self.names)
+        used_names = {name for item in items for name in (item.kind, item.owner, author_of(item)) if name}
+        for code, name in enumerate((used_names | names) - result.codes.keys(), max(result.names, default=0) + 1):
+            result.codes[name], result.names[code] = code, name
+        columns = result._columns = copy_rows(self._columns, count, result.count)
+        changed_since = np.flatnonzero(columns["newest_version"] >= count)
+        columns["newest_version"][changed_since] = self.newest_versions(changed_since, position)
+        for item in items:
+            row = {name: getattr(item, name) for name in _COLUMN_TYPES if name != "author"} | {
+                "kind": result.codes[item.kind], "owner": result.codes[item.owner],
+                "domain": DOMAINS.index(item.domain), "author": result.codes.get(author_of(item) or "", 0),
+            }  # fmt: skip
+            if item.dense >= count:
+                row["newest_version"] = item.dense
+            for name, value in row.items():
+                columns[name][item.dense] = value
+        columns["died"][list(deleted)] = position
+        return result
 
     def apply(self, record: Record) -> None:
         """Add the versions of a committed record, and apply its retirements, erasures and state changes."""

@@ -19,6 +19,7 @@ from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.batch import Column, Floats, Ids, Nodes, PropertyValues, Relations, Values
 from engine.query.lazy_values import LazyGraph, convert_state
 from engine.read.activation import read_activation
+from engine.read.draft_view import DraftView
 from memql.types.values import FOREVER
 
 _MIN_ARRAY_VALUES = 32
@@ -55,7 +56,7 @@ def read_relation_property(graph: LazyGraph, relations: Relations, name: str) ->
 
 def read_state(graph: LazyGraph, nodes: Nodes, name: str) -> Column | None:
     """Return a state value of nodes; None if it has to be evaluated for each, which is an error AS OF a time."""
-    if graph.is_past(nodes.time):
+    if graph.is_past(nodes.time) or isinstance(graph.view, DraftView):
         return None
     columns = graph.view.scope.columns
     numbers_by_root, roots = columns.state.get(name, {}), columns.column("root")[nodes.numbers].tolist()

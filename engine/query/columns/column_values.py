@@ -36,6 +36,7 @@ from engine.query.columns.row_comparison import group_rows
 from engine.query.columns.stream_conditions import stream_argument, streams_of
 from engine.query.lazy_values import LazyGraph
 from memql import ir
+from memql.catalog.plain_nodes import list_labels
 from memql.functions.access import matches_labels
 from memql.ir import Expression
 from memql.types.graph_values import NODE_PROPERTIES, Datum
@@ -75,10 +76,12 @@ def compile_value(sources: ColumnSources, expression: Expression) -> ColumnarVal
     match expression:
         case ir.Property(operand=ir.Local(variable=variable), name=name):
             return lambda batch: _property_column(sources, batch.columns[variable], name)
+        case ir.Index(operand=ir.Local(variable=variable), index=ir.Constant(value=str() as name)):
+            return lambda batch: _built_in_column(sources, batch.columns[variable], name)
         case ir.Call(function="type", arguments=(ir.Local(variable=variable),)):
             return lambda batch: _kind_column(sources, batch.columns[variable])
         case ir.Call(function="labels", arguments=(ir.Local(variable=variable),)):
-            return lambda batch: _label_column(sources, batch.columns[variable], lambda kind, labels: [kind, *labels])
+            return lambda batch: _label_column(sources, batch.columns[variable], list_labels)
         case ir.LabelTest(operand=ir.Local(variable=variable), labels=labels):
             return lambda batch: _label_column(sources, batch.columns[variable], partial(matches_labels, labels))
         case ir.StateValue(operand=ir.Local(variable=variable), name=name):
@@ -111,6 +114,18 @@ def _operand(sources: ColumnSources, expression: Expression) -> ColumnarValue | 
 
 def _stream_column(sources: ColumnSources, column: Column) -> Column | None:
     return streams_of(sources.graph, column) if isinstance(column, Nodes) else None
+
+
+def _built_in_column(sources: ColumnSources, column: Column, name: str) -> Column | None:
+    """Return a property whose name a plain node may use, if there is none among these nodes or their relations' ends.
+    Ids are left out: their columns can't be joined with the values of another batch."""
+    view = sources.graph.view
+    if name == "id" or not isinstance(column, Nodes | Relations):
+        return None
+    numbers = column.numbers
+    if isinstance(column, Relations):
+        numbers = np.concatenate([view.adjacency.column(end)[numbers] for end in ("source", "target")])
+    return None if view.scope.columns.has_plain_nodes(numbers) else _property_column(sources, column, name)
 
 
 def _kind_column(sources: ColumnSources, column: Column) -> Column | None:

@@ -1,4 +1,4 @@
-"""Scan: join each row with each visible item, found by id, through the graph store or by a full scan.
+"""Scan: join each row with each visible item, found by id or key, through the graph store or by a full scan.
 
 The graph store only narrows the candidates. It holds the current versions of its own position, which may be before or
 after that of the read view. Versions that may differ between the two positions are therefore added, and every condition
@@ -7,6 +7,7 @@ is tested again on the items themselves. The rows do not depend on what the stor
 
 from collections.abc import Iterator
 from dataclasses import replace
+from itertools import chain
 
 import numpy as np
 
@@ -16,7 +17,9 @@ from engine.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch
 from engine.query.execution import QueryExecution, kind_mask
 from engine.query.graph.availability import may_test_values
 from engine.query.graph.statements import Statement, scan_statement
+from engine.query.key_lookup import find_by_values
 from memql.explain.store_calls import StoreCall
+from memql.interpreter import EvaluationError
 from memql.planner.operators import Scan
 from memql.types.graph_values import NODE_PROPERTIES, Datum
 
@@ -32,7 +35,12 @@ _GRAPH_REASON = "the property has no column in memory yet"
 def scan(execution: QueryExecution, operator: Scan, batches: Iterator[Batch]) -> Iterator[Batch]:
     ids = execution.prepare(operator.ids) if operator.ids is not None else None
     candidates: Numbers | None = None
+    if operator.kinds is None and operator.labels:
+        operator = replace(operator, kinds=execution.view.catalog.kinds_with_labels(operator.labels))
     for batch in batches:
+        if operator.keys and (matches := _find_by_keys(execution, operator, batch)) is not None:
+            yield from _join_matches(execution, operator, batch, matches)
+            continue
         if ids is not None:
             yield from _scan_by_id(execution, operator, batch, ids.datums(batch))
             continue
@@ -65,6 +73,29 @@ def _scan_by_id(execution: QueryExecution, operator: Scan, batch: Batch, ids: li
         yield batch.take(rows[selection]).with_columns(
             {operator.variable: execution.nodes(dense_ids[selection], operator.time)}
         )
+
+
+def _find_by_keys(execution: QueryExecution, operator: Scan, batch: Batch) -> list[list[int]] | None:
+    """Return for each row the items that may have its keys; None if all items have to be tested."""
+    view, names = execution.view_at(operator.time), tuple(name for name, _ in operator.keys)
+    # An index of all kinds reads the whole tenant, which a single lookup without a label doesn't justify.
+    if view.scope.history or not (operator.kinds or operator.labels or batch.size > 1 or "id" in names):
+        return None
+    try:
+        columns = [execution.prepare(value).datums(batch) for _, value in operator.keys]
+    except EvaluationError:
+        return None  # The filter reports it, unless another condition rejects the row first.
+    rows, check = list(zip(*columns, strict=True)), execution.graph.check
+    return find_by_values(view, operator.kinds, names, rows, check, includes_retired=operator.includes_retired)
+
+
+def _join_matches(execution: QueryExecution, operator: Scan, batch: Batch, matches: list[list[int]]) -> Iterator[Batch]:
+    lengths = list(map(len, matches))
+    execution.count(sum(lengths))
+    rows, dense_ids = np.arange(batch.size).repeat(lengths), np.fromiter(chain.from_iterable(matches), np.int64)
+    for start in range(0, len(rows), MAX_BATCH_ROWS):
+        part = slice(start, start + MAX_BATCH_ROWS)
+        yield batch.take(rows[part]).with_columns({operator.variable: execution.nodes(dense_ids[part], operator.time)})
 
 
 def _cross_join(execution: QueryExecution, operator: Scan, batch: Batch, dense_ids: Numbers) -> Iterator[Batch]:

@@ -4,12 +4,13 @@ All rows of a verb are processed before the next verb, so that a later verb can 
 Rows that say the same about the same item produce one command.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from engine.model.command_parsing import parse_command
 from engine.model.commands import (
+    Absences,
     AddItem,
     AddTask,
     Command,
@@ -63,6 +64,20 @@ class Draft:
     references: dict[Variable, list[str]] = field(default_factory=dict)
     position: int = 0
     notices: tuple[str, ...] = ()
+    has_rows: bool = False
+    """Whether updating clauses have run for any row. The remaining fields are also theirs alone."""
+    absences: Absences | None = None
+    new_ids: tuple[str, ...] = ()
+    """The ids of what the first commands create."""
+    hints: dict[int, str] = field(default_factory=dict)
+    """What to add if the command with that number is invalid."""
+    result_rows: list[tuple[Any, ...]] = field(default_factory=list)
+
+    def add_command(self, command: Command, span: Span) -> str:
+        """Add a command, and return the reference to what it creates or finds."""
+        self.commands.append(command)
+        self.spans.append(span)
+        return f"@{len(self.commands) - 1}"
 
 
 def build_draft(execution: QueryExecution, operator: operators.Write) -> Draft:
@@ -97,8 +112,7 @@ class _DraftBuilder:
 
     def add_step(self, step: WriteStep) -> None:
         for variable in self._variables_of(step):
-            for datum in self._rows.columns[variable].datums(self._execution.graph):
-                self._draft.read_ids.update(_ids(datum))
+            self._draft.read_ids.update(find_ids(self._rows.columns[variable].datums(self._execution.graph)))
         match step.operation:
             case "remember":
                 self._remember(step)
@@ -118,12 +132,6 @@ class _DraftBuilder:
         variables = set(step.used_variables).union(*map(visitor.free_variables, step.expressions()))
         return {variable for variable in variables if variable in self._rows.columns}
 
-    def _add_command(self, step: WriteStep, command: Command) -> str:
-        """Add a command, and return the reference to what it creates or finds."""
-        self._draft.commands.append(command)
-        self._draft.spans.append(step.span)
-        return f"@{len(self._draft.commands) - 1}"
-
     # New items and relations
 
     def _remember(self, step: WriteStep) -> None:
@@ -131,10 +139,8 @@ class _DraftBuilder:
         for values, common, links in zip(
             self._values(step), self._common_fields(step), self._source_links(step), strict=True
         ):
-            body = {**_new_item_fields(step, values), **common, "links": links}
-            references.append(
-                self._add_command(step, _parse_command(_COMMAND_TYPES.get(step.kind, AddItem), body, step.span))
-            )
+            command = create_item_command(step.kind, step.labels, values, {**common, "links": links}, step.span)
+            references.append(self._draft.add_command(command, step.span))
         self._draft.references[step.subject] = references
 
     def _meet(self, step: WriteStep) -> None:
@@ -142,11 +148,13 @@ class _DraftBuilder:
         references: list[str] = []
         reference_by_key: dict[object, str] = {}
         for values, common in zip(self._values(step), self._common_fields(step), strict=True):
-            entity = _parse_command(NameEntity, {**_new_item_fields(step, values), **common}, step.span)
+            entity = _parse_command(
+                NameEntity, {**_new_item_fields(step.kind, step.labels, values), **common}, step.span
+            )
             assert isinstance(entity, NameEntity)
             key = entity.model_dump_json()
             if key not in reference_by_key:
-                reference_by_key[key] = self._add_command(step, MeetEntity(entity=entity))
+                reference_by_key[key] = self._draft.add_command(MeetEntity(entity=entity), step.span)
             references.append(reference_by_key[key])
         self._draft.references[step.subject] = references
 
@@ -159,13 +167,15 @@ class _DraftBuilder:
             if source is None or target is None:
                 missing_end = step.ends[0 if source is None else 1]
                 hint = f"WHERE {missing_end.name or 'it'} IS NOT NULL before the verb leaves such rows out"
-                raise _query_error("Q213", "a relation would lead from or to nothing", step.span, hint)
+                raise query_error("Q213", "a relation would lead from or to nothing", step.span, hint)
             key = (step.subject, source, target, group_key(values), tuple(common.items()))
             if key not in self._link_references:
                 weight = values.pop("weight", None)
                 body = {"source": source, "kind": step.kind, "target": target, **common}
                 body |= {"properties": _without_nulls(values), **({} if weight is None else {"weight": weight})}
-                self._link_references[key] = self._add_command(step, _parse_command("Relate", body, step.span))
+                self._link_references[key] = self._draft.add_command(
+                    _parse_command("Relate", body, step.span), step.span
+                )
             references.append(self._link_references[key])
         self._draft.references[step.subject] = references
 
@@ -183,7 +193,7 @@ class _DraftBuilder:
             if subject in values_by_subject:
                 if values_by_subject[subject] != key:
                     hint = "WITH … first, so that there is one row for each item"
-                    raise _query_error("Q213", "two rows correct the same item differently", step.span, hint)
+                    raise query_error("Q213", "two rows correct the same item differently", step.span, hint)
                 continue
             values_by_subject[subject] = key
             body = {"id": subject, **common}
@@ -191,7 +201,9 @@ class _DraftBuilder:
             if special_field in values and (value := values.pop(special_field)) is not None:
                 body[special_field] = value
             body["set"] = values
-            self._add_command(step, _parse_command("ReviseRelation" if is_relation else "ReviseItem", body, step.span))
+            self._draft.add_command(
+                _parse_command("ReviseRelation" if is_relation else "ReviseItem", body, step.span), step.span
+            )
 
     def _supersede(self, step: WriteStep) -> None:
         assert step.replacement is not None
@@ -202,10 +214,12 @@ class _DraftBuilder:
                 continue
             if replacement_by_item.get(old, new) != new:
                 hint = "WITH … first, so that there is one row for each item"
-                raise _query_error("Q213", "two items would supersede the same item", step.span, hint)
+                raise query_error("Q213", "two items would supersede the same item", step.span, hint)
             if old not in replacement_by_item:
                 replacement_by_item[old] = new
-                self._add_command(step, _parse_command("SupersedeItem", {"id": old, "by": new, **common}, step.span))
+                self._draft.add_command(
+                    _parse_command("SupersedeItem", {"id": old, "by": new, **common}, step.span), step.span
+                )
 
     def _forget(self, step: WriteStep) -> None:
         retired_ids: set[str] = set()
@@ -215,7 +229,7 @@ class _DraftBuilder:
             retired_ids.add(subject)
             is_relation = subject.startswith("rel_") or step.subject.type.name == "relation"
             command = "RetireRelation" if is_relation else "RetireItem"
-            self._add_command(step, _parse_command(command, {"id": subject, **common}, step.span))
+            self._draft.add_command(_parse_command(command, {"id": subject, **common}, step.span), step.span)
 
     # Values of the rows
 
@@ -227,7 +241,7 @@ class _DraftBuilder:
         for datum in self._rows.columns[variable].datums(self._execution.graph):
             if not isinstance(datum, Node | Relation | None):
                 message = f"`{variable.name}` is {describe_value(datum)}, not a node or a relation"
-                raise _query_error("Q213", message, step.span, "use a variable of the MATCH")
+                raise query_error("Q213", message, step.span, "use a variable of the MATCH")
             references.append(None if datum is None else datum.id)
         return references
 
@@ -244,7 +258,7 @@ class _DraftBuilder:
                 elif isinstance(value, dict):
                     row.update(value)
                 elif value is not None:
-                    raise _query_error("Q213", f"a map is expected, not {describe_value(value)}", expression.span)
+                    raise query_error("Q213", f"a map is expected, not {describe_value(value)}", expression.span)
         return rows
 
     def _common_fields(self, step: WriteStep) -> list[dict[str, Any]]:
@@ -263,7 +277,7 @@ class _DraftBuilder:
                 microseconds = to_microseconds(value)
                 if microseconds is None:
                     hint = "such as 2026-03-14T09:00:00Z"
-                    raise _query_error("Q213", "VALID takes a date or a time", expression.span, hint)
+                    raise query_error("Q213", "VALID takes a date or a time", expression.span, hint)
                 row[name] = instant(microseconds)
         return rows
 
@@ -280,7 +294,7 @@ class _DraftBuilder:
                 for source in value if isinstance(value, list) else [value]:
                     if not isinstance(source, Node | str | None):
                         message = f"FROM takes items and ids of items, not {describe_value(source)}"
-                        raise _query_error("Q213", message, expression.span)
+                        raise query_error("Q213", message, expression.span)
                     if source is not None:
                         row[source.id if isinstance(source, Node) else source] = None
         times = [
@@ -293,15 +307,22 @@ class _DraftBuilder:
         ]
 
 
-def _new_item_fields(step: WriteStep, values: Mapping[str, Datum]) -> dict[str, Any]:
+def create_item_command(
+    kind: str, labels: Sequence[str], values: Mapping[str, Datum], fields: Mapping[str, Any], span: Span
+) -> Command:
+    """Return the command that creates an item with these properties, and with further `fields` of the command."""
+    return _parse_command(_COMMAND_TYPES.get(kind, AddItem), {**_new_item_fields(kind, labels, values), **fields}, span)
+
+
+def _new_item_fields(kind: str, labels: Sequence[str], values: Mapping[str, Datum]) -> dict[str, Any]:
     """Return the fields of the command that creates an item."""
-    command_type = _COMMAND_TYPES.get(step.kind, AddItem)
+    command_type = _COMMAND_TYPES.get(kind, AddItem)
     command_fields = (command_type.model_fields.keys() - NewItem.model_fields.keys() - _PROPERTY_FIELDS) | _ITEM_FIELDS
     non_null = _without_nulls(values)
     body = {name: value for name, value in non_null.items() if name in command_fields}
     body["properties"] = {name: value for name, value in non_null.items() if name not in command_fields}
-    body["labels"] = list(step.labels)
-    return body if command_type is not AddItem else {**body, "kind": step.kind}
+    body["labels"] = list(labels)
+    return body if command_type is not AddItem else {**body, "kind": kind}
 
 
 def _without_nulls(values: Mapping[str, Datum]) -> dict[str, Datum]:
@@ -327,21 +348,26 @@ def locate_refusal(refusal: Refusal, span: Span, *, include_field: bool = True) 
     return Refusal(refusal.reason, tuple(problems))
 
 
-def _query_error(code: str, message: str, span: Span, hint: str = "") -> RefusedError:
+def query_error(code: str, message: str, span: Span, hint: str = "") -> RefusedError:
     problem = Problem(code, message, f"line {span.line}, column {span.column}", hint, span)
     return RefusedError(Refusal(Reason.INVALID, (problem,)))
 
 
-def _ids(datum: Datum) -> Iterator[str]:
-    """Yield the ids of all items and relations in a value."""
-    match datum:
-        case Node() | Relation():
-            yield datum.id
-        case Path():
-            yield from (member.id for member in datum.nodes)
-            yield from (member.id for member in datum.relations)
-        case list():
-            for member in datum:
-                yield from _ids(member)
-        case dict():
-            yield from _ids(list(datum.values()))
+def add_hint(refusal: Refusal, hint: str) -> Refusal:
+    """Return the refusal with a further hint in its first problem."""
+    first, *others = refusal.problems
+    return replace(refusal, problems=(replace(first, hint="; ".join(filter(None, (first.hint, hint)))), *others))
+
+
+def find_ids(values: Iterable[Datum]) -> Iterator[str]:
+    """Yield the ids of all items and relations in these values. Rows often share a list, which is read once."""
+    pending, visited = list(values), set()
+    while pending:
+        value = pending.pop()
+        if type(value) in (Node, Relation):
+            yield value.id
+        elif type(value) is Path:
+            pending += (*value.nodes, *value.relations)
+        elif type(value) in (list, dict) and id(value) not in visited:
+            visited.add(id(value))
+            pending += value.values() if type(value) is dict else value

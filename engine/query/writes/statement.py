@@ -18,11 +18,14 @@ from engine.model.events import Event, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
 from engine.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
 from engine.query.execution import QueryExecution
-from engine.query.lazy_values import LazyGraph, as_node, as_relation
+from engine.query.lazy_values import LazyGraph, as_node
 from engine.query.result import QueryResult, result_columns
 from engine.query.run_result import collect_rows, run_or_refuse
+from engine.query.updates.draft_graph import DraftGraph
+from engine.query.updates.plan import draft_updates
+from engine.query.updates.result import committed_rows
 from engine.query.write_summary import count_actions, format_preview, preview_changes
-from engine.query.writes.draft import Draft, build_draft, locate_refusal
+from engine.query.writes.draft import Draft, add_hint, build_draft, locate_refusal
 from engine.read.read_view import ReadView
 from engine.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
 from engine.write.decide.decision import Decision
@@ -63,14 +66,15 @@ class WriteStatement:
     """The calls of stores that each operator made; filled for EXPLAIN too, which also reads the rows."""
 
     @property
-    def write_operator(self) -> operators.Write:
-        return next(part for part in traversal.walk_operators(self.compiled.plan) if isinstance(part, operators.Write))
+    def write_operator(self) -> operators.WriteOperator:
+        """The last operator that writes."""
+        return self.compiled.write_operators[-1]
 
-    def create_execution(self, view: ReadView, now: int) -> QueryExecution:
+    def create_execution(self, view: ReadView, graph: LazyGraph | None = None) -> QueryExecution:
         is_profiled = self.compiled.statement.prefix in ("explain", "profile")
         return QueryExecution(
-            view, LazyGraph(view, min(now, FOREVER - 1), self.clock.entropy), self.parameters,
-            self.clock.monotonic if is_profiled else None,
+            view, graph or LazyGraph(view, min(view.scope.valid_at or 0, FOREVER - 1), self.clock.entropy),
+            self.parameters, self.clock.monotonic if is_profiled else None,
             required_variables=self.compiled.required_columns, analysis_cache=self.compiled.runtime_cache,
             statistics=self.compiled.statistics,
         )  # fmt: skip
@@ -103,10 +107,15 @@ def original_read(record: Record) -> tuple[int, int]:
 # Reading, before the write
 
 
-def draft_statement(statement: WriteStatement, view: ReadView) -> Draft | Refusal:
-    """Read the rows of the statement and draft its writes."""
-    execution = statement.create_execution(view, view.scope.valid_at or 0)
-    draft = run_or_refuse(lambda: build_draft(execution, statement.write_operator))
+def draft_statement(statement: WriteStatement, view: ReadView, known_ids: Sequence[str] = ()) -> Draft | Refusal:
+    """Read the rows of the statement and draft its writes. `known_ids` are those of its record if it is repeated."""
+    if isinstance(operator := statement.write_operator, operators.Write):
+        execution = statement.create_execution(view)
+        draft = run_or_refuse(lambda: build_draft(execution, operator))
+    else:
+        graph = DraftGraph(view, statement.clock.entropy, known_ids)
+        execution = statement.create_execution(graph.view, graph)
+        draft = run_or_refuse(lambda: draft_updates(execution, graph, statement.compiled))
     statement.costs.update({key: (cost.rows, cost.seconds) for key, cost in execution.costs.items()})
     statement.store_calls.update(execution.store_calls)
     return draft
@@ -177,6 +186,8 @@ def build_command(statement: WriteStatement, draft: Draft) -> Curate:
             "read_at": draft.position,
             "read": tuple(sorted(draft.read_ids)),
             "steps": tuple(draft.commands),
+            "absences": draft.absences,
+            "new_ids": draft.new_ids,
         }
     )
 
@@ -189,7 +200,8 @@ def write_draft(
         return None
     started_at = statement.clock.monotonic()
     receipt = write(build_command(statement, draft))
-    read_seconds = statement.costs.get(id(statement.write_operator.source), (0, 0.0))[1]
+    costs, operator = statement.costs, statement.write_operator
+    read_seconds = (costs.get(id(operator)) or costs.get(id(operator.source), (0, 0.0)))[1]
     statement.costs[id(statement.write_operator)] = (
         draft.rows.size,
         read_seconds + statement.clock.monotonic() - started_at,
@@ -200,6 +212,8 @@ def write_draft(
 def locate_at_verb(refusal: Refusal, draft: Draft) -> Refusal:
     """Return the refusal of a step with the place of its verb in the text."""
     match = _STEP_PLACE.match(refusal.problems[0].place)
+    if match and refusal.reason is Reason.INVALID and (hint := draft.hints.get(int(match[1]))):
+        refusal = add_hint(refusal, hint)
     return locate_refusal(refusal, draft.spans[int(match[1])]) if match else refusal
 
 
@@ -217,20 +231,22 @@ def build_result(
     )
     events = _recorded_events(record, draft) if receipt else ()
     if not events:
-        result = replace(result, notices=(*result.notices, NOTHING_CHANGED if receipt else NOTHING_MATCHED))
+        result = replace(
+            result, notices=(*result.notices, NOTHING_CHANGED if receipt or draft.has_rows else NOTHING_MATCHED)
+        )
     result = replace(result, notices=(*result.notices, *_describe_effects(view, draft, events)))
-    execution = statement.create_execution(view, view.scope.valid_at or 0)
-    if isinstance(compiled.plan, operators.Write):
+    ids, operator = receipt.ids if receipt else (), statement.write_operator
+    if compiled.plan is operator:
         rows: list[tuple[Any, ...]] | Refusal = [count_actions(events)]
     elif receipt is not None and len(receipt.ids) != len(draft.commands):
         rows, result = [], replace(result, notices=(*result.notices, RESULT_UNAVAILABLE))
+    elif not isinstance(operator, operators.Write):
+        rows = committed_rows(view, draft, ids)
     else:
-        ids = receipt.ids if receipt else ()
+        execution = statement.create_execution(view)
         read_plan, original_operators = _plan_after_write(compiled.plan)
         rows = run_or_refuse(
-            lambda: collect_rows(
-                execution, read_plan, compiled.columns, _refresh_rows(execution, statement.write_operator, draft, ids)
-            )
+            lambda: collect_rows(execution, read_plan, compiled.columns, _refresh_rows(execution, operator, draft, ids))
         )
         write_seconds = statement.costs.get(id(statement.write_operator), (0, 0.0))[1]
         for key, cost in execution.costs.items():
@@ -330,7 +346,7 @@ class _CurrentVersions:
                 (state,) = self._view.last_known_items([value.state.root]) or [value.state]
                 return as_node(state)
             case Relation():
-                return as_relation(self._view.index.relation(value.id) or value.state)
+                return self._graph.as_relation(self._view.index.relation(value.id) or value.state)
             case Path(nodes=nodes, relations=relations):
                 return Path(tuple(map(self.value, nodes)), tuple(map(self.value, relations)))
             case list():

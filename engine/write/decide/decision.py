@@ -53,6 +53,10 @@ class DecisionView(Protocol):
         """Return the versions of an item that earlier records hold, oldest first."""
         ...
 
+    def versions_after(self, position: int) -> tuple[list[ItemState], list[RelationState]]:
+        """Return the versions of items and of relations that the records after a position hold."""
+        ...
+
     def record(self, position: int) -> Record: ...
 
     def stream_items(self, stream: int) -> list[int]:

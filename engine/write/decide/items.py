@@ -37,17 +37,18 @@ from engine.write.decide.tasks import inherited_relations
 from engine.write.decide.validation import Validator
 from memql.catalog.catalog import (
     ANSWER_KIND,
+    COMMON_PROPERTIES,
     EPISODE_CATEGORIES,
     NAME,
     RULE_KIND,
     RUN_KIND,
     STATUSES,
     WORK_KINDS,
-    Property,
     RelationKind,
 )
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
-from memql.types.values import Value, check_printable, check_text
+from memql.types.values import Value, check_printable, check_text, is_identical
 
 ENTITY_RELATIONS = ("MENTIONS", "ABOUT")
 """Relations that lead from an item to the entities that it concerns."""
@@ -108,11 +109,13 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
         raise RefusedError(
             invalid("OWN_COMMAND", f"`{name}` is not added as an item", "kind", f"use `{_OWN_COMMANDS[name]}`")
         )
-    if kind is None and not (view.catalog.open and NAME.match(name)):
+    if is_plain := name == PLAIN_KIND:
+        validator.check_plain_permission(principal)
+    elif kind is None and not (view.catalog.open and NAME.match(name)):
         hint = suggest_name(name, view.catalog.kinds) or "declare it with `declareKind`"
         raise RefusedError(invalid("UNKNOWN_KIND", f"no kind `{name[:80]}`", "kind", hint))
     owner = find_owner(command.owner, principal, "owner")
-    declared_properties = kind.properties if kind else {}
+    declared_properties = kind.properties if kind else COMMON_PROPERTIES if is_plain else {}
     own_values = {
         field: list(value) if isinstance(value, tuple) else value
         for field in _property_fields(type(command))
@@ -129,7 +132,7 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     _check_values(validator, name, text, properties)
     if name == RULE_KIND:
         check_rule(validator, properties, owner, principal)
-    labels = validator.check_labels(command.labels, "labels")
+    labels = validator.check_labels(command.labels, "labels", is_plain=is_plain)
     replaced_item = _find_replaced_item(view, command, name, owner, principal)
     default_start = min(replaced_item.valid_from, view.recorded_at) if replaced_item else view.recorded_at
     valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, default_start, "")
@@ -140,7 +143,7 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
         validator.add_problem("MISSING", "an item is replaced by its external key", "external_key", "give one")
     validator.raise_problems()
     if replaced_item and (replaced_item.retired or not replaces_by_key(command)):
-        message = f"another `{name}` has the external key `{command.external_key}`"
+        message = f"another `{name}` has the external key `{properties['external_key']}`"
         hint = "correct that one, or use another key"
         raise RefusedError(conflict("EXTERNAL_KEY_TAKEN", message, "external_key", hint))
     dense = view.next_dense
@@ -162,10 +165,11 @@ def _find_replaced_item(
     view: DecisionView, command: NewItem, kind: str, owner: str, principal: Principal
 ) -> ItemState | None:
     """Return the item that holds the external key of a command, if any. Invalid values are reported by the caller."""
-    if not command.external_key or check_text(command.external_key):
+    key = command.external_key or command.properties.get("external_key") if kind == PLAIN_KIND else command.external_key
+    if not key or not isinstance(key, str) or check_text(key):
         return None
     start = Validator(view.catalog, view.limits).resolve_time(command.valid_from, view.recorded_at, "valid_from")
-    return find_key_holder(view, kind, owner, command.external_key, start, principal, replaces=replaces_by_key(command))
+    return find_key_holder(view, kind, owner, key, start, principal, replaces=replaces_by_key(command))
 
 
 def _writable_values(view: DecisionView, kind: str, values: Values, principal: Principal) -> Values:
@@ -183,6 +187,15 @@ def _property_fields(command: type[NewItem]) -> Sequence[str]:
 
 def _check_values(validator: Validator, kind: str, text: str, properties: Mapping[str, Value]) -> None:
     """Check the rules that every version of an item must satisfy, beside the types of its properties."""
+    if isinstance(key := properties.get("external_key"), str):
+        validator.check_key(key, "external_key")
+    if kind != PLAIN_KIND:
+        _check_known_properties(validator, kind, text, properties)
+    validator.check_size(properties, "properties")
+
+
+def _check_known_properties(validator: Validator, kind: str, text: str, properties: Mapping[str, Value]) -> None:
+    """Check the properties whose names have a meaning, such as `importance`."""
     main_text = properties.get(text) if text else None
     if kind == "Memory" and main_text == "" and "payload" in properties:
         pass  # It is read by its key or a filter, and no search finds it.
@@ -206,8 +219,6 @@ def _check_values(validator: Validator, kind: str, text: str, properties: Mappin
         value = properties.get(name)
         if isinstance(value, str):
             validator.check_name(value, name)
-    if isinstance(key := properties.get("external_key"), str):
-        validator.check_key(key, "external_key")
     for name in ("tags", "aliases"):
         values = properties.get(name)
         for index, value in enumerate(values if isinstance(values, list) else ()):
@@ -217,7 +228,6 @@ def _check_values(validator: Validator, kind: str, text: str, properties: Mappin
     if kind in WORK_KINDS and status not in STATUSES:
         hint = (isinstance(status, str) and suggest_name(status, STATUSES)) or f"one of {', '.join(STATUSES)}"
         validator.add_problem("INVALID_VALUE", "this is not a valid status", "status", hint)
-    validator.check_size(properties, "properties")
 
 
 class RequestedLink(NamedTuple):
@@ -297,9 +307,11 @@ def _find_target(
     return target
 
 
-def find_relation_kind(validator: Validator, name: str, place: str) -> RelationKind | None:
+def find_relation_kind(validator: Validator, name: str, place: str, *, is_plain: bool = False) -> RelationKind | None:
     """Return the relation kind with that name. An open catalog accepts any well-formed name."""
-    if kind := validator.catalog.relation(name):
+    if is_plain:
+        validator.check_name(name, place)
+    if kind := validator.catalog.relation(name, is_plain=is_plain):
         return kind
     hint = suggest_name(name, validator.catalog.relations) or "declare it with `declareRelationKind`"
     validator.add_problem("UNKNOWN_RELATION", f"no relation kind `{name[:80]}`", place, hint)
@@ -359,7 +371,9 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
         )
     validator = Validator(view.catalog, view.limits)
     kind = view.catalog.kinds.get(item.kind)
-    declared_properties: Mapping[str, Property] = kind.properties if kind else {}
+    if is_plain := item.kind == PLAIN_KIND:
+        validator.check_plain_permission(principal)
+    declared_properties = kind.properties if kind else COMMON_PROPERTIES if is_plain else {}
     if "external_key" in command.set:
         message = "`external_key` identifies the item and cannot be changed"
         validator.add_problem("FIXED", message, "set.external_key")
@@ -369,7 +383,9 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
     properties = {k: v for k, v in {**item.properties, **changes}.items() if v is not None}
     if item.kind == "Fact" and "text" in properties and "text" not in changes:
         properties["text"] = _adapt_fact_text(item.properties, properties)
-    labels = item.labels if command.labels is None else validator.check_labels(command.labels, "labels")
+    labels = (
+        item.labels if command.labels is None else validator.check_labels(command.labels, "labels", is_plain=is_plain)
+    )
     span = validator.resolve_valid_time(
         command.valid_from, command.valid_to, view.recorded_at, "", (item.valid_from, item.valid_to)
     )
@@ -383,7 +399,9 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
     validator.raise_problems()
     if vector is None and text == view.catalog.text_of(item.kind, item.properties):
         vector = view.vector(item)
-    is_same = properties == item.properties and labels == item.labels and span == (item.valid_from, item.valid_to)
+    is_same = (
+        is_identical(properties, item.properties) and labels == item.labels and span == (item.valid_from, item.valid_to)
+    )
     if is_same and (command.embedding is None or vector == view.vector(item)):
         return Decision((), (item.id,))
     version = create_version(

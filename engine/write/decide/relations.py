@@ -1,5 +1,7 @@
 """Decide commands on relations between existing items: create, revise and retire."""
 
+from contextlib import suppress
+
 from engine.model.commands import Principal, Relate, RetireRelation, ReviseRelation
 from engine.model.events import RelationRecorded, RelationRetired
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
@@ -10,23 +12,34 @@ from engine.write.decide.cycles import check_cycle
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.items import check_current, find_editable_item, find_relation_kind
 from engine.write.decide.validation import Validator
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import conflict, not_found
+from memql.types.values import is_identical
 
 
 def create_relation(view: DecisionView, command: Relate, principal: Principal) -> Decision:
     validator = Validator(view.catalog, view.limits)
-    kind = find_relation_kind(validator, command.kind, "kind")
+    source, target = (_find_end(view, each, principal) for each in (command.source, command.target))
+    is_plain = any(end and end.kind == PLAIN_KIND for end in (source, target))
+    if is_plain and view.catalog.relation(command.kind) is None:
+        validator.check_plain_permission(principal)
+    is_plain = is_plain and view.limits.allows_plain_nodes(is_admin=principal.admin)
+    kind = find_relation_kind(validator, command.kind, "kind", is_plain=is_plain)
     validator.check_weight(command.weight, "weight")
     valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, view.recorded_at, "")
     declared_properties = kind.properties if kind else {}
-    properties = validator.check_properties(command.kind, declared_properties, command.properties, "properties.")
+    properties = validator.check_properties(
+        command.kind, declared_properties, command.properties, "properties.", is_plain=is_plain
+    )
+    if is_plain:
+        validator.check_size(properties, "properties")
     if command.reason is not None:
         validator.check_text(command.reason, "reason")
     validator.raise_problems()
     assert kind, "an unknown kind is reported as a problem"
     is_timed = command.valid_from is not None
     source = find_editable_item(view, command.source, principal, ReferenceContext("source"), is_timed=is_timed)
-    target = _find_target(view, command.target, principal)
+    target = target or _find_target(view, command.target, principal)
     if not kind.lasting:
         check_current(view, target, "target", is_timed=is_timed)
     if kind.acyclic:
@@ -39,6 +52,13 @@ def create_relation(view: DecisionView, command: Relate, principal: Principal) -
         properties={k: v for k, v in properties.items() if v is not None}, reason=command.reason or "",
     )  # fmt: skip
     return Decision((relation,), (relation.id,))
+
+
+def _find_end(view: DecisionView, reference: ItemReference, principal: Principal) -> ItemState | None:
+    """Return an end if it is found. Mistakes in the relation itself are reported before those in its ends."""
+    with suppress(RefusedError):
+        return resolve_reference(view, reference, principal, ReferenceContext(""))
+    return None
 
 
 def _find_target(view: DecisionView, reference: ItemReference, principal: Principal) -> ItemState:
@@ -80,13 +100,21 @@ def revise_relation(view: DecisionView, command: ReviseRelation, principal: Prin
     span = validator.resolve_valid_time(
         command.valid_from, command.valid_to, view.recorded_at, "", (old.valid_from, old.valid_to)
     )
-    declared_properties = view.catalog.relations[old.kind].properties if old.kind in view.catalog.relations else {}
-    changes = validator.check_properties(old.kind, declared_properties, command.set, "set.")
+    is_plain = view.limits.allows_plain_nodes(is_admin=principal.admin)
+    is_plain = is_plain and any(view.item_by_root(root).kind == PLAIN_KIND for root in (old.source, old.target))
+    kind = view.catalog.relation(old.kind, is_plain=is_plain)
+    changes = validator.check_properties(
+        old.kind, kind.properties if kind else {}, command.set, "set.", is_plain=is_plain
+    )
+    if is_plain and command.weight is not None and "weight" in old.properties:
+        changes.setdefault("weight", weight)  # Queries read the property.
     properties = {k: v for k, v in {**old.properties, **changes}.items() if v is not None}
+    if is_plain:
+        validator.check_size(properties, "set")
     if command.reason is not None:
         validator.check_text(command.reason, "reason")
     validator.raise_problems()
-    if (weight, span, properties) == (old.weight, (old.valid_from, old.valid_to), old.properties):
+    if (weight, span) == (old.weight, (old.valid_from, old.valid_to)) and is_identical(properties, old.properties):
         return Decision((), (old.id,))
     version = RelationRecorded(
         old.id, old.root, view.next_row, old.version + 1, old.row, old.kind, old.source, old.target, weight, *span,

@@ -29,6 +29,8 @@ class StagedView:
         self.events: list[Event] = []
         self.ids: dict[int, str] = {}
         """The id that each step created, found or changed."""
+        self.reserved_id = ""
+        """The id that the statement has given to what the current step creates."""
         self._items: dict[int, ItemState] = {}
         self._roots: dict[str, int] = {}
         self._relations: dict[str, RelationState] = {}
@@ -88,6 +90,9 @@ class StagedView:
     # Methods of `DecisionView`
 
     def generate_id(self, prefix: str) -> str:
+        if self.reserved_id.startswith(f"{prefix}_"):
+            id_, self.reserved_id = self.reserved_id, ""
+            return id_
         return self._view.generate_id(prefix)
 
     def item(self, id_: str) -> ItemState | None:
@@ -121,6 +126,9 @@ class StagedView:
 
     def recorded_versions(self, root: int) -> list[ItemState]:
         return self._view.recorded_versions(root)
+
+    def versions_after(self, position: int) -> tuple[list[ItemState], list[RelationState]]:
+        return self._view.versions_after(position)
 
     def record(self, position: int) -> Record:
         return self._view.record(position)

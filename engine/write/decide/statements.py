@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import replace
 
 from engine.model.commands import (
+    Absences,
     Command,
     Curate,
     MeetEntity,
@@ -16,6 +17,7 @@ from engine.model.commands import (
 from engine.model.events import StatementExecuted
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.state import ItemState
+from engine.projections.columns.key_index import read_key
 from engine.refusals import RefusedError
 from engine.write.decide import items
 from engine.write.decide.decision import Decision, DecisionView
@@ -36,9 +38,13 @@ def decide_statement(view: DecisionView, command: Curate, principal: Principal, 
         if _has_changed(view, id_, command.read_at):
             message = f"`{id_}` was changed while the statement ran; nothing was written"
             raise RefusedError(conflict("CHANGED", message, "", "run the statement again"))
+    if command.absences and _has_appeared(view, command.absences, command.read_at, principal):
+        message = "another writer has added a match while the statement ran; nothing was written"
+        raise RefusedError(conflict("CHANGED", message, "", "run the statement again"))
     staged_view = StagedView(view)
     # Items are retired last, so that the other steps can still link them.
     for number, step in sorted(enumerate(command.steps), key=lambda entry: isinstance(entry[1], _RETIREMENTS)):
+        staged_view.reserved_id = command.new_ids[number] if number < len(command.new_ids) else ""
         try:
             if isinstance(step, MeetEntity):
                 decision = _meet_entity(staged_view, step, principal)
@@ -56,6 +62,25 @@ def _has_changed(view: DecisionView, id_: str, since: int) -> bool:
     """Return whether the item or relation was revised or retired after the position `since`."""
     state = view.relation(id_) if id_.startswith("rel_") else view.item(id_)
     return state is None or state.born > since or (state.retired and state.died > since)
+
+
+def _has_appeared(view: DecisionView, absences: Absences, since: int, principal: Principal) -> bool:
+    """Return whether a record after the position `since` has one of the absences. Hidden items don't conflict."""
+    if not absences.nodes and not absences.relations:
+        return False
+    new_items, new_relations = view.versions_after(since)
+    for item in (each for each in new_items if principal.can_see(each.owner, each.domain)):
+        for (labels, names), keys in absences.nodes.items():
+            if {item.kind, *item.labels}.issuperset(labels) and read_key(item, names) in keys:
+                return True
+    for relation in new_relations:
+        ends = (relation.source, relation.target)
+        patterns = {(kind, frozenset(each)) for kind in (relation.kind, "") for each in ((), ends[:1], ends[1:], ends)}
+        if patterns & absences.relations and all(
+            principal.can_see(end.owner, end.domain) for end in map(view.item_by_root, ends)
+        ):
+            return True
+    return False
 
 
 def with_step_number(refusal: Refusal, number: int) -> Refusal:

@@ -12,11 +12,12 @@ import numpy as np
 import orjson
 
 from engine.limits import Limits
-from engine.model.commands import Embedding, Values
+from engine.model.commands import Embedding, Principal, Values
 from engine.model.events import Vector
 from engine.refusals import RefusedError
 from memql.catalog.catalog import ADDED_PROPERTIES, PAYLOAD_KINDS, PROPERTY_NAME, RESERVED, Catalog, Property
-from memql.errors import Problem, Reason, Refusal, over_limit, suggest_name
+from memql.catalog.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND, rename_hint
+from memql.errors import Problem, Reason, Refusal, forbidden, over_limit, suggest_name
 from memql.types.values import (
     FOREVER,
     Value,
@@ -126,18 +127,29 @@ class Validator:
             return default
 
     def check_properties(
-        self, kind: str, declared_properties: Mapping[str, Property], values: Values, place: str
+        self,
+        kind: str,
+        declared_properties: Mapping[str, Property],
+        values: Values,
+        place: str,
+        *,
+        is_plain: bool = False,
     ) -> dict[str, Value]:
-        """Return the properties converted to their declared types. Null is kept; it removes a property."""
+        """Return the properties converted to their declared types. Null is kept; it removes a property. Plain nodes
+        and their relations (`is_plain`) take almost any name."""
+        reserved_names = ACCESS_PROPERTIES if kind == PLAIN_KIND else () if is_plain else RESERVED
         properties: dict[str, Value] = {}
         for name, value in values.items():
             property_place = f"{place}{name}"
-            if name in RESERVED:
+            if name in reserved_names:
                 self.add_problem("RESERVED_NAME", f"`{name}` is not a property that can be set", property_place)
             elif name in declared_properties:
                 type_name = self._choose_type(kind, declared_properties[name], value)
                 limit = "payload_characters" if name == "payload" and kind in PAYLOAD_KINDS else "text_characters"
                 properties[name] = self._convert_value(value, type_name, property_place, limit)
+            elif is_plain or kind == PLAIN_KIND:
+                self.check_name(name, property_place)
+                properties[name] = self._convert_value(value, "any", property_place)
             elif not self.catalog.open:
                 hint = suggest_name(name, declared_properties) or f"declare it for {kind} with `declareProperty`"
                 self.add_problem("UNKNOWN_PROPERTY", f"`{kind}` has no property `{name[:80]}`", property_place, hint)
@@ -174,16 +186,28 @@ class Validator:
                 total += len(orjson.dumps(to_json(value)))
         self.check_limit("properties_bytes", total, place)
 
-    def check_labels(self, labels: Sequence[str], place: str) -> tuple[str, ...]:
+    def check_labels(self, labels: Sequence[str], place: str, *, is_plain: bool = False) -> tuple[str, ...]:
         self.check_limit("list_members", len(labels), place)
-        known_labels = self.catalog.labels | set(self.catalog.kinds)
         for index, label in enumerate(labels):
             label_place = f"{place}[{index}]"
             self.check_name(label, label_place)
-            if not self.catalog.open and label not in known_labels:
-                hint = suggest_name(label, known_labels) or "declare it with `declareLabel`"
+            kind = self.catalog.kinds.get(label)
+            if is_plain and kind and not kind.is_declared:
+                self.add_problem(
+                    "RESERVED_NAME", f"a plain node cannot have `{label}`", label_place, rename_hint(label)
+                )
+            elif not (is_plain or kind or self.catalog.open or label in self.catalog.labels):
+                hint = (
+                    suggest_name(label, {*self.catalog.labels, *self.catalog.kinds}) or "declare it with `declareLabel`"
+                )
                 self.add_problem("UNKNOWN_LABEL", f"no label `{label[:80]}`", label_place, hint)
         return tuple(dict.fromkeys(labels))
+
+    def check_plain_permission(self, principal: Principal) -> None:
+        """Raise `RefusedError` unless the operator lets the principal write plain nodes."""
+        if not self.limits.allows_plain_nodes(is_admin=principal.admin):
+            message = f"you may not write plain nodes (`limits.plain_nodes` is `{self.limits.plain_nodes}`)"
+            raise RefusedError(forbidden("FORBIDDEN", message, "", "use a declared kind, or ask the operator"))
 
     def check_embedding(self, embedding: Embedding | None, text: str, place: str) -> Vector | None:
         """Return the vector to record: float32, finite, not zero."""

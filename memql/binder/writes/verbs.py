@@ -6,7 +6,14 @@ source and returned, but its properties can only be read in RETURN.
 
 from collections.abc import Iterable, Mapping, Sequence
 
-from memql.binder.names import check_labels, check_relation_kinds, declared_properties, describe_kinds
+from memql.binder.names import (
+    check_labels,
+    check_relation_kinds,
+    declared_properties,
+    describe_kinds,
+    plain_kinds,
+    required_labels,
+)
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import describe_type
 from memql.binder.writes.properties import (
@@ -19,7 +26,6 @@ from memql.binder.writes.properties import (
     check_text,
     check_value_type,
 )
-from memql.binder.writes.unsupported_cypher import check_one_relation
 from memql.catalog.catalog import Kind, RelationKind
 from memql.errors import Span, suggest_name
 from memql.ir import Expression, Variable
@@ -149,14 +155,14 @@ def _add_step(builder: WriteBuilder, step: WriteStep, name: ast.Name | None) -> 
 
 def _bind_kind(context: BindingContext, node: ast.NodePattern) -> tuple[str, tuple[str, ...]]:
     """Return the kind of a new item, and its labels. The kind is empty if a problem was reported."""
-    names = _label_names(node.labels) if node.labels is not None else []
+    names = required_labels(node.labels) if node.labels is not None else []
     if names is None:
         context.add_problem(
             "Q314", "a new item has one kind, and optional labels", node.span, "such as (m:Memory:Label)"
         )
         return "", ()
     if node.labels is not None:
-        check_labels(context, node.labels)
+        check_labels(context, node.labels, allows_plain=False)
     kinds = [name for name in names if name in context.catalog.kinds]
     if not kinds and names and context.catalog.open:
         kinds = names[:1]
@@ -174,16 +180,6 @@ def _bind_kind(context: BindingContext, node: ast.NodePattern) -> tuple[str, tup
     return kinds[0], tuple(dict.fromkeys(name for name in names if name != kinds[0]))
 
 
-def _label_names(labels: ast.LabelExpression) -> list[str] | None:
-    match labels:
-        case ast.Label(name=name):
-            return [name]
-        case ast.LabelOperation(operator="&", operands=operands):
-            names_by_operand = [_label_names(operand) for operand in operands]
-            return None if None in names_by_operand else [name for names in names_by_operand for name in names or ()]
-    return None
-
-
 def _bind_relations(
     builder: WriteBuilder, path: ast.PathPattern, nodes: Sequence[Variable], details: WriteDetails, verb: str
 ) -> None:
@@ -194,7 +190,7 @@ def _bind_relations(
             continue
         kind = check_one_relation(builder.context, relation, verb) or ""
         if relation.kinds is not None:
-            check_relation_kinds(builder.context, relation.kinds)
+            check_relation_kinds(builder.context, relation.kinds, allows_plain=builder.context.plain_names.has_nodes)
         property_types = {**_declared_types(builder.context.catalog.relations.get(kind)), "weight": "float"}
         values = bind_properties(builder, relation.properties, property_types, f"`{kind}`")
         relation_type = Type("relation", False, kinds=frozenset({kind}) if kind else None)
@@ -209,6 +205,24 @@ def _bind_relations(
             valid_to=details.valid_to, span=relation.span,
         )  # fmt: skip
         _add_step(builder, step, relation.variable)
+
+
+def check_one_relation(
+    context: BindingContext, relation: ast.RelationPattern, verb: str, *, directed: bool = True
+) -> str | None:
+    """Return the kind of a relation to be created. Report a problem unless it is a single relation with one kind and a
+    direction."""
+    kinds = plain_kinds(relation.kinds) if relation.kinds is not None else ()
+    if relation.repetition is not None:
+        hint = "write each relation separately"
+        context.add_problem("Q311", f"{verb} creates single relations, not chains", relation.span, hint)
+    if kinds is None or len(kinds) != 1:
+        message = f"a relation of {verb} needs exactly one kind"
+        context.add_problem("Q311", message, relation.span, "name it: -[:ABOUT]->")
+        return None
+    if directed and relation.direction == "any":
+        context.add_problem("Q311", f"a relation of {verb} needs a direction", relation.span, "write -> or <-")
+    return kinds[0]
 
 
 def _bind_link(builder: WriteBuilder, verb: ast.Link) -> None:
@@ -299,6 +313,8 @@ def _changeable_properties(context: BindingContext, subject: Variable) -> tuple[
     for properties in declared_properties(context.catalog, subject_type):
         for name, declaration in properties.items():
             types[name] = declaration.type if types.get(name, declaration.type) == declaration.type else "any"
+    if context.may_be_plain(subject_type):
+        types |= dict.fromkeys(context.plain_properties(subject_type), "any")
     types.pop("external_key", None)
     return {**types, **common}, describe_kinds(subject_type)
 

@@ -1,4 +1,4 @@
-"""The actions of verbs: MemQL's own, and those of Cypher, which are parsed only to be refused with a message."""
+"""The actions of verbs: MemQL's own, and those of Cypher."""
 
 from memql.errors import Span
 from memql.syntax import ast

@@ -13,7 +13,7 @@ from memql.syntax.ast.expressions import (
     ReadTimes,
     SyntaxNode,
 )
-from memql.syntax.ast.write_verbs import UnsupportedClause, Verb
+from memql.syntax.ast.write_verbs import UnsupportedClause, UpdateClause, Verb
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,7 +123,7 @@ class Apply(SyntaxNode):
     optional: bool = False
 
 
-Clause: TypeAlias = Match | Unwind | With | Return | Search | Apply | Verb | UnsupportedClause
+Clause: TypeAlias = Match | Unwind | With | Return | Search | Apply | Verb | UpdateClause | UnsupportedClause
 
 
 @dataclass(frozen=True, slots=True)

@@ -1,4 +1,4 @@
-"""Syntax nodes of the clauses that write: MemQL's own, and Cypher's, which are parsed only for a helpful error."""
+"""Syntax nodes of the clauses that write: MemQL's verbs, and Cypher's updating clauses."""
 
 from dataclasses import dataclass
 from typing import TypeAlias
@@ -112,7 +112,7 @@ class Delete(SyntaxNode):
 class Foreach(SyntaxNode):
     variable: Name
     source: Expression
-    clauses: tuple["UnsupportedClause", ...]
+    clauses: tuple["UpdateClause", ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -142,5 +142,5 @@ class ProcedureCall(SyntaxNode):
     where: Expression | None = None
 
 
-UnsupportedClause: TypeAlias = Create | Merge | Set | Remove | Delete | Foreach | LoadCsv | ProcedureCall
-UNSUPPORTED_CLAUSES = (Create, Merge, Set, Remove, Delete, Foreach, LoadCsv, ProcedureCall)
+UpdateClause: TypeAlias = Create | Merge | Set | Remove | Delete | Foreach
+UnsupportedClause: TypeAlias = LoadCsv | ProcedureCall

@@ -164,7 +164,7 @@ async def compare_query(
         return error_of(invalid("INVALID_VALUE", f"`first` can't be {first}", "first", "0 or more"))
 
     def work(tenant: Tenant) -> MemqlDiff | Refusal:
-        compiled = unwrap(compile_cached(text, tenant.catalog))
+        compiled = unwrap(compile_cached(text, tenant.catalog_for(info.context.principal)))
         if refusal := _check_query(compiled):
             return refusal
         requests = [

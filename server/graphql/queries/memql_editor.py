@@ -147,7 +147,7 @@ async def _run_with_catalog(info: ResolverInfo, text: str, work: Callable[[Catal
 
     # The tuple tells a result of None from a refusal.
     def run(tenant: Tenant) -> tuple[T] | Refusal:
-        return (work(tenant.catalog),)
+        return (work(tenant.catalog_for(info.context.principal)),)
 
     result = await info.context.run_on_tenant(run)
     if isinstance(result, Refusal):
