@@ -18,10 +18,10 @@ from memql.types.expression_types import Type
 from memql.types.values import iso
 from server.cli.options import parse_parameter
 from server.cli.output import OutputFormat, print_json, print_note, print_rows, replace_control_characters
-from server.cli.query import EXPLAIN_PREFIX
 from server.cli.shell.screen import page_output, print_error, print_refusal
 from server.cli.shell.script import split_statements
 from server.cli.shell.session import Session
+from server.cli.statement_results import EXPLAIN_PREFIX
 from server.text_files import read_text
 
 FORMATS = get_args(OutputFormat)

@@ -12,8 +12,8 @@ from memql.errors import Refusal
 from server.cli.catalog import fetch_catalog
 from server.cli.connection import Client
 from server.cli.output import OutputFormat, print_note
-from server.cli.query import print_result, run_statement
 from server.cli.shell.screen import page_output, print_query_error, print_refusal
+from server.cli.statement_results import print_result, run_statement
 
 T = TypeVar("T")
 

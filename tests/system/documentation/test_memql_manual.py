@@ -39,7 +39,7 @@ from memql.error_codes import CODES
 from memql.errors import Refusal
 from server.cli.connection import Client
 from server.cli.demo import TENANT, _example_files, _read_lines
-from server.cli.query import print_result, run_statement
+from server.cli.statement_results import print_result, run_statement
 from server.config.fact_extractor_choice import choose_fact_extractor, create_parser
 from server.config.settings import Settings
 from server.http.app import make_app
