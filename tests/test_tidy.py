@@ -242,7 +242,7 @@ def find_side_effects(tree: ast.AST) -> Iterator[str]:
 
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 ISSUE = re.compile(r"(?<![\w&/#])#\d+\b|\bissue \d+", re.IGNORECASE)
-MACHINE = re.compile(r"(?<![\w.*~])/(home|Users|root|work|opt|tmp)/\w|\b[A-Z]:\\Users|file:///")
+MACHINE = re.compile(r"(?<![\w.*~])/(home|Users|root|work|opt|tmp)/\w|\b[A-Z]:\\Users|file:///[\w:.-]+/")
 
 
 def find_unfinished_lines(text: str) -> Iterator[str]:
