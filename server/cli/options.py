@@ -126,6 +126,19 @@ class ConnectionOptions(DataOptions):
         headers = {"x-memql-principal": self.acting_for, "x-memql-max-staleness": self.max_staleness}
         return {name: str(value) for name, value in headers.items() if value}
 
+    @property
+    def arguments(self) -> list[str]:
+        """The options that make another command use the same server, tenant and user. `--set` is left out, since it
+        may contain secrets."""
+        options = {
+            "--config": self.config,
+            "--data": self.data,
+            "--url": self.url,
+            "--tenant": self.tenant,
+            "--as": self.acting_for,
+        }
+        return [word for flag, value in options.items() if value for word in (flag, value)]
+
     def run(self, command: str, request: "Callable[[Client], Awaitable[T | Refusal]]") -> T:
         """Connect to the server for `command` and return the result of `request`. Exit with the reason if the
         connection or the request is refused."""

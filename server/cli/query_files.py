@@ -6,11 +6,13 @@ import sys
 from server.cli.options import ExitCode, exit_with_problems
 from server.text_files import decode_text, describe_read_error, read_text
 
+SCRIPT_SUFFIXES = (".cypher", ".cql", ".cyp")
+
 
 def is_query_file(argument: str) -> bool:
-    """Return whether an argument that may be a query or the path of a .memql file is a path. A query can end like one,
+    """Return whether an argument that may be a query or the path of a file is a path. A query can end like one,
     as in `MATCH (m) RETURN m.memql`."""
-    if not argument.lower().endswith(".memql"):
+    if not argument.lower().endswith((".memql", *SCRIPT_SUFFIXES)):
         return False
     if len(argument.split()) == 1 or os.path.isfile(argument):  # noqa: PTH113  # `Path` raises for long names
         return True

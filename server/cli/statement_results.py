@@ -23,7 +23,7 @@ _OUTCOME_FIELDS = """
                 receipt { position recordedAt repeated ids }
                 changes { action kind id summary }
             }
-            ... on MemqlError { problems { code message line column hint rendered } }
+            ... on MemqlError { problems { code message line column length hint rendered } }
             ... on Error { retryable problems { code message place hint } }
 """
 READ_OPERATION = f"""
@@ -32,10 +32,10 @@ READ_OPERATION = f"""
     }}
 """
 WRITE_OPERATION = f"""
-    mutation ($query: String!, $params: JSON, $waitForMemories: Boolean!) {{
-        answer: memqlWrite(input: {{statement: $query, params: $params, waitForMemories: $waitForMemories}}) {{
-            {_OUTCOME_FIELDS}
-        }}
+    mutation ($query: String!, $params: JSON, $waitForMemories: Boolean!, $key: String) {{
+        answer: memqlWrite(
+            input: {{statement: $query, params: $params, waitForMemories: $waitForMemories, idempotencyKey: $key}}
+        ) {{ {_OUTCOME_FIELDS} }}
     }}
 """
 WRITES_CODE = "Q503"
@@ -45,19 +45,27 @@ EXPLAIN_PREFIX = re.compile(r"\s*(EXPLAIN|PROFILE)\b", re.IGNORECASE)
 
 
 async def run_statement(
-    client: "Client", statement: str, params: Mapping[str, Any], *, wait_for_memories: bool = True
+    client: "Client",
+    statement: str,
+    params: Mapping[str, Any],
+    *,
+    wait_for_memories: bool = True,
+    key: str | None = None,
+    is_write: bool = False,
 ) -> "dict[str, Any] | Refusal":
     """Run a MemQL statement and return a `MemqlResult`, or a `MemqlError` if the statement has errors.
 
     With `wait_for_memories`, it covers the memories of all events recorded so far; if they are not ready, the result
-    covers those that are and has a notice.
+    covers those that are and has a notice. `key` is the idempotency key of a write. Unless `is_write` says that it is
+    one, the statement is first sent as a query, which needs no right to write.
     """
     from memql.errors import Refusal
     from server.graphql_calls import parse_refusal
 
-    variables = {"query": statement, "params": params, "waitForMemories": False}
+    variables = {"query": statement, "params": params, "waitForMemories": False, "key": key}
     complete_variables = variables | {"waitForMemories": wait_for_memories}
-    response, notices = await client.execute_with_fallback(READ_OPERATION, complete_variables, variables)
+    operation = WRITE_OPERATION if is_write else READ_OPERATION
+    response, notices = await client.execute_with_fallback(operation, complete_variables, variables)
     if isinstance(response, dict) and any(
         problem["code"] == WRITES_CODE for problem in response["answer"].get("problems", ())
     ):

@@ -18,6 +18,7 @@ from memql.types.expression_types import Type
 from memql.types.values import iso
 from server.cli.options import parse_parameter
 from server.cli.output import OutputFormat, print_json, print_note, print_rows, replace_control_characters
+from server.cli.query_files import SCRIPT_SUFFIXES
 from server.cli.shell.screen import page_output, print_error, print_refusal
 from server.cli.shell.script import split_statements
 from server.cli.shell.session import Session
@@ -267,10 +268,14 @@ async def _include(session: Session, file: str) -> bool:
     if session.file_depth >= MAX_FILE_DEPTH:
         print_error(f"files can run each other {MAX_FILE_DEPTH} deep at most")
         return False
-    text = await asyncio.to_thread(_read_file, file)
-    if text is None:
+    try:
+        path = _parse_path(file)
+        text = await asyncio.to_thread(read_text, path)
+    except (OSError, UnicodeDecodeError, RuntimeError):
         print_error(f"{file} can't be read")
         return False
+    if path.suffix.lower() in SCRIPT_SUFFIXES:
+        return await session.run_script(text, str(path))
     session.file_depth += 1
     try:
         return await run_all(session, split_statements(text))
@@ -278,12 +283,9 @@ async def _include(session: Session, file: str) -> bool:
         session.file_depth -= 1
 
 
-def _read_file(file: str) -> str | None:
+def _parse_path(file: str) -> Path:
     is_quoted = file[0] == file[-1] and file[0] in "'\""  # A path with a space needs no quotes, but may have them.
-    try:
-        return read_text(Path(file[1:-1] if is_quoted else file).expanduser())
-    except (OSError, UnicodeDecodeError, RuntimeError):
-        return None
+    return Path(file[1:-1] if is_quoted else file).expanduser()
 
 
 async def run_all(session: Session, lines: list[str]) -> bool:

@@ -19,6 +19,7 @@ from prompt_toolkit.styles import Style
 
 from memql import language_service
 from server.cli.output import replace_control_characters
+from server.cli.scripts.splitting import split_script
 from server.cli.shell.backslash_commands import COMMANDS, FORMATS
 from server.cli.shell.history import BoundedHistory
 from server.cli.shell.session import Session
@@ -121,7 +122,12 @@ def is_complete(text: str) -> bool:
     """Return whether Enter runs the text: a command, a complete query, or text that ends with `;` or an empty line."""
     if text.lstrip().startswith("\\") or text.rstrip().endswith(";") or not text.strip():
         return True
-    return text.rsplit("\n", 1)[-1].strip() == "" or not language_service.is_unfinished(text)
+    return text.rsplit("\n", 1)[-1].strip() == "" or not (_has_load_csv(text) or language_service.is_unfinished(text))
+
+
+def _has_load_csv(text: str) -> bool:
+    """Return whether the text is rewritten before it is sent, so that the language service would misjudge it."""
+    return any(part.has_load_csv for part in split_script(text))
 
 
 def _key_bindings() -> KeyBindings:
@@ -177,7 +183,8 @@ class Editor:
     def _toolbar(self) -> Any:
         """Return the toolbar: the first error in the text, or else the settings of the session."""
         text = get_app().current_buffer.text
-        if text.strip() and not text.lstrip().startswith("\\") and not language_service.is_unfinished(text):
+        is_query = text.strip() and not text.lstrip().startswith(("\\", ":")) and not _has_load_csv(text)
+        if is_query and not language_service.is_unfinished(text):
             for diagnosis in language_service.diagnose(text.rstrip().rstrip(";"), self._session.catalog):
                 hint = f" ({diagnosis.problem.hint})" if diagnosis.problem.hint else ""
                 place = f"line {diagnosis.span.line}, column {diagnosis.span.column}"

@@ -1,7 +1,7 @@
 """Split lines of input into queries and commands.
 
 A query ends at `;`, at an empty line if it is complete, or at the end of the input. A line that begins with a backslash
-is a command. Neither ends anything inside strings and comments.
+is a command. Neither ends anything inside strings and comments. An empty line doesn't end CREATE, MERGE or LOAD CSV.
 """
 
 from collections.abc import Iterator
@@ -23,7 +23,7 @@ class StatementSplitter:
             yield from self.finish()
             yield line.strip()
             return
-        if not line.strip() and not _ends_in_token(self._pending_text) and not is_unfinished(self._pending_text):
+        if not line.strip() and _ends_at_empty_line(self._pending_text):
             yield from self.finish()
             return
         queries, self._pending_text = split_queries(f"{self._pending_text}{line}\n")
@@ -58,6 +58,14 @@ def split_statements(text: str) -> list[str]:
 
 def _has_content(text: str) -> bool:
     return any(token.type != "COMMENT" for token in tokenize_leniently(text))
+
+
+def _ends_at_empty_line(text: str) -> bool:
+    # Cypher scripts have empty lines between clauses. Run alone, `CREATE (a)-[:KNOWS]->(b)` would make two new nodes.
+    types = {token.type for token in tokenize_leniently(text)}
+    if types & {"CREATE", "MERGE", "LOAD_CSV"} and "RETURN" not in types:
+        return False
+    return not _ends_in_token(text) and not is_unfinished(text)
 
 
 def _ends_in_token(text: str) -> bool:

@@ -2,7 +2,8 @@
 
 import asyncio
 from collections.abc import Awaitable
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from pathlib import Path
 from typing import Any, TypeVar
 
 from engine.clock import Clock
@@ -11,7 +12,14 @@ from memql.catalog.catalog_json import catalog_from_json
 from memql.errors import Refusal
 from server.cli.catalog import fetch_catalog
 from server.cli.connection import Client
+from server.cli.options import ConnectionOptions
 from server.cli.output import OutputFormat, print_note
+from server.cli.scripts.csv_files import ImportDirectory
+from server.cli.scripts.preparation import StartPoint, prepare_script
+from server.cli.scripts.requests import RequestSender
+from server.cli.scripts.runner import ScriptRun
+from server.cli.scripts.source import ScriptError, SourceText
+from server.cli.scripts.splitting import is_script
 from server.cli.shell.screen import page_output, print_query_error, print_refusal
 from server.cli.statement_results import print_result, run_statement
 
@@ -39,6 +47,7 @@ class Session:
     output_format: OutputFormat = "table"
     shows_timing: bool = False
     keep_going: bool = False
+    connection: ConnectionOptions = field(default_factory=ConnectionOptions)
     params: dict[str, Any] = field(default_factory=dict)
     catalog: Catalog = field(default_factory=Catalog)
     last_query: str = ""
@@ -53,6 +62,8 @@ class Session:
         """Run a query and print its result or its errors. Return whether it succeeded."""
         if remember:
             self.last_query = query
+        if is_script(query):
+            return await self.run_script(query)
         started_at = self.clock.monotonic()
         result = await self.run_interruptible(run_statement(self.client, query, self.params))
         seconds = self.clock.monotonic() - started_at
@@ -74,6 +85,19 @@ class Session:
         if self.shows_timing:
             print_note(f"{seconds * 1000:,.1f} ms")
         return True
+
+    async def run_script(self, text: str, file: str = "") -> bool:
+        """Run a Cypher script or a LOAD CSV as `memql query` does. Return whether it succeeded."""
+        source, directory = SourceText(text, file), ImportDirectory(Path(file).parent)
+        try:
+            script = prepare_script(source, self.params, directory, StartPoint(), keeps_given_params=False)
+        except ScriptError as error:
+            print_query_error(str(error))
+            return False
+        self.params.update(script.params)
+        sender = RequestSender(self.client, self.clock, lambda: self.is_interrupted)
+        arguments = replace(self.connection, tenant=self.client.tenant).arguments
+        return await ScriptRun(script, sender, self.output_format, arguments).execute()
 
     async def fetch_rows(self, query: str) -> list[list[Any]] | None:
         """Return the rows of a query of the shell itself; None if it was refused, after printing why."""

@@ -43,7 +43,14 @@ def shell(
         from server.cli.shell.screen import is_terminal
         from server.cli.shell.session import Session
 
-        session = Session(client, SystemClock(), is_terminal(), output_format=output_format, keep_going=keep_going)
+        session = Session(
+            client,
+            SystemClock(),
+            is_terminal(),
+            output_format=output_format,
+            keep_going=keep_going,
+            connection=connection,
+        )
         return await (_run_interactive(session) if session.is_interactive else _run_input(session))
 
     if not connection.run("shell", run):

@@ -1,0 +1,75 @@
+"""Send the rows of LOAD CSV in batches.
+
+A refused batch has written nothing, so it is halved and sent again. That finds a size within the server's limits, or
+else the one row that is at fault, with all rows before it written.
+"""
+
+from collections.abc import Callable, Iterator, Sequence
+from dataclasses import dataclass
+from itertools import accumulate, islice
+from typing import Any
+
+from memql.errors import Reason, Refusal
+from server.cli.scripts.csv_files import CsvRow
+from server.cli.scripts.preparation import ScriptStatement
+from server.cli.scripts.requests import RequestSender
+
+BATCH_CHARACTERS = 2_000_000
+"""Characters of a batch. Even if JSON escapes them all, they fit into the default of `requests.body_bytes`."""
+GROWTH_BATCHES = 20
+"""Successes after which a halved size is doubled, so that a few costly rows don't slow down the rest of a file."""
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    """Why a statement stopped. `row` is the first that was not loaded, or None if the failure concerns no row."""
+
+    refusal: Refusal
+    row: CsvRow | None = None
+
+
+async def send_batches(
+    sender: RequestSender,
+    statement: ScriptStatement,
+    rows: Iterator[CsvRow],
+    on_result: Callable[[dict[str, Any], int], None],
+    *,
+    wait_for_memories: bool,
+) -> Failure | None:
+    """Run the statement for all rows. `on_result` gets the result of each batch, and the number of its rows."""
+    load, successes = statement.load, 0
+    assert load
+
+    async def send(batch: Sequence[CsvRow]) -> dict[str, Any] | Refusal:
+        params = {**statement.params, load.parameter: [row.value for row in batch]}
+        return await sender.send(statement.source.text, params, wait_for_memories=wait_for_memories and not successes)
+
+    size = load.batch_rows
+    pending_rows = list(rows if load.indivisible_because else islice(rows, size))
+    while pending_rows or not successes:  # An empty file has a result too, such as a count of 0.
+        batch = pending_rows if load.indivisible_because else _limit_characters(pending_rows[:size])
+        result = await send(batch)
+        if isinstance(result, Refusal):
+            if load.indivisible_because or not batch:
+                return Failure(result)
+            if result.reason is Reason.UNAVAILABLE or sender.is_in_doubt:
+                return Failure(result, batch[0])
+            if len(batch) == 1:
+                fails_without_rows = not successes and await send([]) == result
+                return Failure(result, None if fails_without_rows else batch[0])
+            size = len(batch) // 2
+            continue
+        on_result(result, len(batch))
+        if result["plan"]:  # EXPLAIN shows the first batch.
+            break
+        successes += 1
+        if successes % GROWTH_BATCHES == 0:
+            size = min(2 * size, load.batch_rows)
+        pending_rows = pending_rows[len(batch) :]
+        pending_rows += islice(rows, max(0, size - len(pending_rows)))
+    return None
+
+
+def _limit_characters(rows: list[CsvRow]) -> list[CsvRow]:
+    count = sum(total <= BATCH_CHARACTERS for total in accumulate(row.characters for row in rows))
+    return rows[: max(1, count)]
