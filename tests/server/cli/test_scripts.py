@@ -13,6 +13,7 @@ from typer.testing import CliRunner
 from server.cli.main import app
 from server.cli.options import ExitCode
 from server.cli.shell.script import split_statements
+from tests.harness.manual.pages import read_examples
 from tests.server.cli.test_import import CommandLine, memql
 
 __all__ = ["memql"]
@@ -231,3 +232,14 @@ def test_shell_loads_files_and_runs_scripts(memql: CommandLine) -> None:
 
 def test_empty_line_does_not_end_create_in_the_shell() -> None:
     assert len(split_statements("CREATE (a), (b)\n\nCREATE (a)-[:KNOWS]->(b)")) == 1
+
+
+def test_example_of_the_guide(memql: CommandLine) -> None:
+    """A second run changes nothing, so it has nothing to undo."""
+    table, script = read_examples("guides/load-cypher.md")
+    memql.write_file("products.csv", table)
+    output = memql.run("query", memql.write_file("shop.cypher", script)).stderr
+    assert "memql undo" not in memql.run("query", "shop.cypher").stderr
+    assert query_rows(memql, "shop.cypher") == [["Clayworks", 2], ["Leaf & Co", 1]]
+    run_printed_undo(output)
+    assert query_rows(memql, "MATCH (n) RETURN count(*)") == [[0]]
