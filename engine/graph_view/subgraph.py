@@ -11,6 +11,7 @@ from engine.projections.columns.adjacency import Direction, RelationSteps
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
+from memql.catalog.plain_nodes import PLAIN_KIND
 
 HIDDEN_KINDS = (
     "Event",
@@ -101,8 +102,10 @@ def _select_strongest(view: ReadView, candidates: Mask, request: GraphRequest) -
     for ends in (steps.origins[inner], steps.ends[inner]):
         strengths += np.bincount(ends, steps.weights[inner], len(candidates))
     has_relations = strengths > 0
-    # A tenant without relations still has a picture.
-    selected = has_relations if has_relations.any() else candidates
+    # A tenant without relations still has a picture, and so has a node that somebody has just created.
+    selected = (
+        has_relations | (candidates & _find_candidates(view, [PLAIN_KIND])) if has_relations.any() else candidates
+    )
     return _take_strongest(np.flatnonzero(selected), strengths, request.max_nodes)
 
 

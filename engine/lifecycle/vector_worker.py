@@ -1,6 +1,7 @@
-"""The worker that computes the vectors that items lack: those written without an embedder, or with another model.
+"""The worker that computes the vectors that items lack: those written without an embedder or with another model, and
+loaded plain nodes. It starts when a tenant is opened, and again after such a load.
 
-It starts when a tenant is opened, and goes through the current versions from the oldest to the newest. Until then,
+It goes through the current versions from the oldest to the newest. Until then,
 searches find their texts by words. After an interruption it continues with the last vector recorded. Memories that
 quote events also get their relations to similar ones, and those of earlier releases the vectors of their sentences.
 """
@@ -16,6 +17,7 @@ from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.lifecycle.batch import WORKER, PendingEvent, is_temporary
 from engine.lifecycle.similar_memories import relate_memories
 from engine.model.commands import RecordVectors, VectorInput
+from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
@@ -28,6 +30,7 @@ from engine.text.sentences import find_embedded_sentences
 from engine.text.speakers import is_from_person
 from engine.worker import Worker, WorkerPhase, WorkerStatus
 from memql.catalog.catalog import RUN_KIND
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Refusal
 
 log = structlog.get_logger(__name__)
@@ -59,11 +62,18 @@ class VectorWorker(Worker):
         self._position = 0
         """The position up to which all versions have vectors."""
         self.remaining_count = 0
-        """Items whose vectors are still missing."""
+        """Items whose vectors are still missing, without plain nodes: searches show this number to all users."""
+        self._has_new_nodes = False
         self._problem = ""
 
     def notify(self, records: Sequence[Record]) -> None:
-        """Do nothing: new texts are embedded when they are written."""
+        """Start again for plain nodes without a vector. Other texts are embedded when they are written."""
+        if PLAIN_KIND in self._tenant.columns.codes:
+            items = (event for record in records for event in record.events if isinstance(event, ItemRecorded))
+            if any(item.kind == PLAIN_KIND and item.vector is None for item in items):
+                with self._condition:
+                    self._has_new_nodes = True
+                self.wake()
 
     def status(self) -> WorkerStatus | None:
         """Return the progress, or None if no vectors are missing."""
@@ -79,7 +89,7 @@ class VectorWorker(Worker):
         while not self._is_closing:
             start = time.perf_counter()
             try:
-                if not self._embed_batch():
+                if not self._embed_batch() and self._finish():
                     return
                 backoff, self._problem = 0.0, ""
                 pause = _REST * (time.perf_counter() - start)
@@ -93,20 +103,30 @@ class VectorWorker(Worker):
             with self._condition:
                 self._condition.wait_for(lambda: self._is_closing, pause)
 
+    def _finish(self) -> bool:
+        """Return whether the thread ends, in which case `wake` starts another."""
+        with self._condition:
+            has_new_nodes, self._has_new_nodes = self._has_new_nodes, False
+            if not has_new_nodes:
+                self._thread = None
+            return not has_new_nodes
+
     def _embed_batch(self) -> bool:
         """Record the vectors of the next items. Return whether any were missing."""
         options = ReadOptions(at_least=self._tenant.position, valid_at=None, stores=("vectors",))
         with self._tenant.read_view(WORKER, options) as view:
             kinds = [kind.name for kind in view.catalog.kinds.values() if kind.name not in _WITHOUT_VECTORS]
-            dense_ids: Numbers = np.flatnonzero(view.scope.visible_of_kinds(*kinds))
+            dense_ids: Numbers = np.flatnonzero(view.scope.visible_of_kinds(*kinds, PLAIN_KIND))
             missing = view.stores.vectors.find_missing(self._embedder.model, dense_ids[dense_ids > self._last_dense])
             scanned = view.items(np.union1d(missing, self._find_older_messages(view))[:_SCANNED_ITEMS].tolist())
             without_vector = set(missing[:_SCANNED_ITEMS].tolist())
             items = [item for item in scanned if item.dense in without_vector or _has_sentences(item)][:_BATCH_ITEMS]
             texts = [view.catalog.text_of(item.kind, item.properties) for item in items]
-        if not self.remaining_count and len(missing):
-            log.info("computing missing vectors", items=len(missing), model=self._embedder.model)
-        self.remaining_count = len(missing)
+        columns = self._tenant.columns
+        missing_count = int((columns.column("kind")[missing] != columns.codes.get(PLAIN_KIND, -1)).sum())
+        if not self.remaining_count and missing_count:
+            log.info("computing missing vectors", items=missing_count, model=self._embedder.model)
+        self.remaining_count = missing_count
         if not scanned:
             return False
         with_text = [(item, text) for item, text in zip(items, texts, strict=True) if text.strip()]

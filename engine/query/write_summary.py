@@ -8,6 +8,7 @@ from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecord
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from memql.catalog.catalog import Catalog
+from memql.catalog.plain_nodes import PLAIN_KIND, find_caption
 from memql.functions.function import describe_value
 from memql.ir.write_steps import SUMMARY_COLUMNS
 
@@ -140,9 +141,11 @@ class _ItemNames:
         item = self._existing_items.get(root) or self._new_versions.get(root)
         if item is None:
             return "()"
-        text = self._catalog.text_of(item.kind, item.properties)
+        name, text = item.kind, self._catalog.text_of(item.kind, item.properties)
+        if item.kind == PLAIN_KIND:
+            name, text = ":".join(item.labels) or name, find_caption(item.properties)
         text = f"{text[:_MAX_TEXT_LENGTH]}…" if len(text) > _MAX_TEXT_LENGTH else text
-        return f'({item.kind} "{" ".join(text.split())}")' if text else f"({item.kind} {item.id})"
+        return f'({name} "{" ".join(text.split())}")' if text else f"({name} {item.id})"
 
 
 def _roots(event: Event) -> Iterator[int]:

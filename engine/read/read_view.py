@@ -16,6 +16,7 @@ from engine.embedding.contract import Embedder
 from engine.journal.item_index import ItemIndex
 from engine.journal.journal import JournalError
 from engine.limits import Limits
+from engine.model.commands import Principal
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.adjacency import Adjacency, Direction, RelationSteps
 from engine.projections.columns.grants import Grants
@@ -55,6 +56,7 @@ class ReadView:
     stores: Stores
     property_text_index: PropertyTextIndex
     catalog: Catalog
+    catalog_for: Callable[[Principal], Catalog]
     limits: Limits
     is_overdue: Callable[[], bool]
     position_at: Callable[[int], int]
@@ -69,6 +71,11 @@ class ReadView:
     @property
     def position(self) -> int:
         return self.scope.position
+
+    @property
+    def own_catalog(self) -> Catalog:
+        """The catalog with the names of the plain nodes that the principal sees, which may have to be read."""
+        return self.catalog_for(self.scope.principal)
 
     # Items
 

@@ -29,6 +29,7 @@ from engine.search.sentences import rescore_long_texts
 from engine.search.signals import SearchSignal, Vector
 from engine.search.weights import SEARCH_WEIGHTS
 from engine.text.time_expressions import TimeSpan
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Refusal
 
 MAX_WORD_MATCHES = 200
@@ -151,6 +152,7 @@ class SearchScorer:
             for name in names
             if name != kind.text_property and (is_open or name in kind.properties)
         ]
+        properties += [(PLAIN_KIND, name) for name in names if PLAIN_KIND in scope.columns.codes]
         has_text_property = scope.visible_of_kinds(*(kind.name for kind in kinds if kind.text_property in names))
         matches = view.property_text_index.scores(words, properties, scope, view.index, view.check_deadline)
         if isinstance(matches, Refusal):
@@ -172,6 +174,16 @@ class SearchScorer:
             self._add_hits(signal, np.concatenate([best, dense_ids[kept_indexes][order]]))
         self._signals.append(Signal("words", signal.weight, total_scores, full_score))
         return None
+
+    def _has_unembedded_nodes(self) -> bool:
+        """Return whether the newest searched plain nodes still lack vectors, which they get in their order."""
+        view, scope = self._view, self._view.scope
+        for group in self._groups if PLAIN_KIND in scope.columns.codes else ():
+            newest = scope.list_versions(scope.of_kinds(group, PLAIN_KIND))[-self._max_candidates :]
+            missing = view.items(view.stores.vectors.find_missing(self._model, newest)) if len(newest) else ()
+            if any(view.catalog.text_of(item.kind, item.properties).strip() for item in missing):
+                return True
+        return False
 
     def _add_graph_signal(self, signal: SearchSignal, roots: Numbers) -> Refusal | None:
         scope = self._view.scope
@@ -200,6 +212,8 @@ class SearchScorer:
             self._notices += query_vectors.notices
             return None
         self._model = query_vectors.model
+        if self._has_unembedded_nodes():
+            self._notices.append("some of these nodes have no vector yet: found by words alone")
 
         def search(group: Mask, limit: int) -> Hits | Refusal:
             view = self._view

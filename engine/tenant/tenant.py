@@ -411,7 +411,7 @@ class Tenant:
         cancellation, deadline = current_cancellation(), self.clock.monotonic() + self.limits.read_ms / 1000
         return ReadView(
             scope, index, self.adjacency, self.grants, self.properties, self.committer.key_indexes, self.stores,
-            self.property_text_index, self.catalog, self.limits,
+            self.property_text_index, self.catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
             self.position_at, scope.position, self.item_cache, self.relation_cache, self.embedder,
             self.missing_vector_count, self.clock.now(),

@@ -1,6 +1,7 @@
 """Add embeddings to commands that set the text of an item.
 
 Events and entities are not embedded here: memories are made from events, and an entity is found by its name.
+Loaded and changed plain nodes get their vectors in the background: that takes much longer than the write.
 """
 
 import structlog
@@ -10,12 +11,15 @@ from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.limits import Limits
 from engine.model.commands import AddItem, Command, Curate, NewItem, ReviseItem
 from memql.catalog.catalog import Catalog
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Refusal
 from memql.types.values import check_text
 
 log = structlog.get_logger(__name__)
 
 _NOT_EMBEDDED = ("Event", "Entity", "Stream")
+_MAX_PLAIN_STEPS = 16
+"""Steps of a statement up to which its new plain nodes are embedded at once."""
 
 
 def embed_command(command: Command, catalog: Catalog, embedder: Embedder | None, limits: Limits) -> Command | Refusal:
@@ -25,7 +29,9 @@ def embed_command(command: Command, catalog: Catalog, embedder: Embedder | None,
     if embedder is None:
         return command
     steps = command.steps if isinstance(command, Curate) else (command,)
-    texts_by_step = {index: text for index, step in enumerate(steps) if (text := _text_to_embed(step, catalog, limits))}
+    texts_by_step = {
+        index: text for index, step in enumerate(steps) if (text := _text_to_embed(step, len(steps), catalog, limits))
+    }
     if not texts_by_step:
         return command
     embeddings = embed_accepted_texts(embedder, list(texts_by_step.values()))
@@ -47,13 +53,15 @@ def embed_command(command: Command, catalog: Catalog, embedder: Embedder | None,
 def needs_embedding(command: Command, catalog: Catalog, limits: Limits) -> bool:
     """Return whether `embed_command` computes a vector for this command."""
     steps = command.steps if isinstance(command, Curate) else (command,)
-    return any(_text_to_embed(step, catalog, limits) for step in steps)
+    return any(_text_to_embed(step, len(steps), catalog, limits) for step in steps)
 
 
-def _text_to_embed(command: Command, catalog: Catalog, limits: Limits) -> str:
+def _text_to_embed(command: Command, step_count: int, catalog: Catalog, limits: Limits) -> str:
     """Return the text to embed, or an empty string. An invalid text is not embedded; `decide` refuses it with the
     reason."""
     if not isinstance(command, NewItem | ReviseItem) or command.embedding is not None:
+        return ""
+    if step_count > _MAX_PLAIN_STEPS and isinstance(command, AddItem) and command.kind == PLAIN_KIND:
         return ""
     text = _searchable_text(command, catalog)
     return "" if not text.strip() or len(text) > limits.text_characters or check_text(text) else text
@@ -64,7 +72,11 @@ def _searchable_text(command: NewItem | ReviseItem, catalog: Catalog) -> str:
     if isinstance(command, ReviseItem):
         prefix = (command.id or "").partition("_")[0]
         kind = command.kind or next((name for name, kind in catalog.kinds.items() if kind.prefix == prefix), "")
+        if kind == PLAIN_KIND or not (kind or catalog.open):
+            return ""  # Its text also has the properties that stay.
         properties = dict(command.set)
+    elif isinstance(command, AddItem) and command.kind == PLAIN_KIND:
+        kind, properties = PLAIN_KIND, dict(command.properties)
     else:
         kind = command.kind if isinstance(command, AddItem) else command.kind_name
         properties = {name: getattr(command, name) for name in type(command).model_fields} | dict(command.properties)

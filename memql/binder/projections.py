@@ -140,7 +140,7 @@ def _bind_items(
     """Return the columns with their expressions, before grouping."""
     items: list[tuple[str, Expression, Span]] = []
     if projection.star:
-        if not scope.variables:
+        if not scope.variables and is_return:
             context.add_problem("Q305", "there are no variables for `*`", projection.span, "name what to return")
         items += [
             (name, ir.local(variable, projection.span), projection.span)

@@ -1,6 +1,7 @@
 """Bind SEARCH: its signals, the searched kinds, the filter of the candidates, and the variables for the scores."""
 
 import math
+from dataclasses import replace
 
 from memql import ir
 from memql.binder.constants import bind_constant
@@ -48,6 +49,7 @@ def _bind_search(context: BindingContext, scope: VariableScope, clause: ast.Sear
     value_type = Type(
         "node", nullable=False, kinds=matching_kinds(context, clause.labels), is_historical=context.reads_past
     )
+    value_type = replace(value_type, may_be_plain=context.may_be_plain(value_type))
     variable = existing or context.create_variable(clause.variable.name, value_type)
     signals = tuple(_bind_signal(context, scope, signal, variable) for signal in clause.signals)
     inner_scope = scope.with_variables(variable)
@@ -134,7 +136,11 @@ def _bind_properties(context: BindingContext, signal: ast.SearchSignal, variable
     kind_names = variable.type.kinds
     kinds = [kind for kind in context.catalog.kinds.values() if kind_names is None or kind.name in kind_names]
     text_properties = {kind.text_property for kind in kinds if kind.text_property in kind.properties}
-    searchable = sorted({name for kind in kinds for name in _word_properties(kind)} | text_properties)
+    searchable = sorted(
+        {name for kind in kinds for name in _word_properties(kind)}
+        | text_properties
+        | context.plain_properties(variable.type)
+    )
     if signal.method == "meaning":
         for name in signal.properties:
             if name.name not in text_properties:
@@ -154,7 +160,13 @@ def _bind_properties(context: BindingContext, signal: ast.SearchSignal, variable
             owner = describe_kinds(Type("node", kinds=kind_names))
             hint = suggest_name(name.name, searchable) or f"searchable properties: {', '.join(searchable[:12])}"
             context.add_unknown_name(
-                "Q102", f"property `{name.name}` on {owner}", name.name, name.span, searchable, hint
+                "Q102",
+                f"property `{name.name}` on {owner}",
+                name.name,
+                name.span,
+                searchable,
+                hint,
+                allows_plain=kind_names is None,
             )
     return tuple(dict.fromkeys(name.name for name in signal.properties))
 

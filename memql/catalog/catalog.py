@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
-from memql.catalog.plain_nodes import PLAIN_KIND, PlainNames
+from memql.catalog.plain_nodes import PLAIN_KIND, PlainNames, join_texts
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.types.values import SCALARS
 
@@ -497,6 +497,16 @@ class Catalog:
     plain_names: PlainNames | None = None
     """What one principal sees of plain nodes. None if it can have none, or if the catalog is nobody's in particular."""
 
+    @property
+    def kind_names(self) -> list[str]:
+        """The kinds that a filter may name."""
+        return [*self.kinds, PLAIN_KIND]
+
+    @property
+    def relation_names(self) -> list[str]:
+        """The relation kinds that a filter may name."""
+        return [*self.relations, *sorted(self.plain_names.relation_types if self.plain_names else ())]
+
     def kinds_with_labels(self, labels: Sequence[str]) -> frozenset[str] | None:
         """Return the kinds of the items that may have all these labels; None for any kind."""
         for label in (label for label in labels if label not in self.labels):
@@ -559,6 +569,8 @@ class Catalog:
 
     def text_of(self, kind: str, properties: Mapping[str, object]) -> str:
         """Return the text by which search finds an item of that kind; empty if it has none."""
+        if kind == PLAIN_KIND:
+            return join_texts(properties)
         definition = self.kinds.get(kind)
         text = properties.get(definition.text_property if definition else "text")
         return text if isinstance(text, str) else ""

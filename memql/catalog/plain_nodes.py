@@ -1,7 +1,7 @@
 """Plain nodes: those that CREATE and MERGE make without a kind. Their labels and properties need no declaration, nor
 do the types and properties of their relations."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 PLAIN_KIND = "Plain node"
@@ -9,6 +9,10 @@ PLAIN_KIND = "Plain node"
 
 ACCESS_PROPERTIES = ("owner", "domain")
 """The built-in properties that plain nodes keep, since they decide who sees a node."""
+
+_LEADING_PROPERTIES = ("text", "name", "title")
+_MAX_TEXT_CHARACTERS = 100_000
+"""Characters of all properties of a node together by which it is searched: as many as one text has by default."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,6 +38,21 @@ class PlainNames:
 def list_labels(kind: str, labels: Sequence[str]) -> list[str]:
     """Return the result of `labels()`: the kind, unless the node is plain, then the labels."""
     return list(labels) if kind == PLAIN_KIND else [kind, *labels]
+
+
+def join_texts(properties: Mapping[str, object]) -> str:
+    """Return the text by which a plain node is searched: its strings, also those in lists, one on each line."""
+    values = (properties.get(name) for name in dict.fromkeys((*_LEADING_PROPERTIES, *properties)))
+    members = (each for value in values for each in (value if isinstance(value, list) else (value,)))
+    return "\n".join(dict.fromkeys(each for each in members if each and isinstance(each, str)))[:_MAX_TEXT_CHARACTERS]
+
+
+def find_caption(properties: Mapping[str, object]) -> str:
+    """Return what stands for a plain node in a picture or a list: a name such as `companyName`, or else its first
+    text or number."""
+    names = (name for name in properties if name.lower().endswith(("name", "title")))
+    values = (properties.get(name) for name in ("name", "title", "text", *names, *properties))
+    return next((str(value) for value in values if type(value) in (str, int) and value != ""), "")
 
 
 def rename_hint(kind: str) -> str:

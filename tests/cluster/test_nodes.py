@@ -363,3 +363,24 @@ async def test_administrator_watches_the_owner_fail(servers: list[ServerProcess]
             await asyncio.to_thread(action)
             while {"name": owner.data.name, "state": state} not in (await socket.data())["nodes"]:
                 pass
+
+
+def test_eight_clients_merge_without_duplicates(servers: list[ServerProcess]) -> None:
+    """Half of them write by way of the node that doesn't own the tenant. No increment is lost either."""
+    write = """mutation ($text: String!, $params: JSON) {
+      memqlWrite(input: {statement: $text, params: $params}) { __typename } }"""
+    merge = (
+        "MERGE (b:Boat {id: $id}) MERGE (q:Quay {id: $id % 3}) MERGE (b)-[r:MOORS]->(q) SET r.n = coalesce(r.n, 0) + 1"
+    )
+
+    def run_client(number: int) -> None:
+        for key in range(15):
+            result = execute(servers[number % 2], write, text=merge, params={"id": key})
+            assert result["memqlWrite"]["__typename"] == "MemqlResult"
+
+    with ThreadPoolExecutor(8) as pool:
+        list(pool.map(run_client, range(8)))
+    query = "MATCH (b:Boat)-[r]->(q) RETURN count(DISTINCT b), count(DISTINCT q), count(r), sum(r.n)"
+    for server in servers:
+        result = execute(server, "query ($q: String!) { memql(query: $q) { ... on MemqlResult { rows } } }", q=query)
+        assert result["memql"]["rows"] == [[15, 3, 15, 120]]

@@ -7,9 +7,9 @@ import httpx
 from tests.harness.servers.server_process import ServerProcess
 
 
-def execute(server: ServerProcess, document: str, **variables: Any) -> dict[str, Any]:
-    """Run an operation in the tenant `demo`, which must succeed, and return its data."""
-    headers = {"x-memql-tenant": "demo"}
+def execute(server: ServerProcess, document: str, *, tenant: str = "demo", **variables: Any) -> dict[str, Any]:
+    """Run an operation that must succeed, and return its data."""
+    headers = {"x-memql-tenant": tenant}
     body = httpx.post(server.url, json={"query": document, "variables": variables}, headers=headers, timeout=30).json()
     assert "errors" not in body, body
     data: dict[str, Any] = body["data"]

@@ -5,7 +5,7 @@ import time
 
 from playwright.sync_api import Page, expect
 
-from tests.console.api import write
+from tests.console.api import execute, write
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
 
@@ -111,3 +111,19 @@ def test_path_connects_two_items(page: Page) -> None:
     expect(path).to_contain_text("mentions")
     path.get_by_role("button", name="Show only this path").click()
     expect(page.locator("footer")).to_contain_text("3 items, 2 relations")
+
+
+def test_tenant_without_entities_opens_on_its_own_graph(page: Page, example_server: ServerProcess) -> None:
+    """Plain nodes are drawn with their names, coloured by label, and joined by named relations."""
+    execute(example_server, 'mutation { createTenant(input: {name: "harbour"}) { __typename } }')
+    statement = "CREATE (:Boat {id: 1, boatName: 'Petrel'})-[:MOORS_AT]->(:Quay {name: 'North'}), (:Buoy {id: 7})"
+    execute(
+        example_server,
+        f'mutation {{ memqlWrite(input: {{statement: "{statement}"}}) {{ __typename }} }}',
+        tenant="harbour",
+    )
+    page.add_init_script(RECORD_LABELS)
+    page.goto("/graph?tenant=harbour")
+    expect(page.locator("footer")).to_have_text(re.compile(r"Boat.*Quay.*Buoy.*3 items, 1 relation"))
+    page.wait_for_function("() => ['Petrel', 'North', '7'].every((name) => labels.some(({ text }) => text === name))")
+    assert find_violations(page) == []

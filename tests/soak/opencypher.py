@@ -5,8 +5,8 @@
 PATH is the folder `tck/features` of the repository opencypher/openCypher, or a folder or file in it. Each example of an
 outline counts as a scenario. The exit status is 1 if one fails.
 
-Columns and rows must be the expected ones. An expected error must occur in the expected phase, at compile time or at
-run time; its type is not compared, because MemQL has error codes of its own.
+Columns, rows, side effects and the rows of control queries must be the expected ones. An expected error must occur in
+the expected phase; its type is not compared, because MemQL has error codes of its own.
 """
 
 import argparse
@@ -20,16 +20,11 @@ from typing import NamedTuple
 
 from gherkin import Compiler, Parser
 
-from memql.errors import Refusal
-from memql.syntax import ast
-from memql.syntax.parser import parse_statement
-from memql.syntax.printer import print_tree
 from tests.harness.store_calls import graph_statements
 from tests.soak import tck_values
 from tests.soak.tck_adapter import MemQL, RefusedQueryError
 from tests.soak.tck_values import comparison_key, parse_value
 
-WRITE_CLAUSE = re.compile(r"(?:^|\s)(?:CREATE|MERGE|SET|DELETE|REMOVE)[\s(]")
 PROCEDURE_CALL = re.compile(r"\bCALL\s+\w")
 PHASES = {"compile time": ("compile",), "runtime": ("run",), "any time": ("compile", "run")}
 
@@ -51,10 +46,9 @@ class Scenario:
     """The step that follows the query, such as `the result should be, in any order:`."""
     table: list[list[str]] = field(default_factory=list)
     """The names of the expected columns, then the rows."""
-
-
-class UnsupportedSetupError(Exception):
-    """Raised for a statement that `SetupGraph` cannot run."""
+    side_effects: dict[str, int] = field(default_factory=dict)
+    controls: list["Scenario"] = field(default_factory=list)
+    """Queries that check the graph afterwards."""
 
 
 # Reading the suite
@@ -79,8 +73,12 @@ def read_scenarios(file: Path) -> Iterator[Scenario]:
             elif text == "executing query:":
                 scenario.query = statement
             elif text.startswith("the result should be") or " should be raised at " in text:
-                scenario.expectation, scenario.table = text, table
-                break  # The remaining steps check side effects, which a read cannot have.
+                last = [scenario, *scenario.controls][-1]
+                last.expectation, last.table = text, table
+            elif text == "executing control query:":
+                scenario.controls.append(Scenario(name, False, query=statement))
+            elif text in ("the side effects should be:", "no side effects"):
+                scenario.side_effects |= {effect: int(count) for effect, count in table if int(count)}
             elif text not in ("an empty graph", "any graph") and not text.startswith("there exists a procedure"):
                 raise ValueError(f"{name}: unknown step `{text}`")
         yield scenario
@@ -94,83 +92,50 @@ def read_named_graph(feature: Path, name: str) -> str:
     raise ValueError(f"{feature} needs graphs/{name}/{name}.cypher; keep the folder `graphs` beside `features`")
 
 
-# Creating a scenario's graph
-
-
-class SetupGraph:
-    """The nodes and relations that statements of CREATE and UNWIND create, in the format of `MemQL.load`. MemQL refuses
-    CREATE, so it only parses these statements and evaluates their expressions."""
-
-    def __init__(self, memql: MemQL) -> None:
-        self._memql = memql
-        self.nodes: list[dict] = []
-        self.relations: list[dict] = []
-
-    def execute(self, text: str) -> None:
-        statement = parse_statement(text)
-        if isinstance(statement, Refusal):
-            raise RefusedQueryError(statement.problems[0], "compile")
-        (part,) = statement.query.parts
-        # A row has the values of its variables (for a node, the properties), and the ids of its nodes.
-        rows: list[tuple[dict, dict]] = [({}, {})]
-        for clause in part.clauses:
-            match clause:
-                case ast.Unwind(source=source, variable=variable):
-                    rows = [
-                        ({**values, variable.name: element}, dict(ids))
-                        for values, ids in rows
-                        for element in self._memql.evaluate(print_tree(source), values)
-                    ]
-                case ast.Create(paths=paths):
-                    for values, ids in rows:
-                        for path in paths:
-                            self._create_path(path, values, ids)
-                case _:
-                    raise UnsupportedSetupError(type(clause).__name__)
-
-    def _create_path(self, path: ast.PathPattern, values: dict, ids: dict) -> None:
-        nodes = [self._create_node(node, values, ids) for node in path.nodes]
-        for left, relation, right in zip(nodes, path.relations, nodes[1:], strict=False):
-            source, target = (right, left) if relation.direction == "in" else (left, right)
-            properties = self._evaluate_properties(relation, values)
-            self.relations.append({"src": source, "dst": target, "type": relation.kinds.name, "props": properties})
-
-    def _create_node(self, node: ast.NodePattern, values: dict, ids: dict) -> int:
-        """Return the id of the node, which is new unless its variable is bound."""
-        if node.variable and node.variable.name in ids:
-            return ids[node.variable.name]
-        node_id, properties = len(self.nodes), self._evaluate_properties(node, values)
-        labels = node.labels.operands if isinstance(node.labels, ast.LabelOperation) else filter(None, [node.labels])
-        self.nodes.append({"id": node_id, "labels": [label.name for label in labels], "props": properties})
-        if node.variable:
-            values[node.variable.name], ids[node.variable.name] = properties, node_id
-        return node_id
-
-    def _evaluate_properties(self, pattern: ast.NodePattern | ast.RelationPattern, values: dict) -> dict:
-        return self._memql.evaluate(print_tree(pattern.properties), values) if pattern.properties else {}
-
-
 # Running a scenario
 
 
 def run_scenario(scenario: Scenario, memql: MemQL) -> Verdict:
     if scenario.is_ignored:
         return Verdict("skipped", "the suite marks it with @ignore")
-    if WRITE_CLAUSE.search(scenario.query):
-        return Verdict("skipped", "the query writes")
     if PROCEDURE_CALL.search(scenario.query):
-        return Verdict("skipped", "the query calls a procedure")
+        return Verdict("skipped", "the query calls a procedure of the suite")
     memql.reset()
-    graph = SetupGraph(memql)
     try:
         for statement in scenario.setup:
-            graph.execute(statement)
-    except UnsupportedSetupError as error:
-        return Verdict("skipped", "the setup needs more than CREATE and UNWIND", str(error))
+            memql.run(statement, {})
     except RefusedQueryError as error:
         return Verdict("failed", "the setup is refused", str(error))
-    if not memql.load({"graph": {"nodes": graph.nodes, "rels": graph.relations}}):
-        return Verdict("failed", "the graph is refused")
+    before, verdict, after = read_graph(memql), run_query(scenario, memql), read_graph(memql)
+    if verdict.outcome == "failed":
+        return verdict
+    added, removed = (
+        {sign + name: len(new[name] - old[name]) for name in new}
+        for sign, old, new in (("+", before, after), ("-", after, before))
+    )
+    if (side_effects := dict(+Counter(added | removed))) != scenario.side_effects:
+        return Verdict("failed", "other side effects", f"expected {scenario.side_effects}, got {side_effects}")
+    for control in scenario.controls:
+        if (result := run_query(control, memql)).outcome == "failed":
+            return result._replace(reason="a control query fails")
+    return verdict
+
+
+def read_graph(memql: MemQL) -> dict[str, set]:
+    """Return the sets whose changes the suite counts as side effects."""
+    _, nodes = memql.run("MATCH (n) RETURN id(n), properties(n), labels(n)", {})
+    _, relations = memql.run("MATCH ()-[r]->() RETURN id(r), properties(r)", {})
+    return {
+        "nodes": {row[0] for row in nodes},
+        "relationships": {row[0] for row in relations},
+        "labels": {label for row in nodes for label in row[2]},
+        "properties": {
+            (row[0], name, comparison_key(each)) for row in nodes + relations for name, each in row[1].items()
+        },
+    }
+
+
+def run_query(scenario: Scenario, memql: MemQL) -> Verdict:
     try:
         columns, rows = memql.run(scenario.query, {name: parse_value(text) for name, text in scenario.parameters})
     except RefusedQueryError as error:

@@ -11,6 +11,7 @@ from typing import Any
 
 from engine.model.commands import AddItem
 from engine.query.queries import QueryResult
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Refusal
 from memql.functions import AGGREGATES
 from memql.syntax import ast
@@ -58,7 +59,9 @@ class LiteralsAsProperties(MemQL):
             replace(part, clauses=_move_literals_to_node(part.clauses, properties)) for part in statement.query.parts
         )
         if properties:
-            result = self.tenant.write_sync(AddItem(kind="Literals", properties=properties), self._principal)
+            result = self.tenant.write_sync(
+                AddItem(kind=PLAIN_KIND, labels=("Literals",), properties=properties), self._principal
+            )
             if isinstance(result, Refusal):
                 return super().run_query(query, params)
         return super().run_query(print_tree(replace(statement, query=replace(statement.query, parts=parts))), params)

@@ -9,6 +9,7 @@ LENGTHS = "UNWIND [2, 1] AS length CREATE (:Rope {length: length})"
 ROPES = "MATCH (r:Rope) RETURN r.length AS n ORDER BY n"
 ANY_ORDER, IN_ORDER = "the result should be, in any order:", "the result should be, in order:"
 COMPILE_ERROR = "a SyntaxError should be raised at compile time: UndefinedVariable"
+EMPTY, ONE_NODE = "the result should be empty", "And the side effects should be:\n| +nodes | 1 |"
 PATH = "<(:Quay {name: 'North'})<-[:MOORS {berth: 2}]-(:Ferry:Boat {id: 7})>"
 
 SCENARIOS = [
@@ -21,21 +22,28 @@ SCENARIOS = [
     (LENGTHS, ROPES, ANY_ORDER, ["length", "1", "2"]),
     (LENGTHS, ROPES, COMPILE_ERROR, []),
     (QUAY, "RETURN tide", "a TypeError should be raised at runtime: InvalidArgumentType", []),
-    (QUAY, "MATCH (b:Boat) DELETE b", "the result should be empty", []),
+    (QUAY, "MATCH (b:Boat) SET b.id = 8", EMPTY, []),
+    (QUAY, "CREATE ()", f"{EMPTY}\n{ONE_NODE}", []),
+    (
+        QUAY,
+        "CREATE ()",
+        f'{EMPTY}\n{ONE_NODE}\nWhen executing control query:\n"""\n{ROPES}\n"""\nThen {ANY_ORDER}',
+        ["n", "1"],
+    ),
     ("MATCH (b:Boat) CREATE (b)-[:TOWS]->()", ROPES, ANY_ORDER, ["n"]),
 ]
 SUMMARY = """\
-3 passed
-       2  the expected rows
+5 passed
+       4  the expected rows
        1  an error in the expected phase
-6 failed
+8 failed
        3  other rows
        1  other columns
        1  an invalid query is accepted
        1  the error occurs in another phase
-2 skipped
-       1  the query writes
-       1  the setup needs more than CREATE and UNWIND
+       1  other side effects
+       1  a control query fails
+0 skipped
 """
 
 

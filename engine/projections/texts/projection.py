@@ -53,6 +53,7 @@ from engine.projections.texts.text_traits import TextTraits
 from engine.projections.texts.word_query import WordQuery
 from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_passages
 from memql.catalog.catalog import Catalog, Kind
+from memql.catalog.plain_nodes import PLAIN_KIND
 
 FORMAT = "tantivy 0.27, 9"
 MAX_PENDING_CHARACTERS = 16_000_000
@@ -65,7 +66,7 @@ def searchable_text(catalog: Catalog, item: ItemRecorded) -> str:
     """Return the text by which an item is found."""
     properties = item.properties
     text = catalog.text_of(item.kind, properties)
-    if "tags" in properties or "aliases" in properties:
+    if item.kind != PLAIN_KIND and ("tags" in properties or "aliases" in properties):
         for name in ("aliases", "tags"):
             values = properties.get(name)
             texts = [part for part in values if isinstance(part, str)] if isinstance(values, list) else []

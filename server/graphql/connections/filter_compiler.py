@@ -223,7 +223,7 @@ class _FilterCompiler:
                 yield from self._compile_properties(self._items, value, path)
             case _:
                 if name == "kind":
-                    self._check_kind_filter("kind", value, path, self._catalog.kinds)
+                    self._check_kind_filter("kind", value, path, self._catalog.kind_names)
                 conditions = self._compile_conditions(self._items, self._items.property_expression(name), value, path)
                 yield from (ExpressionFilter(each, name in COLUMN_PROPERTIES) for each in conditions)
 
@@ -253,7 +253,7 @@ class _FilterCompiler:
                 yield from self._compile_properties(self._relations, value, path)
             case _:
                 if name == "kind":
-                    self._check_kind_filter("relation kind", value, path, self._catalog.relations)
+                    self._check_kind_filter("relation kind", value, path, self._catalog.relation_names)
                 conditions = self._compile_conditions(
                     self._relations, self._relations.property_expression(name), value, path
                 )
@@ -273,7 +273,7 @@ class _FilterCompiler:
             match name:
                 case "kinds":
                     kinds = tuple(value)
-                    self._check_names("relation kind", kinds, field_path, self._catalog.relations)
+                    self._check_names("relation kind", kinds, field_path, self._catalog.relation_names)
                 case "some" | "every" | "none":
                     has_condition = True
                     yield RelationQuantifier(

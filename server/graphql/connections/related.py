@@ -48,7 +48,8 @@ def relations(builder: ResponseBuilder, parents: Sequence[ItemState], field: Req
     kinds, order = arguments.get("kinds"), arguments.get("order_by") or ()
     query_checksum = pages.query_checksum(order) if order else 0
     paging = builder.parse_paging(arguments, query_checksum)
-    builder.unwrap(check_names("relation kind", kinds, view.catalog.relations, view.catalog.open), None)
+    if kinds and not view.catalog.relations.keys() >= set(kinds):
+        builder.unwrap(check_names("relation kind", kinds, view.own_catalog.relation_names, view.catalog.open), None)
     direction = Direction(arguments.get("direction", Direction.ANY)).value
     steps = builder.unwrap(view.expand([state.root for state in parents], direction, kinds), NO_STEPS)
     steps = _filter_steps(builder, steps, arguments.get("where"))
@@ -129,7 +130,7 @@ def _filter_steps(builder: ResponseBuilder, steps: RelationSteps, where: Relatio
     """Return the steps whose relations match the filter."""
     if where is None or builder.refusal:
         return steps
-    filter_ = builder.unwrap(compile_filter(where, (), builder.view.catalog, builder.limits.conditions), None)
+    filter_ = builder.unwrap(compile_filter(where, (), builder.view.own_catalog, builder.limits.conditions), None)
     if filter_ is None:
         return NO_STEPS
     mask = builder.unwrap(filter_steps(builder.view, filter_, steps), np.zeros(len(steps.rows), np.bool_))

@@ -201,7 +201,7 @@ class ResponseBuilder:
     def check_kinds(self, kinds: Sequence[str] | None) -> Sequence[str]:
         """Return the requested kinds. An unknown kind ends the response, unless the catalog is open."""
         catalog = self.view.catalog
-        self.unwrap(check_names("kind", kinds, catalog.kinds, catalog.open), None)
+        self.unwrap(check_names("kind", kinds, catalog.kind_names, catalog.open), None)
         return kinds or ()
 
     def _consume_rows(self, rows: int) -> bool:

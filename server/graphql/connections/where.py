@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from engine.projections.columns.visibility import Mask
 from engine.query.item_queries.filters import filter_items
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Problem, Reason, Refusal
 from server.graphql.connections.filter_compiler import compile_filter
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -24,7 +25,13 @@ def apply_filter(
     if where is None or builder.refusal:
         return candidates
     compiled_filter = builder.unwrap(
-        compile_filter(where, kinds, builder.view.catalog, builder.limits.conditions), None
+        compile_filter(
+            where,
+            kinds,
+            builder.view.own_catalog if not kinds or PLAIN_KIND in kinds else builder.view.catalog,
+            builder.limits.conditions,
+        ),
+        None,
     )
     if compiled_filter is None:
         return candidates

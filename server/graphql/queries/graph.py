@@ -19,6 +19,7 @@ from engine.read.read_view import ReadView
 from engine.read.shortest_paths import find_shortest_paths
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
+from memql.catalog.plain_nodes import PLAIN_KIND, find_caption
 from memql.errors import Problem, Reason, Refusal, invalid, not_found
 from server.graphql.connections.filter_compiler import check_names
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -102,7 +103,9 @@ class GraphNode:
     id: strawberry.ID = field("ID of the item.")
     kind: str = field("Kind of the item.")
     label: str = field(f"Its text in one line of at most {_MAX_LABEL_LENGTH} characters; empty if it has none.")
-    category: str | None = field("Category of the item, such as `person` for an entity; null if it has none.")
+    category: str | None = field(
+        "Category of the item, such as `person` for an entity; the first label of a plain node; or null."
+    )
     degree: int = field("Number of its relations, also of those that the graph does not contain.")
     theme: int | None = field("Index in `themes` of the theme to which the memory belongs now; null if to none.")
     x: float = field("Horizontal position. Connected nodes are near each other, in a unit that fits their number.")
@@ -116,7 +119,10 @@ class GraphRelation:
     fact_id: strawberry.ID | None = field(
         "With `factsAsRelations`, ID of the fact; `relationId` and `kind` are those of its OBJECT relation. Else null."
     )
-    label: str | None = field("With `factsAsRelations`, what the fact says, such as `works at` or `sister`; else null.")
+    label: str | None = field(
+        "With `factsAsRelations`, what the fact says, such as `works at` or `sister`; from a plain node, its "
+        "kind; else null."
+    )
     source: int = field("Index in `nodes` of the item at which it starts.")
     target: int = field("Index in `nodes` of the item to which it leads.")
     weight: float = field("Weight, from 0.05 to 1.")
@@ -267,7 +273,7 @@ def _build_graph(
             id=strawberry.ID(item.id),
             kind=item.kind,
             label=_label(view, item),
-            category=category if isinstance(category := item.properties.get("category"), str) else None,
+            category=_category(item),
             degree=degree,
             theme=theme,
             x=place.real,
@@ -284,7 +290,7 @@ def _build_graph(
                 relation_id=strawberry.ID(relations[row].id if relations else ""),
                 kind=names[kind],
                 fact_id=strawberry.ID(facts[row].id) if facts else None,
-                label=_fact_label(facts[row]) if facts else None,
+                label=_fact_label(facts[row]) if facts else names[kind] if nodes[source].kind == PLAIN_KIND else None,
                 source=source,
                 target=target,
                 weight=weight,
@@ -305,9 +311,15 @@ def _build_graph(
     )
 
 
+def _category(item: ItemState) -> str | None:
+    category = next(iter(item.labels), None) if item.kind == PLAIN_KIND else item.properties.get("category")
+    return category if isinstance(category, str) else None
+
+
 def _label(view: ReadView, item: ItemState) -> str:
     """Return the beginning of the text of an item, or its name or the title of an insight, in one line."""
     title = item.properties.get("title") if item.kind == "Insight" else None
+    title = find_caption(item.properties) if item.kind == PLAIN_KIND else title
     text = str(title or view.catalog.text_of(item.kind, item.properties) or item.properties.get("name") or "")
     line = " ".join(text[: 4 * _MAX_LABEL_LENGTH].split())
     return line if len(line) <= _MAX_LABEL_LENGTH else f"{line[: _MAX_LABEL_LENGTH - 1].rstrip()}…"
@@ -351,10 +363,10 @@ def _check_range(name: str, value: int, limit: str, maximum: int) -> None:
 
 def _check_kinds(view: ReadView, kinds: Sequence[str] | None, relation_kinds: Sequence[str] | None) -> None:
     """Raise `RefusedError` if a name is unknown."""
-    catalog = view.catalog
+    catalog = view.own_catalog
     for refusal in (
-        check_names("kind", kinds, catalog.kinds, catalog.open),
-        check_names("relation kind", relation_kinds, catalog.relations, catalog.open),
+        check_names("kind", kinds, catalog.kind_names, catalog.open),
+        check_names("relation kind", relation_kinds, catalog.relation_names, catalog.open),
     ):
         if refusal:
             raise RefusedError(refusal)

@@ -112,7 +112,7 @@ class ItemFeed:
 
     def check_access(self, stream: StreamContext, tenant: Tenant) -> Refusal | None:
         catalog = tenant.catalog
-        if refusal := check_names("kind", self.kinds, catalog.kinds, catalog.open):
+        if refusal := check_names("kind", self.kinds, catalog.kind_names, catalog.open):
             return refusal
         filter_ = compile_filter(self.where, self.kinds, catalog, stream.limits.conditions) if self.where else None
         return filter_ if isinstance(filter_, Refusal) else None

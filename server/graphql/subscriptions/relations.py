@@ -50,8 +50,8 @@ class RelationFeed:
     fields: Sequence[RequestedField]
 
     def check_access(self, stream: StreamContext, tenant: Tenant) -> Refusal | None:
-        catalog = tenant.catalog
-        return check_names("relation kind", self.kinds, catalog.relations, catalog.open)
+        catalog = tenant.catalog_for(stream.principal)
+        return check_names("relation kind", self.kinds, catalog.relation_names, catalog.open)
 
     def messages(self, stream: StreamContext, tenant: Tenant, record: Record) -> Sequence[tuple[int, Any]] | Refusal:
         changes = relation_changes(record)

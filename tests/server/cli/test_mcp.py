@@ -120,7 +120,8 @@ async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None
 async def check_errors(application: Application) -> None:
     """They say what is wrong, and often how to write it."""
     assert "did you mean `text`?" in await application.call_and_fail("query", memql="MATCH (m:Memory) RETURN m.txt")
-    assert "Q503" in await application.call_and_fail("query", memql="MATCH (m:Memory) FORGET m")
+    for statement in ("MATCH (m:Memory) FORGET m", "MATCH (m:Memory) DETACH DELETE m", "MERGE (b:Boat) RETURN b"):
+        assert "Q503" in await application.call_and_fail("query", memql=statement)
     assert "NOT_FOUND" in await application.call_and_fail("forget", item="mem_1", reason="test")
     assert "there is no item mem_1" in await application.call_and_fail("show", item="mem_1")
 

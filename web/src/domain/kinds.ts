@@ -8,6 +8,9 @@ interface KindStyle {
   color: string;
 }
 
+/** The kind of the nodes that CREATE and MERGE make with labels of their own. */
+export const PLAIN_KIND = "Plain node";
+
 /** The built-in kinds of items, in the order of the data's way through MemQL. */
 export const KINDS: Readonly<Record<string, KindStyle>> = {
   Stream: { plural: "Streams", letter: "S", color: "--kind-stream" },
@@ -19,6 +22,7 @@ export const KINDS: Readonly<Record<string, KindStyle>> = {
   Goal: { plural: "Goals", letter: "G", color: "--kind-goal" },
   Task: { plural: "Tasks", letter: "T", color: "--kind-task" },
   Proposal: { plural: "Proposals", letter: "P", color: "--kind-proposal" },
+  [PLAIN_KIND]: { plural: "Plain nodes", letter: "O", color: "--kind-other" },
   AgentAnswer: { plural: "Answers", letter: "A", color: "--kind-other" },
   GrantResponse: { plural: "Responses to grants", letter: "B", color: "--kind-other" },
   AccessGrant: { plural: "Grants", letter: "H", color: "--kind-other" },
@@ -75,5 +79,5 @@ function mainText(properties: unknown): string | undefined {
     (entry): entry is [string, string] => typeof entry[1] === "string" && entry[1] !== "",
   );
   const named = texts.find(([name]) => ["text", "title", "name"].includes(name));
-  return (named ?? texts[0])?.[1];
+  return (named ?? texts.find(([name]) => /(name|title)$/i.test(name)) ?? texts[0])?.[1];
 }

@@ -20,8 +20,8 @@ import { text } from "./text";
 
 interface GraphCanvasProps {
   graph: GraphViewQuery["graph"];
-  /** Whether the relations are facts, which have a direction and a name. */
-  hasFacts: boolean;
+  /** Whether the relations are drawn with a direction and a name, as facts are. */
+  hasNamedRelations: boolean;
   /** A CSS colour for each node. */
   colors: readonly string[];
   selected?: string;
@@ -53,7 +53,7 @@ const THEME_COLORS = [
 /** The picture of a graph. Its positions are those of the server, so that the same items are always at the same place. */
 export function GraphCanvas({
   graph,
-  hasFacts,
+  hasNamedRelations,
   colors,
   selected,
   marked,
@@ -135,20 +135,20 @@ export function GraphCanvas({
     const theme = resolveColors(colors);
     // The more items there are, the smaller each is: 60 % of its size among 500, and 37 % among 5,000.
     const scale = Math.min(1, 2.4 / graph.nodes.length ** 0.22);
-    const stretch = hasFacts ? Math.min(Math.max(innerWidth / innerHeight, MIN_STRETCH), MAX_STRETCH) : 1;
+    const stretch = hasNamedRelations ? Math.min(Math.max(innerWidth / innerHeight, MIN_STRETCH), MAX_STRETCH) : 1;
     const drawing = new MultiDirectedGraph();
     graph.nodes.forEach(({ id, x, y, label, degree }, index) => {
-      const size = scale * Math.min((hasFacts ? 4 : 2) + Math.sqrt(degree), 14);
+      const size = scale * Math.min((hasNamedRelations ? 4 : 2) + Math.sqrt(degree), 14);
       const place = pins.current.get(id) ?? { x: x * stretch, y };
       drawing.addNode(id, { ...place, label: shorten(label), size, color: theme.get(colors[index] ?? "") });
     });
-    const type = graph.relations.length > MAX_THICK_RELATIONS ? "thin" : hasFacts ? "arrow" : "thick";
+    const type = graph.relations.length > MAX_THICK_RELATIONS ? "thin" : hasNamedRelations ? "arrow" : "thick";
     for (const { source, target, weight, label } of mergeRelations(graph.relations)) {
       const attributes = { type, size: 0.4 + 1.6 * weight, label: label && shorten(label) };
       drawing.addDirectedEdge(graph.nodes[source]?.id, graph.nodes[target]?.id, attributes);
     }
-    renderer.current?.setSetting("hideEdgesOnMove", !hasFacts).setCustomBBox(null).setGraph(drawing);
-  }, [graph, hasFacts, colors, scheme]);
+    renderer.current?.setSetting("hideEdgesOnMove", !hasNamedRelations).setCustomBBox(null).setGraph(drawing);
+  }, [graph, hasNamedRelations, colors, scheme]);
 
   function handleKey(event: KeyboardEvent) {
     const sigma = renderer.current;

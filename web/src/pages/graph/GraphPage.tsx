@@ -1,4 +1,4 @@
-import { useNavigate, useRouter, useSearch } from "@tanstack/react-router";
+import { Navigate, useNavigate, useRouter, useSearch } from "@tanstack/react-router";
 import { Undo2 } from "lucide-react";
 import { useMemo } from "react";
 import { useRead } from "../../api/hooks";
@@ -16,6 +16,7 @@ import { GraphTable } from "./GraphTable";
 import { NodePanel } from "./NodePanel";
 import { PathPanel } from "./PathPanel";
 import {
+  graphContent,
   graphVariables,
   isFiltered,
   parseGraphSearch,
@@ -37,7 +38,13 @@ export function GraphPage() {
   const readTime = useReadTime();
   const read = useRead(GraphView, { ...graphVariables(search), ...readTime });
   const hasFacts = showsFacts(search);
-  const content = hasFacts ? "facts" : "items";
+  const content = graphContent(search);
+  // A tenant that has only a graph of its own opens on that.
+  const lacksEntities = hasFacts && !search.show && read.data?.graph.nodes.length === 0;
+  const ownGraph = useRead(GraphView, { ...graphVariables({ show: "nodes" }), ...readTime }, { isEnabled: lacksEntities });
+  if (lacksEntities && ownGraph.data?.graph.nodes.length) {
+    return <Navigate to="/graph" search={{ ...search, show: "nodes" }} replace />;
+  }
   const show = (change: Partial<GraphSearch>, replace = false) =>
     void navigate({ search: { ...search, show: content, ...change }, replace });
   // Filters and selections of one content mean nothing in the other.
@@ -64,7 +71,7 @@ export function GraphPage() {
             value={content}
             onChange={showContent}
           />
-          {hasFacts ? (
+          {content !== "items" ? (
             <SizeSelect search={search} onChange={show} isLabelHidden />
           ) : (
             <Select
@@ -82,7 +89,7 @@ export function GraphPage() {
             value={search.view ?? "picture"}
             onChange={(view) => show({ view: view === "table" ? view : undefined })}
           />
-          {!hasFacts && <GraphFilter search={search} onChange={show} />}
+          {content === "items" && <GraphFilter search={search} onChange={show} />}
         </>
       }
     >
@@ -95,7 +102,7 @@ export function GraphPage() {
             </Empty>
           ) : graph.nodes.length === 0 ? (
             <Empty title={text.empty}>
-              <p>{isFiltered(search) ? text.emptyHint : text.emptyTenantHint}</p>
+              <p>{isFiltered(search) ? text.emptyHint : content === "nodes" ? text.noNodesHint : text.emptyTenantHint}</p>
               {isFiltered(search) && (
                 <Button onPress={() => void navigate({ search: {} })}>{text.all}</Button>
               )}
@@ -119,7 +126,8 @@ interface GraphContentProps {
 function GraphContent({ graph, search, show }: GraphContentProps) {
   const { node, from, to } = search;
   const hasFacts = showsFacts(search);
-  const colorBy = hasFacts ? "category" : (search.color ?? "kind");
+  const hasPlainNodes = search.show === "nodes";
+  const colorBy = hasFacts ? "category" : hasPlainNodes ? "label" : (search.color ?? "kind");
   const { legend, colors } = useMemo(() => colorNodes(graph, colorBy), [graph, colorBy]);
   const ends = { from: from ?? "", to: to ?? "", ...pathVariables(search) };
   const path = useRead(GraphPath, { ...ends, ...useReadTime() }, { isEnabled: Boolean(from && to) });
@@ -147,11 +155,11 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
     <>
       <div className={styles.content}>
         {search.view === "table" ? (
-          <GraphTable graph={graph} hasFacts={hasFacts} selected={node} onSelect={select} />
+          <GraphTable graph={graph} hasNamedRelations={hasFacts || hasPlainNodes} selected={node} onSelect={select} />
         ) : (
           <GraphCanvas
             graph={graph}
-            hasFacts={hasFacts}
+            hasNamedRelations={hasFacts || hasPlainNodes}
             colors={colors}
             selected={node}
             marked={marked}

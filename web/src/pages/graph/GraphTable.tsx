@@ -10,14 +10,14 @@ const PAGE = 100;
 
 interface GraphTableProps {
   graph: GraphViewQuery["graph"];
-  /** Whether the relations are facts, which the table then lists. */
-  hasFacts: boolean;
+  /** Whether the relations have names, as facts do, which the table then lists. */
+  hasNamedRelations: boolean;
   selected?: string;
   onSelect: (id: string) => void;
 }
 
 /** The items of the graph as a table, the most connected ones first. */
-export function GraphTable({ graph, hasFacts, selected, onSelect }: GraphTableProps) {
+export function GraphTable({ graph, hasNamedRelations, selected, onSelect }: GraphTableProps) {
   const [query, setQuery] = useState("");
   const [length, setLength] = useState(PAGE);
   const words = query.toLowerCase();
@@ -33,7 +33,7 @@ export function GraphTable({ graph, hasFacts, selected, onSelect }: GraphTablePr
             <th>{text.columns.kind}</th>
             <th>{text.columns.label}</th>
             <th>{text.columns.degree}</th>
-            <th>{hasFacts ? text.columns.facts : text.columns.theme}</th>
+            <th>{hasNamedRelations ? text.columns.facts : text.columns.theme}</th>
           </tr>
         </thead>
         <tbody>
@@ -48,7 +48,7 @@ export function GraphTable({ graph, hasFacts, selected, onSelect }: GraphTablePr
                 </button>
               </td>
               <td>{node.degree.toLocaleString()}</td>
-              <td>{hasFacts ? describeFacts(graph, node.id) : graph.themes[node.theme ?? -1]?.label}</td>
+              <td>{hasNamedRelations ? describeFacts(graph, node.id) : graph.themes[node.theme ?? -1]?.label}</td>
             </tr>
           ))}
         </tbody>

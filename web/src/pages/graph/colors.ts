@@ -27,9 +27,9 @@ const CATEGORY_COLORS = new Map([
 /** Return the colours of a graph's nodes, and what they mean, the most frequent first. */
 export function colorNodes(
   graph: Graph,
-  by: "kind" | "theme" | "category",
+  by: "kind" | "theme" | "category" | "label",
 ): { legend: LegendEntry[]; colors: string[] } {
-  const keys = graph.nodes.map((node) => String(node[by] ?? ""));
+  const keys = graph.nodes.map((node) => String(node[by === "label" ? "category" : by] ?? ""));
   const counts = new Map<string, number>();
   for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1);
   const frequent = [...counts.keys()].sort((a, b) => (counts.get(b) ?? 0) - (counts.get(a) ?? 0));
@@ -38,7 +38,7 @@ export function colorNodes(
       ? frequent.map((kind) => ({ key: kind, label: kind, color: `var(${kindStyle(kind).color})` }))
       : by === "category"
         ? categoryLegend(frequent)
-        : themeLegend(
+        : by === "label" ? frequent.map((key, index) => ({ key, label: key || text.noLabel, color: distinctColor(index) })) : themeLegend(
             graph,
             frequent.filter((key) => key !== ""),
             counts.has(""),
@@ -57,12 +57,13 @@ function categoryLegend(keys: string[]): LegendEntry[] {
   return known.length < keys.length ? [...known, others] : known;
 }
 
+/** Neighbouring hues are far apart, and light enough for both backgrounds. */
+function distinctColor(index: number): string {
+  return `hsl(${String(Math.round((index * 137.5) % 360))} 60% 50%)`;
+}
+
 function themeLegend(graph: Graph, keys: string[], hasOthers: boolean): LegendEntry[] {
-  const themes = keys.slice(0, MAX_THEMES).map((key, index) => {
-    // Neighbouring hues are far apart, and light enough for both backgrounds.
-    const hue = String(Math.round((index * 137.5) % 360));
-    return { key, label: graph.themes[Number(key)]?.label ?? key, color: `hsl(${hue} 60% 50%)` };
-  });
+  const themes = keys.slice(0, MAX_THEMES).map((key, index) => ({ key, label: graph.themes[Number(key)]?.label ?? key, color: distinctColor(index) }));
   const label = keys.length > MAX_THEMES ? text.otherThemes : text.noTheme;
   return hasOthers || keys.length > MAX_THEMES
     ? [...themes, { key: "", label, color: `var(${OTHER})` }]

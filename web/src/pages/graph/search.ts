@@ -1,7 +1,9 @@
+import { PLAIN_KIND } from "../../domain/kinds";
+
 /** What the page shows, as search parameters of its address. Lists are separated by commas. */
 export interface GraphSearch {
-  /** Entities and the facts between them, or items of all kinds. See `showsFacts` for the default. */
-  show?: "facts" | "items";
+  /** Entities and the facts between them, plain nodes, or items of all kinds. See `showsFacts` for the default. */
+  show?: "facts" | "nodes" | "items";
   /** The items whose neighbours are shown; without it, the strongest part of the tenant is. */
   around?: string;
   /** `0`: only the items of `around`, such as those of a path. */
@@ -21,7 +23,7 @@ export interface GraphSearch {
 
 export const SIZES = [40, 300, 1500, 5000] as const;
 /** A graph of facts has only as many entities as a screen can name. */
-const DEFAULT_SIZES = { facts: 40, items: 1500 } as const;
+const DEFAULT_SIZES = { facts: 40, nodes: 300, items: 1500 } as const;
 /** Even a few entities can have many facts between them, which share their edges. */
 const MIN_RELATIONS = 1200;
 /** Steps of a path: relations, or facts, of which each has two relations. */
@@ -31,7 +33,7 @@ export function parseGraphSearch(search: Record<string, unknown>): GraphSearch {
   const text = (name: string) => (typeof search[name] === "string" ? search[name] || undefined : undefined);
   const minWeight = Number(search.minWeight);
   return {
-    show: search.show === "facts" || search.show === "items" ? search.show : undefined,
+    show: (["facts", "nodes", "items"] as const).find((each) => each === search.show),
     around: text("around"),
     hops: search.hops === 0 ? 0 : undefined,
     kinds: text("kinds"),
@@ -59,8 +61,10 @@ export function showsFacts(search: GraphSearch): boolean {
   return search.show ? search.show === "facts" : !isFiltered(search) && !search.color;
 }
 
+export const graphContent = (search: GraphSearch) => search.show ?? (showsFacts(search) ? "facts" : "items");
+
 export const graphSize = (search: GraphSearch) =>
-  search.size ?? DEFAULT_SIZES[showsFacts(search) ? "facts" : "items"];
+  search.size ?? DEFAULT_SIZES[graphContent(search)];
 
 /** Return the variables with which a path is read, apart from its ends. */
 export function pathVariables(search: GraphSearch) {
@@ -76,7 +80,7 @@ export function graphVariables(search: GraphSearch) {
   return {
     around: around ? toList(around) : undefined,
     hops: hops ?? 1,
-    kinds: kinds ? toList(kinds) : undefined,
+    kinds: search.show === "nodes" ? [PLAIN_KIND] : kinds ? toList(kinds) : undefined,
     relationKinds: relations ? toList(relations) : undefined,
     minWeight,
     maxNodes,

@@ -10,10 +10,12 @@ export const text = {
   factsSize: (nodes: number, allNodes: number, facts: number, allFacts: number) =>
     `${count(nodes, allNodes)} ${allNodes === 1 ? "entity" : "entities"}, ${count(facts, allFacts)} ${allFacts === 1 ? "fact" : "facts"} between them`,
   content: "Content",
-  contents: { facts: "Entities and facts", items: "Memories and all items" },
+  contents: { facts: "Entities and facts", nodes: "Your own graph", items: "Memories and all items" },
   noEntities: "No entities are known",
   noEntitiesHint: "They come from the people, places and things that events name.",
   showItems: "Show memories and all items",
+  noLabel: "no label",
+  noNodesHint: "CREATE and MERGE on the page Query make nodes with labels of your own.",
   otherCategories: "other",
   showFacts: "Show only its facts",
   hideFacts: "Hide its facts",
