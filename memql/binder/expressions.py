@@ -163,7 +163,7 @@ def bind_property_read(context: BindingContext, operand: Expression, name: str, 
     built_in_names = NODE_PROPERTIES if operand.type.name == "node" else RELATION_PROPERTIES
     # A time keeps its type as long as it can: the texts of parameters are converted by it.
     is_built_in = name in ACCESS_PROPERTIES or (
-        name in TIME_PROPERTIES and not is_plain_property(context, operand.type, name)
+        name in TIME_PROPERTIES and name not in context.plain_properties(operand.type)
     )
     if name in built_in_names and not is_built_in and context.may_be_plain(operand.type):
         return ir.Index(operand, ir.Constant(name, type=STRING.as_non_null()), type=ANY, span=span)

@@ -151,15 +151,22 @@ def required_labels(labels: ast.LabelExpression) -> list[str] | None:
 
 
 def find_written_names(catalog: Catalog, clauses: tuple[ast.UpdateClause, ...]) -> PlainNames:
-    """Return the labels and relation types that these clauses name. They are known in the whole statement."""
+    """Return the labels, relation types and properties that these clauses name."""
     labels: set[str] = set()
     relation_types: set[str] = set()
+    properties: frozenset[str] = frozenset()
     for node in walk_syntax(clauses):
         if isinstance(node, ast.NodePattern | ast.Setting) and node.labels:
             labels.update(label.name for label in _labels_in(node.labels))
         elif isinstance(node, ast.RelationPattern) and node.kinds:
             relation_types.update(label.name for label in _labels_in(node.kinds))
-    return PlainNames(True, frozenset(labels.difference(catalog.kinds)), frozenset(relation_types))
+        elif isinstance(node, ast.MapLiteral):
+            properties |= {name for name, _ in node.entries}
+        elif isinstance(node, ast.Setting) and isinstance(node.target, ast.Property):
+            properties |= {node.target.name}
+    return PlainNames(
+        True, frozenset(labels.difference(catalog.kinds)), frozenset(relation_types), properties, properties
+    )
 
 
 # Properties

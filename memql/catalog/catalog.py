@@ -519,9 +519,9 @@ class Catalog:
 
     def relation(self, name: str, *, is_plain: bool = False) -> RelationKind | None:
         """Return the relation kind with that name, or None. In an open catalog every valid name is a relation kind. The
-        relations of plain nodes may have any name; of the built-in rules, only those of provenance apply to them."""
+        relations of plain nodes may have any name; of the built-in rules, provenance and typed properties apply."""
         relation = self.relations.get(name)
-        if is_plain and not (relation and (relation.is_declared or relation.lasting)):
+        if is_plain and not (relation and (relation.is_declared or relation.lasting or relation.properties)):
             return RelationKind(name)
         return relation or (RelationKind(name) if self.open and NAME.match(name) else None)
 

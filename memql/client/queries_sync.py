@@ -111,7 +111,7 @@ class Queries:
         return Table.parse(raise_problems(result))
 
     def execute(self, text: str, /, **parameters: object) -> Table:
-        """Run a MemQL statement that writes, such as REMEMBER, LINK or FORGET. It takes effect once."""
+        """Run a MemQL statement that writes, such as CREATE, MERGE or REMEMBER. It takes effect once."""
         variables = {"input": {"statement": text, "params": to_json(parameters)}}
         return Table.parse(raise_problems(self._connection.read(operations.WRITE, variables)))
 

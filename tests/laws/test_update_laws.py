@@ -14,7 +14,10 @@ from engine.model.commands import Undo
 from engine.query.queries import run
 from engine.refusals import unwrap
 from memql.errors import Refusal
+from tests.harness.oracle.comparison import comparable_result
 from tests.harness.worlds.consolidation import ADA, BO, World
+from tests.harness.worlds.queries import QuestionGenerator
+from tests.harness.worlds.tenants import PRINCIPALS, fill, open_tenant
 
 
 @dataclass(eq=False)
@@ -193,3 +196,32 @@ def test_statements_agree_with_the_model(tmp_path, seed):
             assert read_model(world.tenant, principal).describe() == model.describe()
     finally:
         world.tenant.close()
+
+
+WRITES = (
+    "CREATE (:Red {n: 1, s: 'tea'})-[:LINKS {n: 2}]->(:Thing {n: 0})-[:ABOUT {weight: 0.5}]->()",
+    "MATCH (w:Thing) SET w.n = 3, w:Blue",
+    "MATCH (w:Red) WITH w LIMIT 2 DETACH DELETE w",
+    "MATCH ()-[w:LINKS]->() SET w.weight = 0.25, w.s = 'ä'",
+    "MATCH ()-[w:ABOUT]->() WITH w LIMIT 1 DELETE w",
+)
+
+
+@pytest.mark.parametrize("seed", [0, *(pytest.param(each, marks=pytest.mark.slow) for each in range(1, 20))])
+def test_queries_see_a_draft_as_they_see_it_committed(tmp_path, seed):
+    """A random query returns the same rows after a write in the same statement as on its own afterwards."""
+    rng, compared_count = random.Random(seed), 0
+    with open_tenant(tmp_path) as tenant:
+        fill(tenant, rng)
+        for _ in range(40):
+            question, principal = QuestionGenerator(rng).generate(), rng.choice(PRINCIPALS)
+            if "recorded_at" in question.text or "valid_from" in question.text:
+                continue  # A draft doesn't have the time of its commit.
+            text = f"{rng.choice(WRITES)} WITH count(*) AS written {question.text}"
+            results = [run(tenant, each, question.parameters, principal) for each in (text, question.text)]
+            if not any(isinstance(result, Refusal) for result in results):
+                names = [column.name for column in results[0].columns]
+                drafted, committed = (comparable_result(question, names, result.rows) for result in results)
+                assert drafted == committed, text
+                compared_count += 1
+    assert compared_count > 10

@@ -30,6 +30,7 @@ from engine.model.commands import (
     SetGoal,
     StateInput,
 )
+from engine.query.queries import run
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal
@@ -411,3 +412,18 @@ async def test_tenant_with_subscribers_can_be_deleted(tmp_path: Path) -> None:
     assert isinstance(last_message, Resume)
     assert last_message.reason == "closing"
     tenants.close()
+
+
+async def test_plain_nodes_arrive_before_their_label_is_known(tmp_path: Path) -> None:
+    steps = {
+        "CREATE (:Boat {id: 1})-[:MOORS {weight: 2}]->({kind: 'quay'})": [(2, "quay")],
+        "MATCH ()-[r]->() SET r.weight = 3": [(3, "quay")],
+        "MATCH ()-->(q) SET q.kind = 'buoy'": [(3, "buoy")],
+        "MATCH (b:Boat) REMOVE b:Boat": [],
+    }
+    with open_tenant(tmp_path) as tenant:
+        client = Client(tenant, "LIVE MATCH (b:Boat {id: 1})-[r:MOORS]->(q) RETURN r.weight, q.kind")
+        async with subscribe_clients(client):
+            for statement, rows in steps.items():
+                await asyncio.to_thread(run, tenant, statement, {}, ME)
+                await client.wait_until(lambda each, rows=rows: each.values == rows)

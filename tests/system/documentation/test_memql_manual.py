@@ -50,7 +50,13 @@ from tests.harness.repository import ROOT
 
 DOCS = ROOT / "docs"
 MANUAL = DOCS / "reference/memql.md"
-PAGES = ("reference/memql.md", "reference/memql-writes.md", "reference/query-files.md", "guides/tasks.md")
+PAGES = (
+    "reference/memql.md",
+    "reference/memql-writes.md",
+    "reference/memql-updates.md",
+    "reference/query-files.md",
+    "guides/tasks.md",
+)
 PART = re.compile(r"^##? (?P<title>.+?)\n(?P<body>.*?)(?=^##? |\Z)", re.MULTILINE | re.DOTALL)
 QUERY = re.compile(
     r"^```memql(?: file=\S+)?\n(?P<query>.*?)^```\n(?:\n?```\n(?P<output>.*?)^```\n)?",

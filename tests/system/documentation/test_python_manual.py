@@ -13,6 +13,7 @@ READERS = {
     "agent": (("guides/agent.md", "reference/python.md"), 7),
     "provenance": (("guides/provenance.md",), 3),
     "documents": (("guides/documents.md",), 2),
+    "own graph": (("guides/own-graph.md",), 2),
     "sharing": (("guides/sharing.md",), 1),
     "analytics": (("guides/analytics.md",), 2),
 }

@@ -135,14 +135,17 @@ export function GraphCanvas({
     const theme = resolveColors(colors);
     // The more items there are, the smaller each is: 60 % of its size among 500, and 37 % among 5,000.
     const scale = Math.min(1, 2.4 / graph.nodes.length ** 0.22);
-    const stretch = hasNamedRelations ? Math.min(Math.max(innerWidth / innerHeight, MIN_STRETCH), MAX_STRETCH) : 1;
+    const stretch = hasNamedRelations
+      ? Math.min(Math.max(innerWidth / innerHeight, MIN_STRETCH), MAX_STRETCH)
+      : 1;
     const drawing = new MultiDirectedGraph();
     graph.nodes.forEach(({ id, x, y, label, degree }, index) => {
       const size = scale * Math.min((hasNamedRelations ? 4 : 2) + Math.sqrt(degree), 14);
       const place = pins.current.get(id) ?? { x: x * stretch, y };
       drawing.addNode(id, { ...place, label: shorten(label), size, color: theme.get(colors[index] ?? "") });
     });
-    const type = graph.relations.length > MAX_THICK_RELATIONS ? "thin" : hasNamedRelations ? "arrow" : "thick";
+    const type =
+      graph.relations.length > MAX_THICK_RELATIONS ? "thin" : hasNamedRelations ? "arrow" : "thick";
     for (const { source, target, weight, label } of mergeRelations(graph.relations)) {
       const attributes = { type, size: 0.4 + 1.6 * weight, label: label && shorten(label) };
       drawing.addDirectedEdge(graph.nodes[source]?.id, graph.nodes[target]?.id, attributes);

@@ -41,7 +41,11 @@ export function GraphPage() {
   const content = graphContent(search);
   // A tenant that has only a graph of its own opens on that.
   const lacksEntities = hasFacts && !search.show && read.data?.graph.nodes.length === 0;
-  const ownGraph = useRead(GraphView, { ...graphVariables({ show: "nodes" }), ...readTime }, { isEnabled: lacksEntities });
+  const ownGraph = useRead(
+    GraphView,
+    { ...graphVariables({ show: "nodes" }), ...readTime },
+    { isEnabled: lacksEntities },
+  );
   if (lacksEntities && ownGraph.data?.graph.nodes.length) {
     return <Navigate to="/graph" search={{ ...search, show: "nodes" }} replace />;
   }
@@ -102,7 +106,13 @@ export function GraphPage() {
             </Empty>
           ) : graph.nodes.length === 0 ? (
             <Empty title={text.empty}>
-              <p>{isFiltered(search) ? text.emptyHint : content === "nodes" ? text.noNodesHint : text.emptyTenantHint}</p>
+              <p>
+                {isFiltered(search)
+                  ? text.emptyHint
+                  : content === "nodes"
+                    ? text.noNodesHint
+                    : text.emptyTenantHint}
+              </p>
               {isFiltered(search) && (
                 <Button onPress={() => void navigate({ search: {} })}>{text.all}</Button>
               )}
@@ -155,7 +165,12 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
     <>
       <div className={styles.content}>
         {search.view === "table" ? (
-          <GraphTable graph={graph} hasNamedRelations={hasFacts || hasPlainNodes} selected={node} onSelect={select} />
+          <GraphTable
+            graph={graph}
+            hasNamedRelations={hasFacts || hasPlainNodes}
+            selected={node}
+            onSelect={select}
+          />
         ) : (
           <GraphCanvas
             graph={graph}

@@ -48,7 +48,9 @@ export function GraphTable({ graph, hasNamedRelations, selected, onSelect }: Gra
                 </button>
               </td>
               <td>{node.degree.toLocaleString()}</td>
-              <td>{hasNamedRelations ? describeFacts(graph, node.id) : graph.themes[node.theme ?? -1]?.label}</td>
+              <td>
+                {hasNamedRelations ? describeFacts(graph, node.id) : graph.themes[node.theme ?? -1]?.label}
+              </td>
             </tr>
           ))}
         </tbody>

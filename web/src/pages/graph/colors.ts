@@ -38,11 +38,13 @@ export function colorNodes(
       ? frequent.map((kind) => ({ key: kind, label: kind, color: `var(${kindStyle(kind).color})` }))
       : by === "category"
         ? categoryLegend(frequent)
-        : by === "label" ? frequent.map((key, index) => ({ key, label: key || text.noLabel, color: distinctColor(index) })) : themeLegend(
-            graph,
-            frequent.filter((key) => key !== ""),
-            counts.has(""),
-          );
+        : by === "label"
+          ? frequent.map((key, index) => ({ key, label: key || text.noLabel, color: distinctColor(index) }))
+          : themeLegend(
+              graph,
+              frequent.filter((key) => key !== ""),
+              counts.has(""),
+            );
   const byKey = new Map(legend.map(({ key, color }) => [key, color]));
   return { legend, colors: keys.map((key) => byKey.get(key) ?? `var(${OTHER})`) };
 }
@@ -63,7 +65,13 @@ function distinctColor(index: number): string {
 }
 
 function themeLegend(graph: Graph, keys: string[], hasOthers: boolean): LegendEntry[] {
-  const themes = keys.slice(0, MAX_THEMES).map((key, index) => ({ key, label: graph.themes[Number(key)]?.label ?? key, color: distinctColor(index) }));
+  const themes = keys
+    .slice(0, MAX_THEMES)
+    .map((key, index) => ({
+      key,
+      label: graph.themes[Number(key)]?.label ?? key,
+      color: distinctColor(index),
+    }));
   const label = keys.length > MAX_THEMES ? text.otherThemes : text.noTheme;
   return hasOthers || keys.length > MAX_THEMES
     ? [...themes, { key: "", label, color: `var(${OTHER})` }]

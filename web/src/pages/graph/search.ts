@@ -63,8 +63,7 @@ export function showsFacts(search: GraphSearch): boolean {
 
 export const graphContent = (search: GraphSearch) => search.show ?? (showsFacts(search) ? "facts" : "items");
 
-export const graphSize = (search: GraphSearch) =>
-  search.size ?? DEFAULT_SIZES[graphContent(search)];
+export const graphSize = (search: GraphSearch) => search.size ?? DEFAULT_SIZES[graphContent(search)];
 
 /** Return the variables with which a path is read, apart from its ends. */
 export function pathVariables(search: GraphSearch) {

@@ -1,5 +1,6 @@
 import type { ReactNode } from "react";
 import type { ShownItemFragment } from "../../api/operations";
+import { PLAIN_KIND } from "../../domain/kinds";
 import { propertyLabel } from "../../domain/properties";
 import { ItemLink } from "../../ui/Item";
 import { Time } from "../../ui/Time";
@@ -49,7 +50,9 @@ export function Details({ item }: { item: ShownItemFragment }) {
         <Detail name={text.happening}>{happening(item)}</Detail>
         <Detail name={text.labels}>{item.labels.join(", ")}</Detail>
         {Object.entries(item.properties as Record<string, unknown>)
-          .filter(([name]) => !SHOWN.has(name))
+          .filter(([name]) =>
+            item.kind === PLAIN_KIND ? !["external_key", "metadata"].includes(name) : !SHOWN.has(name),
+          )
           .map(([name, value]) => (
             <Detail key={name} name={propertyLabel(name)}>
               {propertyValue(value)}
