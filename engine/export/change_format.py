@@ -7,11 +7,13 @@ order of the changes: the numbers that the index gives to versions, and which ve
 import base64
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeAlias
+from typing import Any, TypeAlias, get_args
 
 from engine.model.events import (
     CatalogSet,
     Event,
+    IndexDeclared,
+    IndexDropped,
     ItemErased,
     ItemRecorded,
     ItemRetired,
@@ -33,6 +35,7 @@ from engine.model.events import (
 )
 from engine.model.references import DOMAINS
 from engine.refusals import RefusedError
+from memql.catalog.indexes import IndexType
 from memql.errors import invalid, suggest_name
 from memql.types.temporal import InvalidTimeError
 from memql.types.values import (
@@ -107,8 +110,11 @@ def _list_of(
     return ValueFormat(expected, read, lambda values, ids: [write_member(value, ids) for value in values])
 
 
-def _read_domain(data: Any, find_root: RootLookup) -> str:
-    return DOMAINS[DOMAINS.index(data)]
+def _one_of(choices: tuple[str, ...]) -> ValueFormat:
+    def read(data: Any, find_root: RootLookup) -> str:
+        return choices[choices.index(data)]
+
+    return ValueFormat(f"one of {', '.join(choices)}", read)
 
 
 def _read_time(data: Any, find_root: RootLookup) -> int:
@@ -163,7 +169,8 @@ def _read_item(id_: Any, find_root: RootLookup) -> int:
 
 TEXT, INTEGER = _value_of("a text", str), _value_of("a whole number", int)
 NUMBER, FLAG = _value_of("a number", int, float), _value_of("true or false", bool)
-DOMAIN = ValueFormat(f"one of {', '.join(DOMAINS)}", _read_domain)
+DOMAIN = _one_of(DOMAINS)
+INDEX_TYPE = _one_of(get_args(IndexType))
 TIME = ValueFormat("a time such as 2026-03-14T09:26:53Z", _read_time, lambda time, ids: iso(time))
 ITEM = ValueFormat("the id of an item", _read_item, lambda root, ids: ids.items.get(root))
 PROPERTIES = ValueFormat("a map of properties", _read_properties, _write_properties)
@@ -252,6 +259,10 @@ CHANGES = (
         Field("name", TEXT), Field("category", TEXT), Field("functional", FLAG, False), Field("inverse", TEXT, ""),
         _DESCRIPTION,
     )),
+    ChangeFormat("declaredIndex", IndexDeclared, (
+        Field("name", TEXT), Field("type", INDEX_TYPE), Field("label", TEXT), Field("keys", TEXTS),
+    )),
+    ChangeFormat("droppedIndex", IndexDropped, (Field("name", TEXT),)),
     ChangeFormat("catalog", CatalogSet, (Field("open", FLAG),)),
     ChangeFormat("loss", LossAccepted, (
         Field("kept", INTEGER, name="lastKept"), Field("lost", INTEGER, name="lastLost"),

@@ -1,7 +1,8 @@
-"""Commands that declare the names of a tenant: kinds, relation kinds, properties, labels and predicates."""
+"""Commands that declare the names of a tenant: kinds, relation kinds, properties, labels, predicates and indexes."""
 
 from engine.model.commands import Command
 from engine.model.references import FrozenModel
+from memql.catalog.indexes import IndexType
 
 
 class PropertyInput(FrozenModel):
@@ -48,6 +49,22 @@ class DeclarePredicate(Command):
     functional: bool = False
     inverse: str | None = None
     description: str = ""
+
+
+class DeclareIndex(Command):
+    """Add an index, or with the type `unique` a constraint. Without a name, it gets one from its label and keys."""
+
+    name: str | None = None
+    type: IndexType
+    label: str
+    keys: tuple[str, ...]
+    if_not_exists: bool = False
+
+
+class DropIndex(Command):
+    name: str
+    is_constraint: bool
+    if_exists: bool = False
 
 
 class SetCatalog(Command):

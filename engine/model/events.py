@@ -10,6 +10,7 @@ from types import MappingProxyType
 from typing import ClassVar, TypeAlias
 
 from memql.catalog.catalog import COMMON_PROPERTIES, Catalog, Kind, Property, RelationKind
+from memql.catalog.indexes import IndexDefinition, IndexType
 from memql.catalog.predicates import Predicate
 from memql.types.values import FOREVER, Value
 
@@ -215,6 +216,27 @@ class PredicateDeclared:
 
 
 @dataclass(slots=True)
+class IndexDeclared:
+    tag: ClassVar[str] = "index"
+
+    name: str
+    type: IndexType
+    label: str
+    keys: tuple[str, ...]
+
+    @property
+    def definition(self) -> IndexDefinition:
+        return IndexDefinition(self.name, self.type, self.label, self.keys)
+
+
+@dataclass(slots=True)
+class IndexDropped:
+    tag: ClassVar[str] = "index_dropped"
+
+    name: str
+
+
+@dataclass(slots=True)
 class CatalogSet:
     tag: ClassVar[str] = "catalog"
 
@@ -266,7 +288,7 @@ class LossAccepted:
 Event: TypeAlias = (
     ItemRecorded | VectorRecorded | ItemRetired | ItemErased | VersionsErased | RelationRecorded | RelationRetired
     | RelationsErased | KindDeclared | RelationKindDeclared | PropertyDeclared | LabelDeclared | PredicateDeclared
-    | CatalogSet | StateFolded | StatementExecuted | RecordUndone | LossAccepted
+    | IndexDeclared | IndexDropped | CatalogSet | StateFolded | StatementExecuted | RecordUndone | LossAccepted
 )  # fmt: skip
 
 EVENTS: Mapping[str, type[Event]] = {
@@ -275,12 +297,13 @@ EVENTS: Mapping[str, type[Event]] = {
         ItemRecorded, VectorRecorded, ItemRetired, ItemErased, VersionsErased,
         RelationRecorded, RelationRetired, RelationsErased,
         KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet, StateFolded,
-        StatementExecuted, RecordUndone, LossAccepted,
+        IndexDeclared, IndexDropped, StatementExecuted, RecordUndone, LossAccepted,
     )
 }  # fmt: skip
 
 DECLARATION_EVENTS = (
     KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet,
+    IndexDeclared, IndexDropped,
 )  # fmt: skip
 """The events that change the catalog."""
 
@@ -301,6 +324,10 @@ def apply_declaration(catalog: Catalog, event: Event) -> Catalog:
             return catalog.with_label(label)
         case PredicateDeclared(name, category, is_functional, inverse, description):
             return catalog.with_predicate(Predicate(name, category, is_functional, inverse or None, description))
+        case IndexDeclared():
+            return catalog.with_indexes(*catalog.indexes, event.definition)
+        case IndexDropped(name):
+            return catalog.with_indexes(*(each for each in catalog.indexes if each.name != name))
         case CatalogSet(is_open):
             return catalog.with_open(is_open)
     return catalog

@@ -17,6 +17,8 @@ import orjson
 from engine.model.events import (
     EVENTS,
     Event,
+    IndexDeclared,
+    IndexDropped,
     ItemErased,
     ItemRecorded,
     ItemRetired,
@@ -29,12 +31,13 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.state import ItemState, create_item_state
+from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Problem
 from memql.types.values import FOREVER, Value, properties_from_json, properties_to_json
 
-RECORD_VERSION = 4
+RECORD_VERSION = 5
 """Version 2 added the events `VersionsErased` and `RelationsErased`; version 3 added `RecordUndone`, and vectors of
-passages; version 4 added `VectorRecorded`."""
+passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped` and plain nodes."""
 GENESIS = bytes(32)
 """The previous hash of the first record."""
 
@@ -100,7 +103,7 @@ _CONTENT_FIELDS = {each: tuple(name for name in _USER_FIELDS if name in each.__s
 """Those of each type of event."""
 _FRAME_FIELDS = frozenset({*_USER_FIELDS, "vector", "erased"})
 """Event fields that are not part of the header."""
-_TUPLE_FIELDS = ("labels", "positions", "roots", "spoiled", "versions")
+_TUPLE_FIELDS = ("keys", "labels", "positions", "roots", "spoiled", "versions")
 
 
 def _encode_structure(event: Event) -> dict[str, Any]:
@@ -241,6 +244,10 @@ def _required_version(events: Iterable[Event]) -> int:
     """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
     it would misread."""
     types = set(map(type, events))
+    if types & {IndexDeclared, IndexDropped} or any(
+        type(event) is ItemRecorded and event.kind == PLAIN_KIND for event in events
+    ):
+        return 5
     if VectorRecorded in types:
         return 4
     if RecordUndone in types or any(
@@ -321,7 +328,7 @@ def mark_missing_content(stored_record: StoredRecord, drop_damaged: bool = False
 
 Upgrade: TypeAlias = Callable[[dict[str, Any]], dict[str, Any]]
 
-UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3), lambda header: header)
+UPGRADES: Mapping[int, Upgrade] = dict.fromkeys((1, 2, 3, 4), lambda header: header)
 """Functions that convert the header of a record of version n to version n + 1. They run when a record is read; the
 journal itself is not rewritten, so that hashes stay valid."""
 

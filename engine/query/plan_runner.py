@@ -34,6 +34,7 @@ from engine.query.paths.path_search import find_paths
 from engine.query.paths.path_selection import choose_paths, filter_acyclic
 from engine.query.paths.quantified_groups import repeat_group
 from engine.query.paths.visibility_check import filter_visible_matches
+from engine.query.procedures import call_procedure
 from memql.ir import Variable
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
@@ -89,6 +90,8 @@ def _dispatch(execution: QueryExecution, operator: Operator, argument: Batch) ->
             return project(execution, operator, sources[0])
         case operators.Unwind():
             return unwind(execution, operator, sources[0])
+        case operators.ProcedureCall():
+            return call_procedure(execution, operator, sources[0])
         case operators.Page():
             return page(execution, operator, sources[0])
         case operators.Order():
@@ -121,6 +124,7 @@ _COPYING = (
     operators.PathSelection,
     operators.PathSearch,
     operators.Unwind,
+    operators.ProcedureCall,
     operators.Search,
     operators.Apply,
     operators.Order,

@@ -34,6 +34,7 @@ from engine.query.read_times import (
 )
 from engine.query.result import Column, QueryResult, collect_items, json_rows, result_columns
 from engine.query.run_result import collect_rows, run_or_refuse
+from engine.query.schema_changes import change_schema
 from engine.query.writes.retries import write_with_retries
 from engine.query.writes.statement import (
     WriteStatement,
@@ -127,6 +128,10 @@ def open_result(tenant: TenantInterface, request: QueryRequest) -> Iterator[tupl
         yield from _read_result(tenant, compiled, request, now)
     elif not request.writes and (refusal := refuse_writes(compiled)):
         raise RefusedError(refusal)
+    elif isinstance(compiled.plan, operators.SchemaChange):
+        result = change_schema(tenant, compiled, compiled.plan.clause, request.principal, request.key)
+        with tenant.read_view(request.principal, ReadOptions(at_least=result.position)) as view:
+            yield view, result
     else:
         yield from _write_result(tenant, compiled, request)
 

@@ -16,6 +16,8 @@ from engine.journal.provenance import RECORDS_WITH_PREVIOUS_HASH
 from engine.model.events import (
     CatalogSet,
     Event,
+    IndexDeclared,
+    IndexDropped,
     ItemErased,
     ItemRecorded,
     ItemRetired,
@@ -169,6 +171,10 @@ def _event_changes(event: Event) -> Iterator[AuditedChange]:
             yield AuditedChange("declared", name=f"{event.kind}.{event.name}")
         case LabelDeclared():
             yield AuditedChange("declared", name=event.label)
+        case IndexDeclared():
+            yield AuditedChange("declared", name=event.name)
+        case IndexDropped():
+            yield AuditedChange("declared", name=f"dropped {event.name}")
         case CatalogSet():
             yield AuditedChange("declared", name="open catalog" if event.open else "closed catalog")
         case StateFolded():

@@ -12,7 +12,7 @@ from engine.journal.journal import Journal, JournalError
 from engine.journal.record_log import RecordLog
 from engine.journal.replication import apply_record
 from engine.limits import Limits
-from engine.model.commands import CommandRequest, Principal
+from engine.model.commands import CommandRequest, EraseItem, Principal
 from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.item_names import NameQuery
@@ -30,6 +30,8 @@ from engine.write.link_targets import read_link_targets
 from engine.write.recorded_vectors import RecordedVectors
 from engine.write.relation_changes import RelationChanges
 from engine.write.request_digest import digest_request
+from engine.write.unique_keys import GroupKeys
+from engine.write.uniqueness import check_uniqueness
 from memql.catalog.catalog import STREAM_KINDS, Catalog
 from memql.errors import Problem, Reason, Refusal, conflict, invalid
 
@@ -57,6 +59,7 @@ class CommitGroup:
     next_dense: int
     next_row: int
     item_cache: VersionCache[ItemState]
+    unique_keys: GroupKeys
     records: list[Record] = field(default_factory=list)
     batch: list[StoredRecord] = field(default_factory=list)
     byte_size: int = 0
@@ -188,6 +191,13 @@ class CommitGroup:
         return self.relation_changes
 
     def decide(self, request: CommandRequest) -> Decision | Refusal:
+        decision = self._decide_events(request)
+        # An erasure may rename an entity, and no constraint may prevent it.
+        if isinstance(decision, Refusal) or isinstance(request.command, EraseItem):
+            return decision
+        return check_uniqueness(self, self.unique_keys, request, decision) or decision
+
+    def _decide_events(self, request: CommandRequest) -> Decision | Refusal:
         if not isinstance(request.command, EXCLUSIVE_COMMANDS):
             self.read_items = dict(read_link_targets(self.index, request.command, self._read_newest))
             return decide(self, request)

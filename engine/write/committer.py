@@ -35,6 +35,7 @@ from engine.write.commit_group import CommitGroup
 from engine.write.decide.decision import Decision
 from engine.write.exclusive_commands import EXCLUSIVE_COMMANDS
 from engine.write.pending_command import PendingCommand, deliver_results, refuse_all
+from engine.write.unique_keys import CommittedKeys, GroupKeys
 from memql.catalog.catalog import Catalog
 from memql.errors import Reason, Refusal, over_limit, unavailable
 
@@ -94,6 +95,7 @@ class Committer:
         self.item_cache: VersionCache[ItemState] = VersionCache(columns, self._limits.item_memory)
         """Items that were read or written lately, for reads and for the next commands."""
         self.key_indexes = KeyIndexes(columns)
+        self._unique_keys = CommittedKeys(columns)
         self.failure_count = 0
         """Commands that were not written through no fault of their own, such as on a full disk."""
         self._queue: deque[PendingCommand] = deque()
@@ -242,6 +244,7 @@ class Committer:
         return CommitGroup(
             self._log, self._journal, self._index, self._columns, self._adjacency, self.grants, self._clock,
             self._limits, self.catalog, recorded_at, self._columns.count, self._adjacency.count, self.item_cache,
+            GroupKeys(self._unique_keys, self._index),
         )  # fmt: skip
 
     def preview(self, request: CommandRequest) -> Decision | Refusal:

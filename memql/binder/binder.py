@@ -56,9 +56,7 @@ def bind(statement: ast.Statement, catalog: Catalog, text: str) -> ir.Query | Re
 def _check_writes(context: BindingContext, statement: ast.Statement) -> bool:
     """Return whether the statement writes. One that does must be a single query without UNION, AS OF or LIVE."""
     query = statement.query
-    verbs = [
-        clause for part in query.parts for clause in part.clauses if isinstance(clause, ast.Verb | ast.UpdateClause)
-    ]
+    verbs = [clause for part in query.parts for clause in part.clauses if isinstance(clause, ast.WritingClause)]
     if not verbs:
         return False
     if context.has_updates and (verb := next((each for each in verbs if isinstance(each, ast.Verb)), None)):
@@ -87,6 +85,7 @@ _STEP_COUNTS: dict[type, int] = {
     ast.GroupPattern: 2,
     ast.Match: 1,
     ast.Unwind: 1,
+    ast.ProcedureCall: 2,
     ast.Search: 3,
     ast.With: 6,
     ast.Return: 6,

@@ -8,6 +8,7 @@ from memql import ir
 from memql.binder.expressions import BINDERS, bind_expression
 from memql.binder.patterns import bind_pattern, is_connected
 from memql.binder.post_filters import PostFilterCheck
+from memql.binder.procedures import bind_procedure
 from memql.binder.projections import bind_projection
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.searches import bind_search
@@ -82,6 +83,14 @@ def _bind_part(
             case ast.Apply():
                 apply, scope = _bind_apply(context, scope, clause)
                 clauses.append(apply)
+            case ast.ProcedureCall():
+                is_standalone = len(part.clauses) == 1 and not is_nested
+                call, scope = bind_procedure(context, scope, clause, is_standalone=is_standalone)
+                clauses.append(call)
+                if is_standalone:
+                    return ir.Part((call,), tuple(variable for _, variable in call.outputs))
+            case ast.CreateIndex() | ast.DropIndex():
+                clauses.append(ir.SchemaChange(clause))
             case _ if is_nested:
                 hint = "write in the enclosing query, for each row that the subquery returns"
                 context.add_problem("Q312", "a subquery cannot write", clause.span, hint)
@@ -98,18 +107,20 @@ def _bind_part(
                 write_clause, scope = bind_verbs(context, scope, verbs)
                 clauses.append(write_clause)
     _check_reads_after_updates(context, part)
-    if isinstance(part.clauses[-1], ast.Verb | ast.UpdateClause):
+    if isinstance(part.clauses[-1], ast.WritingClause):
         columns = tuple(context.create_variable(name, COUNT_TYPE) for name in SUMMARY_COLUMNS)
     elif must_return and not isinstance(part.clauses[-1], ast.Return | ast.UnsupportedClause):
         context.add_problem("Q006", "the query returns nothing", part.clauses[-1].span, "end it with RETURN …")
     return ir.Part(tuple(clauses), columns)
 
 
+_COMMITTED_READS = {ast.Search: "SEARCH", ast.ReadTimes: "a read at another time", ast.ProcedureCall: "a procedure"}
+
+
 def _check_reads_after_updates(context: BindingContext, part: ast.Part) -> None:
     """Refuse the reads that could not see what the statement has written before them."""
     for node in walk_syntax(tuple(dropwhile(lambda clause: not isinstance(clause, ast.UpdateClause), part.clauses))):
-        if isinstance(node, ast.Search | ast.ReadTimes):
-            name = "SEARCH" if isinstance(node, ast.Search) else "a read at another time"
+        if name := _COMMITTED_READS.get(type(node)):
             context.add_problem("Q312", f"{name} cannot follow a write", node.span, "move it before the first write")
 
 

@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
+from memql.catalog.indexes import IndexDefinition
 from memql.catalog.plain_nodes import PLAIN_KIND, PlainNames, join_texts
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.types.values import SCALARS
@@ -496,6 +497,12 @@ class Catalog:
     """Whether it has been open before, so that items of any kind may have undeclared names."""
     plain_names: PlainNames | None = None
     """What one principal sees of plain nodes. None if it can have none, or if the catalog is nobody's in particular."""
+    indexes: tuple[IndexDefinition, ...] = ()
+    """The declared indexes, including the constraints."""
+
+    @property
+    def constraints(self) -> tuple[IndexDefinition, ...]:
+        return tuple(each for each in self.indexes if each.is_constraint)
 
     @property
     def kind_names(self) -> list[str]:
@@ -563,6 +570,9 @@ class Catalog:
     def with_predicate(self, predicate: Predicate) -> "Catalog":
         predicates = MappingProxyType({**self.predicates, predicate.name: predicate})
         return replace(self, predicates=predicates, version=self.version + 1)
+
+    def with_indexes(self, *indexes: IndexDefinition) -> "Catalog":
+        return replace(self, indexes=indexes, version=self.version + 1)
 
     def with_open(self, is_open: bool) -> "Catalog":
         return replace(self, open=is_open, was_open=self.was_open or self.open, version=self.version + 1)

@@ -9,7 +9,7 @@ from memql.ir import Expression, Variable
 from memql.ir.write_steps import WriteStep
 from memql.planner import operators
 from memql.planner.operators import Operator
-from memql.syntax.printer import SIGNAL_KEYWORDS
+from memql.syntax.printer import SIGNAL_KEYWORDS, print_tree
 from memql.syntax.quoting import quantifier_text, quote_member, selector_text
 
 
@@ -68,6 +68,10 @@ def describe_operator(operator: Operator) -> tuple[str, str]:
             return "Write", ", ".join(map(_write_step_text, steps))
         case operators.Update(clauses=clauses):
             return "Update", " ".join(map(update_text, clauses))
+        case operators.ProcedureCall(name=name, outputs=outputs):
+            return "Call", f"{name}() {', '.join(name_of(variable) for _, variable in outputs)}".rstrip()
+        case operators.SchemaChange(clause=clause):
+            return "Schema", print_tree(clause)
         case operators.Argument(variables=variables):
             return "Row", ", ".join(name_of(each) for each in variables)
     return type(operator).__name__, ""

@@ -79,7 +79,7 @@ def _statement_type(statement: ast.Statement) -> Literal["read", "write", "live"
     """Return how to run the statement. EXPLAIN only reads, whatever it explains."""
     if statement.prefix == "explain":
         return "read"
-    writes = any(isinstance(clause, ast.Verb) for part in statement.query.parts for clause in part.clauses)
+    writes = any(isinstance(clause, ast.WritingClause) for part in statement.query.parts for clause in part.clauses)
     return "write" if writes else "live" if statement.is_live else "read"
 
 
@@ -113,6 +113,8 @@ def _describe_clause(inference: TypeInference, clause: ir.Clause, rows: Cardinal
             return _multiply(rows, matches)
         case ir.Unwind(source=source, variable=variable):
             inference.types[variable] = inference.infer_type(source).member or ANY
+            return "many"
+        case ir.ProcedureCall():
             return "many"
         case ir.Search(variable=variable, conditions=conditions, limit=limit):
             inference.assume(conditions)

@@ -185,7 +185,26 @@ class Apply:
     optional: bool = False
 
 
-Clause: TypeAlias = Match | Unwind | Search | Project | Apply | WriteClause | UpdateClause
+@dataclass(frozen=True, slots=True)
+class ProcedureCall:
+    """`CALL name() YIELD …`. `outputs` are the columns that it yields, each with its variable."""
+
+    name: str
+    outputs: tuple[tuple[str, Variable], ...]
+    conditions: tuple[Expression, ...]
+    time: ReadTime | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class SchemaChange:
+    """CREATE or DROP of a constraint or an index. Its names are checked when it is committed."""
+
+    clause: ast.SchemaClause
+
+
+Clause: TypeAlias = (
+    Match | Unwind | Search | Project | Apply | ProcedureCall | SchemaChange | WriteClause | UpdateClause
+)
 
 
 @dataclass(frozen=True, slots=True)

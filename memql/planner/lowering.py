@@ -37,7 +37,7 @@ def _lower_union(parts: tuple[ir.Part, ...], union_all: tuple[bool, ...], source
 
 
 def _lower_part(part: ir.Part, source: Operator) -> Operator:
-    if isinstance(part.clauses[-1], WriteClause | UpdateClause):
+    if isinstance(part.clauses[-1], WriteClause | UpdateClause | ir.SchemaChange):
         return _lower_clauses(part.clauses, source)  # Its columns are counts, which are known after the last step.
     # Scores that are passed along are not columns.
     return _keep_columns(_lower_clauses(part.clauses, source), part.columns)
@@ -61,6 +61,11 @@ def _lower_clauses(clauses: tuple[ir.Clause, ...], source: Operator) -> Operator
                 columns = tuple(zip(clause.columns, map(ir.local, clause.parts[0].columns), strict=True))
                 join = operators.OptionalMatch if clause.optional else operators.Apply
                 operator = join(operator, operators.Project(inner, columns), clause.columns)
+            case ir.ProcedureCall():
+                operator = operators.ProcedureCall(operator, clause.name, clause.outputs, clause.time)
+                operator = add_filter(operator, clause.conditions)
+            case ir.SchemaChange(clause=change):
+                operator = operators.SchemaChange(operator, change, span=change.span)
             case WriteClause():
                 operator = _lower_writes(operator, clause)
             case _:

@@ -12,7 +12,7 @@ from memql.ir import BoundPath, Expression, GroupStep, Pattern, RelationStep, Va
 from memql.ir.updates import UpdateClause
 from memql.ir.write_steps import WriteStep
 from memql.planner.path_routes import Route
-from memql.syntax.ast import Direction, Selector
+from memql.syntax.ast import Direction, SchemaClause, Selector
 
 ReadTime: TypeAlias = ir.ReadTime
 """The time at which an operator reads; None for the time of the query."""
@@ -279,6 +279,16 @@ class Unwind(Operator):
 
 
 @dataclass(frozen=True, slots=True)
+class ProcedureCall(Operator):
+    """Join each row with the rows of a procedure. `outputs` are the columns to add, each with its variable."""
+
+    source: Operator
+    name: str
+    outputs: tuple[tuple[str, Variable], ...]
+    time: ReadTime | None = None
+
+
+@dataclass(frozen=True, slots=True)
 class Project(Operator):
     """Compute values for each row. They are added to its columns (`keeps_input`) or replace them."""
 
@@ -350,6 +360,13 @@ class Update(WriteOperator):
     """Read all rows, then execute each updating clause for all of them. The operators above see the changes."""
 
     clauses: tuple[UpdateClause, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class SchemaChange(WriteOperator):
+    """Create or drop a constraint or an index. It is a whole plan."""
+
+    clause: SchemaClause
 
 
 @dataclass(frozen=True, slots=True)

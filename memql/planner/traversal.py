@@ -17,6 +17,7 @@ from memql.planner.operators import (
     PathConstruction,
     PathSearch,
     PathSelection,
+    ProcedureCall,
     Project,
     ReadTime,
     Repeat,
@@ -124,6 +125,8 @@ def row_variables(operator: Operator) -> frozenset[Variable]:
             return row_variables(source) | {step.variable, end, *(list_variable for _, list_variable in step.lists)}
         case PathSelection() | PathSearch() | OptionalMatch() | Apply():
             return row_variables(operator.source) | {*operator.variables}
+        case ProcedureCall(source=source, outputs=outputs):
+            return row_variables(source) | {variable for _, variable in outputs}
         case PathConstruction(source=source, path=path):
             return row_variables(source) | {path.variable}
         case Search(source=source, variable=variable, score=score, total=total):

@@ -7,6 +7,7 @@ with one token of lookahead: whether a bracket starts a pattern, and whether a `
 
 import re
 from dataclasses import dataclass
+from itertools import islice
 
 from memql.errors import Problem, Span
 from memql.limits import QUERY_DEPTH
@@ -19,16 +20,22 @@ RESERVED_KEYWORDS = frozenset(
 WRITE_KEYWORDS = frozenset("REMEMBER CORRECT SUPERSEDE LINK FORGET SET FROM BECAUSE VALID TO".split())
 """Keywords of clauses that write. Elsewhere they are names without backquotes, since `link`, `from` and `to` are common
 names."""
-UNSUPPORTED_KEYWORDS = frozenset(
-    "CREATE MERGE DELETE DETACH REMOVE FOREACH FIELDTERMINATOR PROCEDURE YIELD LOAD_CSV".split()
+CYPHER_KEYWORDS = frozenset("CREATE MERGE DELETE DETACH REMOVE FOREACH PROCEDURE YIELD".split())
+"""Keywords of updating clauses and procedure calls. They too are names without backquotes elsewhere."""
+SCHEMA_KEYWORDS = frozenset(
+    "CONSTRAINT CONSTRAINTS INDEX INDEXES RANGE TEXT IF FOR REQUIRE ASSERT UNIQUE DROP SHOW".split()
 )
-"""Keywords of Cypher that are parsed only for a helpful error. Completion and hints never suggest them."""
+"""Words that are keywords only in a statement about constraints or indexes."""
+UNSUPPORTED_KEYWORDS = frozenset({"LOAD_CSV", "FIELDTERMINATOR"})
+"""Keywords of Cypher that the server parses only for a helpful error. Completion and hints never suggest them."""
 SOFT_KEYWORDS = (
     frozenset(
         "EXPLAIN PROFILE LIVE ALL SKIP OFFSET LIMIT ASC DESC SEARCH MATCHES NEAR ON WITHIN WEIGHT FUSE SCORE "
         "EXISTS COUNT COLLECT CALL ANY SHORTEST GROUPS TRAIL ACYCLIC".split()
     )
     | WRITE_KEYWORDS
+    | CYPHER_KEYWORDS
+    | SCHEMA_KEYWORDS
     | UNSUPPORTED_KEYWORDS - {"LOAD_CSV"}
 )
 """Keywords that are names where the grammar does not accept the keyword."""
@@ -48,7 +55,7 @@ KEYWORD_PAIRS = {
     ("ALL", "SHORTEST"): "ALL_SHORTEST",
 }
 """Pairs of words that form one token. The parser splits a pair where the grammar does not accept it."""
-KEYWORDS = (RESERVED_KEYWORDS | SOFT_KEYWORDS | {"ASCENDING", "DESCENDING"}) - {"PROCEDURE"}
+KEYWORDS = (RESERVED_KEYWORDS | SOFT_KEYWORDS | {"ASCENDING", "DESCENDING"}) - {"PROCEDURE"} - SCHEMA_KEYWORDS
 _ALIASES = {"ASCENDING": "ASC", "DESCENDING": "DESC", "SIZE": "COUNT", "GROUP": "GROUPS"}
 _FIRST_WORDS = {first for first, _ in KEYWORD_PAIRS}
 _BRACE, _BRACKET = re.compile(r"\s*\{"), re.compile(r"\s*\(")
@@ -70,6 +77,12 @@ _REQUIRED_LOOKAHEAD = {
 """Words that are keywords only before this text. Many users write `size {(a)-->()}` for COUNT."""
 _PROCEDURE_NAME = re.compile(r"\s+[^\W\d]|\s*`")
 """What follows CALL if it calls a procedure, as in Cypher."""
+
+_SCHEMA_STATEMENT = re.compile(
+    r"(?:(?:EXPLAIN|AST|BOUND|PLAN|PROFILE|LIVE) )*"
+    r"(?:SHOW |DROP |CREATE (?:(?:\w+ )?(?:CONSTRAINT|INDEX)|RANGE|TEXT) (?!=))"
+)
+"""The first words of a statement about constraints or indexes. In `CREATE index = (a)`, the word names a path."""
 
 _TOKEN = re.compile(
     r"""(?P<SPACE>\s+|//[^\n]*|/\*.*?\*/)
@@ -150,6 +163,7 @@ def tokenize(text: str) -> list[Token] | Problem:
             line += lexeme_text.count("\n")
             line_start = position + lexeme_text.rindex("\n") + 1
         position = lexeme.end()
+    _mark_schema_keywords(result)
     result = _join_pairs(text, result)
     result.append(Token("$END", "", len(text.rstrip()), *_end_position(text)))
     return _resolve_brackets(result)
@@ -189,6 +203,7 @@ def tokenize_leniently(text: str) -> list[Token]:
             line += lexeme_text.count("\n")
             line_start = position + lexeme_text.rindex("\n") + 1
         position = end
+    _mark_schema_keywords(result)
     return _join_pairs(text, result)
 
 
@@ -199,6 +214,15 @@ def _word_type(text: str, token: Token) -> str:
     if word in _REQUIRED_LOOKAHEAD and not _REQUIRED_LOOKAHEAD[word].match(text, token.end):
         return "PROCEDURE" if word == "CALL" and _PROCEDURE_NAME.match(text, token.end) else "IDENT"
     return _ALIASES.get(word, word)
+
+
+def _mark_schema_keywords(tokens: list[Token]) -> None:
+    first_tokens = islice((token for token in tokens if token.type != "COMMENT"), 6)
+    if not _SCHEMA_STATEMENT.match("".join(f"{token.text.upper()} " for token in first_tokens)):
+        return
+    for token in tokens:
+        if (word := token.text.upper()) in SCHEMA_KEYWORDS or word == "EXISTS":
+            token.type = word
 
 
 def _join_pairs(text: str, tokens: list[Token]) -> list[Token]:

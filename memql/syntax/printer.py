@@ -33,12 +33,8 @@ def print_tree(tree: ast.Statement | ast.Query | ast.Clause | ast.Expression) ->
             return f"{prefix}\n{print_tree(tree.query)}" if prefix else print_tree(tree.query)
         case ast.Query():
             return _query(tree)
-        case ast.Match() | ast.Unwind() | ast.With() | ast.Return() | ast.Search() | ast.Apply():
+        case _ if isinstance(tree, ast.Clause):
             return _clause(tree)
-        case _ if isinstance(tree, ast.VERBS):
-            return _verb(tree)
-        case _ if isinstance(tree, ast.UpdateClause | ast.UnsupportedClause):
-            return _cypher_clause(tree)
     return _expression(tree, 0)
 
 
@@ -75,6 +71,13 @@ def _clause(clause: ast.Clause) -> str:
             names = "*" if clause.imports_all else ", ".join(quote_name(each.name) for each in imports or ())
             import_list = f" ({names})" if imports is not None else ""
             return f"{'OPTIONAL ' if clause.optional else ''}CALL{import_list} {_braces(query)}"
+        case ast.ProcedureCall():
+            return _procedure(clause)
+        case ast.CreateIndex():
+            return _create_index(clause)
+        case ast.DropIndex(name=name, is_constraint=is_constraint, if_exists=if_exists):
+            suffix = " IF EXISTS" if if_exists else ""
+            return f"DROP {'CONSTRAINT' if is_constraint else 'INDEX'} {quote_member(name)}{suffix}"
         case _ if isinstance(clause, ast.VERBS):
             return _verb(clause)
     return _cypher_clause(clause)
@@ -187,8 +190,6 @@ def _cypher_clause(clause: ast.UpdateClause | ast.UnsupportedClause) -> str:
             suffix = f" FIELDTERMINATOR {_expression(separator, 0)}" if separator is not None else ""
             first = "WITH HEADERS " if headers else ""
             return f"LOAD CSV {first}FROM {_expression(source, 0)} AS {quote_name(variable.name)}{suffix}"
-        case ast.ProcedureCall():
-            return _procedure(clause)
 
 
 def _procedure(clause: ast.ProcedureCall) -> str:
@@ -197,7 +198,21 @@ def _procedure(clause: ast.ProcedureCall) -> str:
         columns.append(quote_member(item.column.name) + (f" AS {quote_name(item.alias.name)}" if item.alias else ""))
     arguments = f"({_expression_list(clause.arguments)})" if clause.arguments is not None else ""
     yield_text = f" YIELD {', '.join(columns)}{_where(clause.where)}" if columns else ""
+    if clause.is_show:
+        return f"SHOW {clause.name.removeprefix('db.').upper()}{yield_text}"
     return f"CALL {'.'.join(map(quote_member, clause.name.split('.')))}{arguments}{yield_text}"
+
+
+def _create_index(clause: ast.CreateIndex) -> str:
+    text = "CREATE " + {"unique": "CONSTRAINT", "range": "INDEX", "text": "TEXT INDEX"}[clause.type]
+    if clause.name is not None:
+        text += f" `{clause.name}`" if clause.name.upper() in ("IF", "FOR") else f" {quote_name(clause.name)}"
+    variable = quote_name(clause.variable)
+    text += f"{' IF NOT EXISTS' if clause.if_not_exists else ''} FOR ({variable}:{quote_member(clause.label)})"
+    keys = ", ".join(f"{variable}.{quote_member(key)}" for key in clause.keys)
+    if clause.type != "unique":
+        return f"{text} ON ({keys})"
+    return f"{text} REQUIRE {keys if len(clause.keys) == 1 else f'({keys})'} IS UNIQUE"
 
 
 def _settings(settings: Sequence[ast.Setting]) -> str:

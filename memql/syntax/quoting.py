@@ -3,15 +3,16 @@
 import re
 
 from memql.syntax import ast
-from memql.syntax.lexer import KEYWORDS, UNSUPPORTED_KEYWORDS, WRITE_KEYWORDS
+from memql.syntax.lexer import CYPHER_KEYWORDS, KEYWORDS, UNSUPPORTED_KEYWORDS, WRITE_KEYWORDS
 
 PLAIN_NAME = re.compile(r"[^\W\d]\w*\Z")
 """A name that needs no backquotes."""
+_QUOTED_KEYWORDS = KEYWORDS - WRITE_KEYWORDS - CYPHER_KEYWORDS - UNSUPPORTED_KEYWORDS
 
 
 def quote_name(name: str) -> str:
     """Return the name of a variable, in backquotes if it would otherwise be a keyword or invalid."""
-    is_plain = PLAIN_NAME.match(name) and name.upper() not in KEYWORDS - WRITE_KEYWORDS - UNSUPPORTED_KEYWORDS
+    is_plain = PLAIN_NAME.match(name) and name.upper() not in _QUOTED_KEYWORDS
     return name if is_plain else "`" + name.replace("`", "``") + "`"
 
 

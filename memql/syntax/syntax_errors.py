@@ -11,9 +11,10 @@ from rapidfuzz.distance import OSA
 from memql.errors import Problem
 from memql.syntax.lexer import KEYWORD_PAIRS, RESERVED_KEYWORDS, SOFT_KEYWORDS, UNSUPPORTED_KEYWORDS, Token, split_pair
 from memql.syntax.parser_tables import ParserTables, StateRow
+from memql.syntax.schema_errors import explain_schema_error
 
 KEYWORD_TEXTS = {pair: " ".join(words) for words, pair in KEYWORD_PAIRS.items()} | {
-    word: word for word in RESERVED_KEYWORDS | SOFT_KEYWORDS
+    word: "CALL" if word == "PROCEDURE" else word for word in RESERVED_KEYWORDS | SOFT_KEYWORDS
 }
 """The text of each keyword."""
 MEMQL_KEYWORDS = {keyword: text for keyword, text in KEYWORD_TEXTS.items() if keyword not in UNSUPPORTED_KEYWORDS}
@@ -21,18 +22,7 @@ MEMQL_KEYWORDS = {keyword: text for keyword, text in KEYWORD_TEXTS.items() if ke
 _MIN_SIMILARITY = 0.6
 """Minimum similarity of a word to a keyword, for which it may be a misspelling."""
 
-_WRITE_HINT = "write with a verb after the clauses that read"
 ALTERNATIVES = {
-    "CREATE": ("CREATE", f"{_WRITE_HINT}: REMEMBER, LINK"),
-    "MERGE": ("MERGE", f"{_WRITE_HINT}: REMEMBER, which finds an entity by its name"),
-    "SET": ("SET", f"{_WRITE_HINT}: CORRECT m SET …"),
-    "DELETE": ("DELETE", f"{_WRITE_HINT}: FORGET"),
-    "DETACH": ("DELETE", f"{_WRITE_HINT}: FORGET"),
-    "REMOVE": ("REMOVE", f"{_WRITE_HINT}: CORRECT m SET m.property = null"),
-    "FOREACH": ("FOREACH", "UNWIND returns a row for each member, and a verb runs for each row"),
-    "CALL": ("CALL", "SEARCH, or CALL { … } to run a query for each row; MemQL has no procedures"),
-    "YIELD": ("YIELD", "RETURN; MemQL has no procedures"),
-    "LOAD": ("LOAD CSV", "read files with `memql import`"),
     "USE": ("USE", "name the tenant in the request; a query reads only that one"),
     "WALK": ("WALK", "TRAIL, the default: a path passes no relation twice"),
     "SIMPLE": ("SIMPLE", "ACYCLIC visits no node twice, TRAIL passes no relation twice"),
@@ -48,7 +38,6 @@ ALTERNATIVES = {
     "FOR": ("FOR", "UNWIND list AS x"),
     "LET": ("LET", "WITH *, 1 AS x; at the start of a query without the star"),
     "OVER": ("OVER", "CALL (x) { … } for each row, or collect(x)[..3] for each group"),
-    "SHOW": ("SHOW", "`memql catalog` lists kinds, labels, relations and properties"),
     "USING": ("USING", "leave it out: statistics decide where a pattern starts, and EXPLAIN shows it"),
     "HAVING": ("HAVING", "WITH … WHERE filters after an aggregate"),
     "LIKE": ("LIKE", "CONTAINS, STARTS WITH, ENDS WITH or =~"),
@@ -64,6 +53,8 @@ def explain_syntax_error(
     """Return the problem with the token at `position`, where the parser was in these states."""
     token = tokens[min(position, len(tokens) - 1)]
     previous = tokens[position - 1] if position else None
+    if problem := explain_schema_error(tokens, position):
+        return problem
     if hint := _misplaced_part(tokens, position):
         return Problem("Q001", f"unexpected `{token.text[:60]}`", hint=hint, span=token.span)
     if problem := _unsupported_syntax(token, previous, tokens, position) or _foreign_operator(
@@ -135,20 +126,6 @@ def _unsupported_syntax(token: Token, previous: Token | None, tokens: Sequence[T
     if token.type == "LIVE" or (previous is not None and previous.type == "LIVE" and word in ("EXPLAIN", "PROFILE")):
         hint = "write LIVE once, before the query; EXPLAIN LIVE shows which changes affect it, PROFILE needs no LIVE"
         return Problem("Q520", f"{word} is not allowed here", hint=hint, span=token.span)
-    if (
-        position > 1
-        and tokens[position - 2].type == "CREATE"
-        and tokens[position - 1].type == "IDENT"
-        and token.type != "("
-    ):
-        hint = "indexes are automatic; declare names with the mutations declareKind and declareProperty"
-        name = f"CREATE {tokens[position - 1].text.upper()[:60]}"
-        return Problem(
-            "Q501",
-            f"{name} is not supported",
-            hint=hint,
-            span=tokens[position - 2].span.through(tokens[position - 1].span),
-        )
     if problem := _misplaced_time(tokens, position):
         return problem
     if token.type in ("PATTERN", "REPEATED"):

@@ -5,11 +5,13 @@ from contextlib import suppress
 from dataclasses import replace
 
 from engine.model.catalog_commands import (
+    DeclareIndex,
     DeclareKind,
     DeclareLabel,
     DeclarePredicate,
     DeclareProperty,
     DeclareRelationKind,
+    DropIndex,
     SetCatalog,
 )
 from engine.model.commands import (
@@ -54,6 +56,7 @@ from engine.write.decide import (
     facts,
     grant_responses,
     grants,
+    indexes,
     items,
     proposals,
     relations,
@@ -160,6 +163,10 @@ def _decide_command(
             return declarations.declare_label(view, command)
         case DeclarePredicate():
             return declarations.declare_predicate(view, command)
+        case DeclareIndex():
+            return indexes.declare_index(view, command, principal)
+        case DropIndex():
+            return indexes.drop_index(view, command, principal)
         case SetCatalog():
             return declarations.set_catalog(view, command)
         case RecordAnswer():

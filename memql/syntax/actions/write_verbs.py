@@ -9,9 +9,7 @@ from memql.syntax.actions.rule import (
     action,
     has_token,
     register_roles,
-    role_value,
     syntax_error,
-    where_condition,
 )
 
 register_roles("because")
@@ -122,23 +120,3 @@ def load_csv(parts: list[RuleResult], span: Span) -> RuleResult:
     headers = len(parts) > 2 and isinstance(parts[0], ast.Name) and parts[0].name.upper() == "HEADERS"
     source, alias, *separator = parts[1:] if headers else parts
     return ast.LoadCsv(source, alias, headers, separator[0] if separator else None, span=span)
-
-
-ACTIONS["procedure_name"] = lambda parts, span: Role("name", ".".join(part.name for part in parts))
-ACTIONS["procedure_arguments"] = lambda parts, span: Role("arguments", parts[0] if parts else ())
-ACTIONS["yield"] = lambda parts, span: Role("yield", (tuple(parts), where_condition(parts)))
-
-
-@action()
-def yielded(parts: list[RuleResult], span: Span) -> RuleResult:
-    return ast.YieldItem(parts[0], parts[1] if len(parts) > 1 else None, span=span)
-
-
-@action()
-def procedure(parts: list[RuleResult], span: Span) -> RuleResult:
-    yielded_parts, condition = role_value(parts, "yield") or ((), None)
-    columns = tuple(part for part in yielded_parts if isinstance(part, ast.YieldItem))
-    star = any(isinstance(part, Role) and part.role == "star" for part in yielded_parts)
-    return ast.ProcedureCall(
-        role_value(parts, "name"), role_value(parts, "arguments"), columns, star, condition, span=span
-    )

@@ -7,4 +7,5 @@ converts a tree back to text.
 # The modules form one vocabulary: code refers to all nodes as `ast.Match`, `ast.Name` and so on.
 from memql.syntax.ast.clauses import *  # noqa: F403
 from memql.syntax.ast.expressions import *  # noqa: F403
+from memql.syntax.ast.schema import *  # noqa: F403
 from memql.syntax.ast.write_verbs import *  # noqa: F403

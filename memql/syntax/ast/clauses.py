@@ -13,6 +13,7 @@ from memql.syntax.ast.expressions import (
     ReadTimes,
     SyntaxNode,
 )
+from memql.syntax.ast.schema import ProcedureCall, SchemaClause
 from memql.syntax.ast.write_verbs import UnsupportedClause, UpdateClause, Verb
 
 
@@ -123,7 +124,8 @@ class Apply(SyntaxNode):
     optional: bool = False
 
 
-Clause: TypeAlias = Match | Unwind | With | Return | Search | Apply | Verb | UpdateClause | UnsupportedClause
+WritingClause: TypeAlias = Verb | UpdateClause | SchemaClause
+Clause: TypeAlias = Match | Unwind | With | Return | Search | Apply | ProcedureCall | WritingClause | UnsupportedClause
 
 
 @dataclass(frozen=True, slots=True)

@@ -123,24 +123,5 @@ class LoadCsv(SyntaxNode):
     separator: Expression | None = None
 
 
-@dataclass(frozen=True, slots=True)
-class YieldItem(SyntaxNode):
-    """A column that a procedure returns, and the variable for it."""
-
-    column: Name
-    alias: Name | None = None
-
-
-@dataclass(frozen=True, slots=True)
-class ProcedureCall(SyntaxNode):
-    """A procedure call `CALL name(arguments) YIELD columns`. `arguments` is None if there are no parentheses."""
-
-    name: str
-    arguments: tuple[Expression, ...] | None = None
-    columns: tuple[YieldItem, ...] = ()
-    star: bool = False
-    where: Expression | None = None
-
-
 UpdateClause: TypeAlias = Create | Merge | Set | Remove | Delete | Foreach
-UnsupportedClause: TypeAlias = LoadCsv | ProcedureCall
+UnsupportedClause: TypeAlias = LoadCsv

@@ -1,0 +1,63 @@
+"""Bind `CALL procedure() YIELD …`, SHOW CONSTRAINTS and SHOW INDEXES."""
+
+from memql import ir
+from memql.binder.expressions import bind_condition, bind_expression
+from memql.binder.scope import BindingContext, VariableScope
+from memql.binder.type_checker import check_operand
+from memql.errors import suggest_name
+from memql.functions.procedures import PROCEDURES, Procedure
+from memql.syntax import ast
+from memql.types.expression_types import ANY
+
+_ALTERNATIVES = {
+    ("apoc.meta.", "db.schema."): "CALL db.schema() describes the nodes and relations",
+    ("db.index.",): "SEARCH finds nodes by words and by meaning",
+    ("apoc.load.", "apoc.import.", "apoc.periodic."): "`memql query` runs LOAD CSV in batches; or send UNWIND $rows",
+    ("apoc.create.", "apoc.merge."): "use CREATE or MERGE, with a statement for each label or type",
+    ("apoc.path.",): "use a pattern such as (a)-[*1..3]->(b)",
+}
+"""What to use instead of the procedures of Neo4j that start with these prefixes."""
+
+
+def bind_procedure(
+    context: BindingContext, scope: VariableScope, clause: ast.ProcedureCall, *, is_standalone: bool
+) -> tuple[ir.ProcedureCall, VariableScope]:
+    """Bind a call, and return the variables in scope after it. One that is a whole statement needs no YIELD."""
+    with context.allow_aggregates(False):
+        arguments = [bind_expression(context, scope, each) for each in clause.arguments or ()]
+    items = clause.columns
+    if procedure := PROCEDURES.get(clause.name.lower()):
+        _check_call(context, clause, procedure, arguments, needs_yield=not (is_standalone or clause.is_show))
+        items = items or tuple(ast.YieldItem(ast.Name(name, span=clause.span)) for name in procedure.columns)
+    else:
+        context.add_problem("Q501", f"unknown procedure `{clause.name[:80]}`", clause.span, _suggest(clause.name))
+        procedure = Procedure(clause.name, "")
+    outputs = []
+    for item in items:
+        value_type = procedure.columns.get(item.column.name, ANY).as_non_null()
+        variable = context.declare_variable(scope, item.alias or item.column, value_type)
+        scope = scope.with_variables(variable)
+        outputs.append((item.column.name, variable))
+    conditions = () if clause.where is None else (bind_condition(context, scope, clause.where),)
+    return ir.ProcedureCall(procedure.name, tuple(outputs), conditions, context.time), scope
+
+
+def _check_call(
+    context: BindingContext, clause: ast.ProcedureCall, procedure: Procedure, arguments: list[ir.Expression],
+    *, needs_yield: bool,
+) -> None:  # fmt: skip
+    usage = f"write CALL {procedure.signature()}"
+    if len(arguments) > len(procedure.parameters):
+        context.add_problem("Q206", f"too many arguments for `{procedure.name}`", arguments[-1].span, usage)
+    for argument, expected in zip(arguments, procedure.parameters.values(), strict=False):
+        check_operand(context, procedure.name, argument, expected.name)
+    if needs_yield and procedure.columns and not (clause.columns or clause.star):
+        context.add_problem("Q006", "a call among other clauses needs YIELD", clause.span, usage)
+    for column in (item.column for item in clause.columns if item.column.name not in procedure.columns):
+        hint = suggest_name(column.name, procedure.columns) or usage
+        context.add_problem("Q104", f"`{procedure.name}` has no column `{column.name}`", column.span, hint)
+
+
+def _suggest(name: str) -> str:
+    alternative = next((hint for prefixes, hint in _ALTERNATIVES.items() if name.lower().startswith(prefixes)), "")
+    return alternative or f"the procedures are {', '.join(each.name for each in PROCEDURES.values())}"

@@ -1,0 +1,46 @@
+"""The procedures that CALL can run. All of them only read; `engine.query.procedures` computes their rows."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from memql.types.expression_types import INTEGER, MAP, STRING, Type, list_of
+
+
+@dataclass(frozen=True, slots=True)
+class Procedure:
+    """A procedure. One without `columns` passes each row on. All `parameters` are optional, and have no effect."""
+
+    name: str
+    doc: str
+    columns: Mapping[str, Type] = field(default_factory=dict)
+    parameters: Mapping[str, Type] = field(default_factory=dict)
+
+    def signature(self) -> str:
+        parameters = ", ".join(f"{name}?" for name in self.parameters)
+        return f"{self.name}({parameters})" + (f" YIELD {', '.join(self.columns)}" if self.columns else "")
+
+
+_NAMES = list_of(STRING.as_non_null())
+_INDEX_COLUMNS = {
+    "name": STRING, "type": STRING, "entityType": STRING, "labelsOrTypes": _NAMES, "properties": _NAMES,
+    "createStatement": STRING,
+}  # fmt: skip
+"""Named as in Neo4j, whose tools read them."""
+
+PROCEDURES: Mapping[str, Procedure] = {
+    procedure.name.lower(): procedure
+    for procedure in (
+        Procedure(
+            "db.schema",
+            "the patterns of the nodes and relations that you see, with their counts, properties and unique keys",
+            {"type": STRING, "pattern": STRING, "count": INTEGER, "properties": MAP, "unique": list_of(_NAMES)},
+        ),
+        Procedure("db.labels", "the labels and kinds of the nodes that you see", {"label": STRING}),
+        Procedure("db.relationshipTypes", "the types of the relations that you see", {"relationshipType": STRING}),
+        Procedure("db.propertyKeys", "the properties of the nodes and relations that you see", {"propertyKey": STRING}),
+        Procedure("db.constraints", "the uniqueness constraints, like SHOW CONSTRAINTS", _INDEX_COLUMNS),
+        Procedure("db.indexes", "the declared indexes, like SHOW INDEXES", _INDEX_COLUMNS),
+        Procedure("db.awaitIndexes", "returns at once: no index is built in the background", {}, {"seconds": INTEGER}),
+    )
+}
+"""By name in lower case."""
