@@ -6,6 +6,7 @@ from types import MappingProxyType
 from typing import Any
 
 from memql.catalog.catalog import Catalog, Kind, Property, RelationKind
+from memql.catalog.plain_nodes import PlainNames
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.errors import Refusal, invalid
 
@@ -39,8 +40,15 @@ def _parse_catalog(data: Any) -> Catalog:
     return Catalog(
         MappingProxyType(kinds), MappingProxyType(relations), frozenset(map(str, data["labels"])),
         bool(data["open"]), int(data["version"]),
-        _parse_predicates(data.get("predicates")),
+        _parse_predicates(data.get("predicates")), plain_names=_parse_plain_names(data.get("plainNames")),
     )  # fmt: skip
+
+
+def _parse_plain_names(data: Any) -> PlainNames | None:
+    if data is None:
+        return None
+    fields = ("labels", "relationTypes", "nodeProperties", "relationProperties")
+    return PlainNames(bool(data["hasNodes"]), *(frozenset(map(str, data[name])) for name in fields))
 
 
 def _parse_predicates(data: Any) -> Mapping[str, Predicate]:

@@ -9,7 +9,9 @@ from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
 from memql.catalog.catalog import SEARCHABLE_TYPES, Catalog
+from memql.catalog.plain_nodes import PlainNames
 from memql.functions import AGGREGATES, FUNCTIONS, ISO_GQL_NAMES, SCORES
+from memql.functions.procedures import PROCEDURES
 from memql.language_service.keyword_docs import FUSION_DOCS, KEYWORD_DOCS, STAGE_DOCS
 from memql.language_service.property_docs import properties_of
 from memql.language_service.token_context import (
@@ -28,6 +30,7 @@ from memql.language_service.visible_variables import (
     visible_variables,
 )
 from memql.syntax.lexer import KEYWORD_PAIRS, RESERVED_KEYWORDS, Token, tokenize_leniently
+from memql.syntax.quoting import quote_member
 from memql.syntax.syntax_errors import MEMQL_KEYWORDS
 from memql.types.expression_types import Type
 from memql.types.values import PARAMETER_TYPES
@@ -129,6 +132,12 @@ def _follows_word(text: str, offset: int) -> bool:
 
 def _suggest(cursor: _Cursor, parameters: Mapping[str, str]) -> Iterator[Completion]:
     context = cursor.context
+    if (start := context.procedure_start(cursor.token_index)) is not None:
+        yield from _suggest_procedures(cursor, "".join(token.text for token in context.tokens[start:]).lower())
+        return
+    if context.is_yield_item(cursor.token_index) and (procedure := context.procedure_before(cursor.token_index)):
+        yield from (cursor.suggestion(name, "variable", str(type_)) for name, type_ in procedure.columns.items())
+        return
     match context.role(cursor.token_index):
         case "property":
             owner = type_before_dot(context, cursor.catalog, cursor.variables(), cursor.token_index - 1)
@@ -164,6 +173,8 @@ def _suggest(cursor: _Cursor, parameters: Mapping[str, str]) -> Iterator[Complet
 
 
 def _suggest_labels(cursor: _Cursor) -> Iterator[Completion]:
+    for label in sorted((cursor.catalog.plain_names or PlainNames()).labels - cursor.catalog.kinds.keys()):
+        yield cursor.suggestion(quote_member(label), "label", "label")
     for kind in cursor.catalog.kinds.values():
         yield cursor.suggestion(kind.name, "label", "kind", kind.description)
     for label in sorted(cursor.catalog.labels):
@@ -171,13 +182,17 @@ def _suggest_labels(cursor: _Cursor) -> Iterator[Completion]:
 
 
 def _suggest_relation_kinds(cursor: _Cursor) -> Iterator[Completion]:
+    for name in sorted((cursor.catalog.plain_names or PlainNames()).relation_types - cursor.catalog.relations.keys()):
+        yield cursor.suggestion(quote_member(name), "relation", "relation")
     for kind in cursor.catalog.relations.values():
         yield cursor.suggestion(kind.name, "relation", "relation", kind.description)
 
 
 def _suggest_properties(cursor: _Cursor, owner: Type, suffix: str = "") -> Iterator[Completion]:
     for property_doc in properties_of(cursor.catalog, owner):
-        yield cursor.suggestion(property_doc.name + suffix, "property", property_doc.type, property_doc.description)
+        yield cursor.suggestion(
+            quote_member(property_doc.name) + suffix, "property", property_doc.type, property_doc.description
+        )
 
 
 def _suggest_keys(cursor: _Cursor) -> Iterator[Completion]:
@@ -282,7 +297,7 @@ def _suggest_words(cursor: _Cursor, parameters: Mapping[str, str]) -> Iterator[C
         keywords = {kind: text for kind, text in keywords.items() if kind == "UNION" or kind not in _CLAUSE_KEYWORDS}
     pair_texts = {pair.text for pair in pairs}
     for word in sorted(set(keywords.values()) - pair_texts, key=_keyword_rank):
-        for phrase in _PHRASES.get(word, (word,)):
+        for phrase in ("IS UNIQUE",) if terminals == {"IS"} else _PHRASES.get(word, (word,)):
             yield cursor.suggestion(phrase, "keyword", "", KEYWORD_DOCS.get(phrase, ""))
 
 
@@ -296,7 +311,7 @@ def _searched_kinds(cursor: _Cursor) -> frozenset[str] | None:
     if index < 1 or tokens[index].type != "ON":
         return None
     search_index = max((n for n, token in enumerate(tokens) if token.type == "SEARCH"), default=-1)
-    if search_index < 0:
+    if search_index < 0 or any(token.type == "MERGE" for token in tokens[search_index:]):
         return None
     signal_index = next((n for n in range(search_index, index) if tokens[n].type in ("SIMILAR_TO", "MATCHES")), index)
     return (
@@ -330,7 +345,12 @@ def _suggest_pairs(cursor: _Cursor, first: Token) -> Iterator[Completion]:
 
 
 _KEYWORD_ORDER = tuple(KEYWORD_DOCS)
-_PHRASES = {"OPTIONAL": ("OPTIONAL MATCH",), "IS": ("IS NULL", "IS NOT NULL"), "UNION": ("UNION", "UNION ALL")}
+_PHRASES = {
+    "DETACH": ("DETACH DELETE",),
+    "OPTIONAL": ("OPTIONAL MATCH",),
+    "IS": ("IS NULL", "IS NOT NULL"),
+    "UNION": ("UNION", "UNION ALL"),
+}
 """Keywords that are suggested together with the words that follow them."""
 
 
@@ -352,6 +372,15 @@ def _suggest_functions(cursor: _Cursor) -> Iterator[Completion]:
         yield cursor.suggestion(f"{name}(", "function", definition.signature(), definition.doc)
     for name, part in SCORES.items():
         yield cursor.suggestion(f"{name}(", "function", f"{name}(variable) → float", f"the {part} of its SEARCH score")
+
+
+def _suggest_procedures(cursor: _Cursor, prefix: str) -> Iterator[Completion]:
+    """Suggest the rest of the names of procedures that start with `prefix`, such as `db.`."""
+    for name, procedure in PROCEDURES.items():
+        if name.startswith(prefix):
+            yield cursor.suggestion(
+                f"{procedure.name[len(prefix) :]}()", "function", procedure.signature(), procedure.doc
+            )
 
 
 def _suggest_function_parts(cursor: _Cursor) -> Iterator[Completion]:
@@ -386,7 +415,7 @@ def _matching(cursor: _Cursor, suggestions: Iterable[Completion]) -> tuple[Compl
 def _compared_text(cursor: _Cursor, suggestion: Completion) -> str:
     """Return the text to compare with the word at the cursor. Of a keyword of two words whose first word is already
     written, this is the second word."""
-    return suggestion.text.partition(" ")[2] if suggestion.start != cursor.start else suggestion.text
+    return suggestion.text.partition(" ")[2] if suggestion.start != cursor.start else suggestion.text.lstrip("`")
 
 
 def _has_part_starting_with(name: str, prefix: str) -> bool:

@@ -86,6 +86,8 @@ def is_unfinished(text: str) -> bool:
     if isinstance(statement, Refusal):
         return True
     clause = statement.query.parts[-1].clauses[-1]
+    if isinstance(clause, ast.ProcedureCall):
+        return len(statement.query.parts[-1].clauses) > 1
     return isinstance(clause, ast.Match | ast.Unwind | ast.Search | ast.With)
 
 

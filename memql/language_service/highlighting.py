@@ -43,6 +43,8 @@ def _token_style(context: TokenContext, index: int, token: Token) -> TokenStyle:
         return "bracket" if kind in OPENING_BRACKETS or kind in (")", "]", "}") else "operator"
     if kind in ("COMMENT", "STRING", "INT", "FLOAT", "ERROR", "PARAMETER", "EMPTY", "TIME", "COUNT_ALL"):
         return _STYLES[kind]
+    if context.procedure_start(index) is not None:
+        return "function"
     match context.role(index):
         case "property" | "projection":
             return "function" if context.type(index + 1) == "(" else "property"

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from memql.catalog.catalog import Catalog
+from memql.catalog.plain_nodes import PlainNames
 from memql.errors import Span
 from memql.functions import SCORES, Function, find_aggregate, find_function
 from memql.language_service.completion import CompletionKind
@@ -66,6 +67,9 @@ def _describe_token(context: TokenContext, index: int, catalog: Catalog) -> tupl
     if token.type == "PARAMETER":
         type_ = parameter_type(token.text) if "::" in token.text else ANY
         return "parameter", f"{token.text.partition('::')[0].strip()}: {type_}", "a parameter, passed with the query"
+    if context.procedure_start(index) is not None:
+        procedure = context.procedure_before(index)
+        return ("function", procedure.signature(), procedure.doc) if procedure else None
     role = context.role(index)
     name = unquoted_name(token)
     if role in ("property", "projection"):
@@ -95,7 +99,9 @@ def _describe_token(context: TokenContext, index: int, catalog: Catalog) -> tupl
 def _is_used_as_name(context: TokenContext, index: int) -> bool:
     """Return whether a word that could be a keyword stands where only a name is possible."""
     token = context.tokens[index]
-    can_end = token.type in RESERVED_KEYWORDS | {"ASC", "DESC"} or token.type in CLAUSES
+    can_end = (
+        token.type in RESERVED_KEYWORDS | {"ASC", "DESC", "UNIQUE", "CONSTRAINTS", "INDEXES"} or token.type in CLAUSES
+    )
     following = context.type(index + 1)
     return (following == "." and token.type not in CLAUSES) or (not can_end and following in (":", ",", ")", "]", ""))
 
@@ -140,10 +146,12 @@ def _describe_property(catalog: Catalog, name: str, owner: Type) -> tuple[Comple
 
 
 def _describe_kind(catalog: Catalog, name: str, *, is_relation: bool) -> tuple[CompletionKind, str, str] | None:
+    plain_names = catalog.plain_names or PlainNames()
     if is_relation:
         relation_kind = catalog.relations.get(name)
         if relation_kind is None:
-            return None
+            is_used = name in plain_names.relation_types
+            return ("relation", f"relation {name}", "a type of relations of plain nodes") if is_used else None
         details = [relation_kind.description, "these relations form no cycles" if relation_kind.acyclic else ""]
         details += [f"properties: {', '.join(relation_kind.properties)}" if relation_kind.properties else ""]
         return "relation", f"relation {name}", "; ".join(filter(None, details))
@@ -151,7 +159,7 @@ def _describe_kind(catalog: Catalog, name: str, *, is_relation: bool) -> tuple[C
         return "label", f"label {name}", "an additional label of items"
     kind = catalog.kinds.get(name)
     if kind is None:
-        return None
+        return ("label", f"label {name}", "a label of plain nodes") if name in plain_names.labels else None
     properties = ", ".join(f"{definition.name}: {definition.type}" for definition in kind.properties.values())
     return "label", f"kind {name}", "; ".join(filter(None, (kind.description, properties)))
 

@@ -66,6 +66,15 @@ class PropertyDoc:
 
 def properties_of(catalog: Catalog, owner: Type) -> Iterator[PropertyDoc]:
     """Iterate over the properties of a type: its own, then those that every item or relation has, then state values."""
+    context = BindingContext(catalog, "")
+    types = (Type("node"), Type("relation")) if owner.name == "any" else (owner,)
+    plain_names = set[str]().union(*map(context.plain_properties, types))
+    for name in sorted(plain_names):
+        yield PropertyDoc(name, "any", "used by plain nodes or their relations", "own")
+    yield from (each for each in _declared_properties(catalog, owner) if each.name not in plain_names)
+
+
+def _declared_properties(catalog: Catalog, owner: Type) -> Iterator[PropertyDoc]:
     if owner == SCORE:
         for name, part in SCORE_PARTS.items():
             yield PropertyDoc(name, str(part), "", "own")
@@ -84,7 +93,7 @@ def properties_of(catalog: Catalog, owner: Type) -> Iterator[PropertyDoc]:
     elif owner.name == "any":
         by_name: dict[str, PropertyDoc] = {}
         for name in ("node", "relation"):
-            for property_doc in properties_of(catalog, Type(name)):
+            for property_doc in _declared_properties(catalog, Type(name)):
                 by_name.setdefault(property_doc.name, property_doc)
         yield from by_name.values()
 

@@ -7,6 +7,7 @@ from collections import Counter
 from collections.abc import Iterator, Sequence, Set
 from typing import Literal, TypeAlias
 
+from memql.functions.procedures import PROCEDURES, Procedure
 from memql.limits import QUERY_DEPTH
 from memql.syntax.lexer import (
     KEYWORD_PAIRS,
@@ -23,8 +24,9 @@ NameRole: TypeAlias = Literal["word", "property", "label", "relation", "key", "p
 """What a name stands for at its position. `key`: a key of a map literal or of a pattern's map; `projection`: a property
 in a map projection; `alias`: a new name behind AS; `word`: anything else."""
 
-CLAUSES = frozenset({"MATCH", "OPTIONAL", "WITH", "RETURN", "UNWIND", "UNION", "SEARCH", "CALL"})
-WRITE_VERBS = frozenset({"REMEMBER", "CORRECT", "SUPERSEDE", "LINK", "FORGET"})
+CLAUSES = frozenset({"MATCH", "OPTIONAL", "WITH", "RETURN", "UNWIND", "UNION", "SEARCH", "CALL", "PROCEDURE"})
+WRITE_VERBS = frozenset("REMEMBER CORRECT SUPERSEDE LINK FORGET CREATE MERGE SET REMOVE DELETE DETACH FOREACH".split())
+"""The keywords that begin a clause that writes."""
 OPENING_BRACKETS = frozenset("([{")
 CLOSING_BRACKETS = {")": "(", "]": "[", "}": "{"}
 _SUBQUERIES = frozenset({"EXISTS", "COUNT", "COLLECT", "CALL"})
@@ -82,7 +84,7 @@ class TokenContext:
         word = token.text.upper()
         if token.type not in CLAUSES and token.type not in WRITE_VERBS and word != "CALL":
             return False
-        if self.type(index - 1) in (".", ":", "AS") or (token.type in WRITE_VERBS and not self._is_verb(index)):
+        if self.type(index - 1) in (".", ":", "AS", "ON") or (token.type in WRITE_VERBS and not self._is_verb(index)):
             return False
         bracket = self.opener[index]
         return bracket < 0 or self.is_subquery(bracket)
@@ -90,7 +92,31 @@ class TokenContext:
     def _is_verb(self, index: int) -> bool:
         """Return whether a write verb is used as one: its operand comes next, or is still to be written."""
         following = self.type(index + 1)
-        return following in ("", "(", "PATTERN") or self.is_name(index + 1)
+        is_operand = self.type(index - 1) in (",", "WITH", "RETURN", "DISTINCT", "ORDER_BY")
+        return not is_operand and (following in ("", "(", "PATTERN") or self.is_name(index + 1))
+
+    def procedure_start(self, index: int) -> int | None:
+        """Return where the name of a procedure starts, if a word at `index` is part of one."""
+        while self.type(index - 1) == "." and self.is_word(index - 2):
+            index -= 2
+        return index if self.type(index - 1) in ("PROCEDURE", "CALL") and self.begins_clause(index - 1) else None
+
+    def procedure_before(self, index: int) -> Procedure | None:
+        """Return the procedure of the last CALL or SHOW before `index`; None if it is unknown."""
+        positions = range(index, max(0, index - MAX_LOOKBACK), -1)
+        start = end = next((each for each in positions if self.type(each - 1) in ("PROCEDURE", "SHOW")), index)
+        if self.type(start - 1) == "SHOW":
+            return PROCEDURES["db.indexes"]  # Constraints have the same columns.
+        while self.type(end + 1) == ".":
+            end += 2
+        return PROCEDURES.get("".join(token.text for token in self.tokens[start : end + 1]).lower())
+
+    def is_yield_item(self, index: int) -> bool:
+        """Return whether a column of a procedure is expected at `index`."""
+        position = index - 1
+        while self.type(position) == "," and index - position < MAX_LOOKBACK:
+            position -= 4 if self.type(position - 2) == "AS" else 2
+        return self.type(position) == "YIELD" and self.procedure_before(position) is not None
 
     def last_keyword(self, index: int, types: Set[str]) -> str:
         """Return the type of the last token before `index` that has one of these types, in the same query and not in
@@ -120,7 +146,7 @@ class TokenContext:
 
     def is_node(self, bracket: int) -> bool:
         """Return whether the bracket may enclose a node of a pattern, that is, no arguments."""
-        return self.type(bracket) == "(" and self.type(bracket - 1) not in ("IDENT", "QUOTED")
+        return self.type(bracket) == "(" and self.type(bracket - 1) not in ("IDENT", "QUOTED", "FOREACH")
 
     def label_colon(self, index: int) -> int | None:
         """Return the index of the colon that starts the label expression around `index`, or None if there is none."""

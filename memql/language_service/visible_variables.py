@@ -18,6 +18,7 @@ from memql.types.expression_types import ANY, FLOAT, PATH, Type, list_of, parse_
 
 SCORE = Type("score")
 """The type of `score(m)` while its parts can still be accessed."""
+_PATTERN_CLAUSES = frozenset({"MATCH", "OPTIONAL", "REMEMBER", "LINK", "CREATE", "MERGE"})
 _MAX_OPERAND_DEPTH = 20
 """Levels of an operand that are followed to find its type: `a.b.c`, `f(g(x))`."""
 
@@ -90,15 +91,19 @@ class _VariableScanner:
             query.item_start = index + 1
         if kind == "WHERE":
             self.mode = "expression"
+        elif kind in ("CREATE", "MERGE") and query.clause == "FOREACH":
+            self.mode = "pattern"
         elif kind in ("(", "[", "{"):
             self._open_bracket(index)
         elif kind in (")", "]", "}") and index in context.partner and self.frames:
             self._close_bracket()
         elif kind == "=" and self.mode == "pattern" and context.is_name(index - 1):
-            if context.type(index - 2) in (*CLAUSES, ",", "IDENT"):
+            if context.type(index - 2) in (*CLAUSES, "CREATE", "MERGE", ",", "IDENT"):
                 self._add_variable(index - 1, PATH)
         elif kind == "IN" and context.is_name(index - 1) and self.frames:
             self._add_member_variable(index)
+        elif context.is_yield_item(index):
+            self._add_yielded(index)
         elif context.type(index - 1) == "AS" and context.is_name(index) and query.item_start < 0:
             self._add_alias(index)
         elif query.clause == "SEARCH" and context.type(index - 1) == "SEARCH" and context.is_name(index):
@@ -114,7 +119,7 @@ class _VariableScanner:
         if query.clause == "WITH":
             query.variables = {name: VisibleVariable(name, variable.type) for name, variable in query.columns.items()}
         query.clause = word if word in WRITE_VERBS else token.type
-        self.mode = "pattern" if word in ("MATCH", "OPTIONAL") or word in WRITE_VERBS else "expression"
+        self.mode = "pattern" if word in _PATTERN_CLAUSES else "expression"
         if token.type in ("WITH", "RETURN"):
             query.columns, query.item_start = {}, index + 1
         elif token.type == "UNION":
@@ -216,6 +221,16 @@ class _VariableScanner:
             total_name = unquoted_name(context.tokens[total])
             self.frames[-1].shadowed.setdefault(total_name, self.query.variables.get(total_name))
             self.query.variables[total_name] = VisibleVariable(total_name, ANY)
+
+    def _add_yielded(self, index: int) -> None:
+        """Add the variables of `YIELD *`, `YIELD column` or `YIELD column AS name`."""
+        context = self.context
+        columns = procedure.columns if (procedure := context.procedure_before(index)) else {}
+        name_index = index + 2 if context.type(index + 1) == "AS" else index
+        if context.type(index) == "*":
+            self.query.variables |= {name: VisibleVariable(name, type_) for name, type_ in columns.items()}
+        elif context.is_name(name_index):
+            self._add_variable(name_index, columns.get(unquoted_name(context.tokens[index]), ANY))
 
     def _add_alias(self, index: int) -> None:
         """Add the variable of `UNWIND list AS x` or `SCORE AS s`."""

@@ -19,7 +19,7 @@ from memql.syntax.printer import print_tree
 WIDTH = 100
 _BEFORE = frozenset(
     """WHERE ORDER_BY SKIP OFFSET LIMIT FUSE SCORE SIMILAR_TO MATCHES NEAR FROM BECAUSE AS_OF VALID_AT VALID_DURING
-    WITH_HISTORY""".split()
+    WITH_HISTORY YIELD FOR REQUIRE""".split()
 )
 _OPEN, _CLOSE = frozenset("([{"), frozenset(")]}")
 
@@ -180,7 +180,8 @@ def _split_line(line: str, positions: Sequence[int]) -> list[str]:
 
 
 def _part_positions(line: str) -> list[int]:
-    return [start for kind, start, _ in _outer_tokens(line) if kind in _BEFORE and start]
+    keywords = _BEFORE | {"ON"} if line.startswith("MERGE ") else _BEFORE
+    return [start for kind, start, _ in _outer_tokens(line) if kind in keywords and start]
 
 
 def _comma_positions(line: str) -> list[int]:

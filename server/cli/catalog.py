@@ -21,6 +21,7 @@ CATALOG_QUERY = """
             kinds { name prefix layer text description properties { name type description } }
             relations { name description acyclic lasting properties { name type description } }
             predicates { name category functional inverse description }
+            plainNames { hasNodes labels relationTypes nodeProperties relationProperties }
         }
     }
 """

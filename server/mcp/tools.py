@@ -279,6 +279,7 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
         MATCH (f:Fact)-[:SUBJECT]->(e:Entity {name: 'Ada'}) RETURN f.text, f.valid_from
         SEARCH m:Memory MATCHES 'roof' LIMIT 20 RETURN m.author, count(*)
 
+        CALL db.schema() lists the labels, relations and properties in use, also of a graph that the user has loaded.
         Errors say where the mistake is and which names exist."""
         data = await request(_QUERY, query=memql, params=parameters)
         answer = data["answer"]

@@ -5,6 +5,7 @@ import strawberry
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog as TenantCatalog
 from memql.catalog.catalog import Kind, RelationKind
+from memql.catalog.plain_nodes import PlainNames
 from memql.errors import Refusal
 from server.graphql.context import ResolverInfo
 from server.graphql.types.errors import RefusalError
@@ -49,6 +50,15 @@ class CatalogPredicate:
     description: str = field("What a fact with this predicate says; empty if it was declared without a description.")
 
 
+@strawberry.type(description="The names that the caller's plain nodes have or had. They need no declaration.")
+class CatalogPlainNames:
+    has_nodes: bool = field("Whether the caller sees any plain node, or an earlier version of one.")
+    labels: list[str] = field("The labels of these nodes, in alphabetical order.")
+    relation_types: list[str] = field("The types of their relations, in alphabetical order.")
+    node_properties: list[str] = field("The properties of these nodes, in alphabetical order.")
+    relation_properties: list[str] = field("The properties of their relations, in alphabetical order.")
+
+
 @strawberry.type(description="The names that the queries of a tenant can use, built in and declared.")
 class Catalog:
     version: int = field("Version of the catalog; each declaration increases it.")
@@ -57,11 +67,14 @@ class Catalog:
     labels: list[str] = field("The declared labels, in alphabetical order.")
     relations: list[CatalogRelation] = field("The kinds of relations, built-in ones first.")
     predicates: list[CatalogPredicate] = field("The predicates of facts, built-in ones first.")
+    plain_names: CatalogPlainNames | None = field(
+        "The names of nodes without a kind; null if the caller neither sees nor may create any."
+    )
 
 
 async def read_catalog(info: ResolverInfo) -> Catalog:
     def work(tenant: Tenant) -> Catalog | Refusal:
-        return _to_graphql(tenant.catalog)
+        return _to_graphql(tenant.catalog_for(info.context.principal))
 
     result = await info.context.run_on_tenant(work)
     if isinstance(result, Refusal):
@@ -95,6 +108,14 @@ def _to_graphql(catalog: TenantCatalog) -> Catalog:
             )
             for each in catalog.predicates.values()
         ],
+        plain_names=_plain_names(catalog.plain_names) if catalog.plain_names else None,
+    )  # fmt: skip
+
+
+def _plain_names(names: PlainNames) -> CatalogPlainNames:
+    return CatalogPlainNames(
+        has_nodes=names.has_nodes, labels=sorted(names.labels), relation_types=sorted(names.relation_types),
+        node_properties=sorted(names.node_properties), relation_properties=sorted(names.relation_properties),
     )  # fmt: skip
 
 

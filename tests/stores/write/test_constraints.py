@@ -4,10 +4,13 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from engine.model.catalog_commands import DeclareKind, PropertyInput
-from engine.model.commands import Principal, ReviseItem, Undo
+from engine.export.journal_export import export_everything, read_part
+from engine.export.journal_import import import_journal
+from engine.model.catalog_commands import DeclareIndex, DeclareKind, DeclareLabel, PropertyInput
+from engine.model.commands import CommandRequest, Principal, Remember, RetireItem, ReviseItem, Undo
 from engine.query.queries import QueryRequest, open_result, run
 from engine.refusals import RefusedError
+from memql.errors import Refusal
 from tests.harness.worlds.statements import ADMIN, ANN, BOB, execute, open_tenant, refuse, tenant
 
 __all__ = ["tenant"]
@@ -102,6 +105,29 @@ def test_declarations_survive_a_restart(tmp_path):
     assert refuse(second, UP).code == "NOT_UNIQUE"
     assert execute(second, "SHOW INDEXES YIELD name").rows == [("Movie_year_range",)]
     second.close()
+
+
+def test_export_has_constraints_and_plain_nodes(tenant, tmp_path):
+    for statement in (UNIQUE, "DROP CONSTRAINT title", UNIQUE, f"{UP}-[:`made by` {{id: 1}}]->({{id: 2, `a b`: 3}})"):
+        execute(tenant, statement)
+    with tenant.read_view(ADMIN) as view:
+        lines = read_part(export_everything(view.index, view.position, vectors=True), view.index, 0).lines
+    (tmp_path / "copy").mkdir()
+    import_journal(enumerate(lines, 1), tmp_path / "copy", tenant.clock, lambda position, end: None)
+    copy = open_tenant(tmp_path / "copy")
+    assert execute(copy, "CALL db.schema()").rows == execute(tenant, "CALL db.schema()").rows
+    assert refuse(copy, UP).code == "NOT_UNIQUE"
+    copy.close()
+
+
+def test_commands_of_one_commit_see_each_other(tenant):
+    tenant.write_sync(DeclareLabel(label="Note"), ADMIN)
+    tea, milk = (Remember(text=text, labels=("Note",)) for text in ("tea", "milk"))
+    (id_,) = tenant.write_sync(tea, ADMIN).ids
+    unique = DeclareIndex(type="unique", label="Note", keys=("text",))
+    commands = (tea, unique, RetireItem(id=id_), unique, tea, milk, milk)
+    outcomes = tenant.committer.write_batch([CommandRequest(command, ADMIN) for command in commands])
+    assert [number for number, outcome in enumerate(outcomes) if isinstance(outcome, Refusal)] == [1, 4, 6]
 
 
 def test_repeated_declarations(tenant):

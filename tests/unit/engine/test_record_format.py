@@ -13,6 +13,8 @@ from engine.model.erased_content import ErasedContent, erase_frames
 from engine.model.events import (
     CatalogSet,
     Event,
+    IndexDeclared,
+    IndexDropped,
     ItemErased,
     ItemRecorded,
     ItemRetired,
@@ -85,6 +87,8 @@ EVENTS: st.SearchStrategy[Event] = st.one_of(
     st.builds(RelationKindDeclared, st.text(), st.booleans(), PROPERTY_DECLARATIONS, st.text()),
     st.builds(PropertyDeclared, st.text(), st.text(), st.text(), st.text()),
     st.builds(LabelDeclared, st.text()),
+    st.builds(IndexDeclared, st.text(), st.just("unique"), st.text(), st.lists(st.text(), max_size=2).map(tuple)),
+    st.builds(IndexDropped, st.text()),
     st.builds(CatalogSet, st.booleans()),
     st.builds(
         lambda pairs: StateFolded({"rank": pairs}, {}), st.lists(st.tuples(NUMBERS, st.just(0.5))).map(tuple)

@@ -75,3 +75,8 @@ test("strings and comments continue on the next line", () => {
     "// end:comment",
   ]);
 });
+
+test("the words of constraints are names in other statements", () => {
+  expect(styles("CREATE CONSTRAINT FOR (n:A) REQUIRE n.b IS UNIQUE")).toContain("UNIQUE:keyword");
+  expect(styles("MERGE (index) RETURN index")).toEqual(["MERGE:keyword", "index:variable", "RETURN:keyword", "index:variable"]);
+});

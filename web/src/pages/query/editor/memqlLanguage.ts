@@ -1,6 +1,6 @@
 import { StreamLanguage, type StringStream } from "@codemirror/language";
 import { tags } from "@lezer/highlight";
-import { KEYWORDS, NAME_LIKE } from "./keywords";
+import { KEYWORDS, NAME_LIKE, SCHEMA_KEYWORDS } from "./keywords";
 
 interface State {
   /** What ends the comment, string or quoted name that continues on the next line. */
@@ -11,6 +11,8 @@ interface State {
   previous: string;
   /** Style of names after a colon, and after `|`, `&` or `!` behind it. */
   names: "label" | "relation" | null;
+  /** Whether the statement is about constraints or indexes. */
+  isSchema: boolean;
 }
 
 const WORD = /^[\p{L}_][\p{L}\p{N}_]*/u;
@@ -18,12 +20,13 @@ const TIME = /^(?:(?:local)?(?:datetime|time)|date|duration)'[^'\n]*'/i;
 const PARAMETER = /^\$(?:[\p{L}_][\p{L}\p{N}_]*|\d+|`[^`]+`)(?:\s*::\s*\w+(?:\s*\[\s*\])?\s*\??)?/u;
 const NUMBER = /^(?:0x[\da-f]+|0o[0-7]+|(?:\d+(?:\.\d+)?|\.\d+)(?:e[+-]?\d+)?)/i;
 const OPERATOR = /^(?:\.\.|<>|<=|>=|=~|\+=|\|\||->|<-|[-+*/%^=<>!&|:;,.])/;
+const BEFORE_SCHEMA_KEYWORD = /^(?:CREATE|EXPLAIN|PROFILE)?$/i;
 const CONSTANTS = new Set(["TRUE", "FALSE", "NULL"]);
 
 /** The highlighting of MemQL. It knows only the text before a word; what names mean is known to the server. */
 export const memqlLanguage = StreamLanguage.define<State>({
   name: "memql",
-  startState: () => ({ end: null, brackets: "", previous: "", names: null }),
+  startState: () => ({ end: null, brackets: "", previous: "", names: null, isSchema: false }),
   token(stream, state) {
     if (state.end) return readUntil(stream, state, state.end);
     if (stream.eatSpace()) return null;
@@ -96,6 +99,10 @@ function wordStyle(stream: StringStream, state: State): string {
   const word = stream.current().toUpperCase();
   if (state.previous.toUpperCase() === "AS" && word !== "OF") return "variable";
   if (CONSTANTS.has(word)) return "constant";
+  if (SCHEMA_KEYWORDS.has(word) && !stream.match(/^\s*[.=:]/, false)) {
+    state.isSchema ||= BEFORE_SCHEMA_KEYWORD.test(state.previous);
+    if (state.isSchema) return "keyword";
+  }
   const isName = NAME_LIKE.has(word) && (isCall || stream.match(/^\s*[.),=:]/, false) !== null);
   if (KEYWORDS.has(word) && !isName) return "keyword";
   return isCall ? "function" : "variable";

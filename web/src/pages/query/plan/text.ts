@@ -41,6 +41,9 @@ export const operators: Readonly<Record<string, { title: string; description: st
   Union: { title: "Combine results", description: "Returns the rows of several queries." },
   TimeScope: { title: "Go to another time", description: "The steps before it read the data of that time." },
   Row: { title: "Take the current row", description: "Starts with the values of the row outside." },
+  Call: { title: "Procedure", description: "Adds the rows of a procedure to each row." },
+  Schema: { title: "Schema", description: "Creates or drops a constraint or an index." },
+  Update: { title: "Update", description: "Creates, changes and deletes, all of it or nothing." },
   Write: { title: "Write", description: "Makes the changes, all of them or none." },
 };
 
