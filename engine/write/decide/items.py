@@ -136,9 +136,8 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
     replaced_item = _find_replaced_item(view, command, name, owner, principal)
     default_start = min(replaced_item.valid_from, view.recorded_at) if replaced_item else view.recorded_at
     valid_from, valid_to = validator.resolve_valid_time(command.valid_from, command.valid_to, default_start, "")
-    vector = command.embedding and validator.check_embedding(
-        command.embedding, view.catalog.text_of(name, properties), "embedding"
-    )
+    embedded_text = view.catalog.text_of(name, properties) if command.embedding else ""
+    vector = validator.check_embedding(command.embedding, embedded_text, "embedding")
     if command.reason is not None:
         validator.check_text(command.reason, "reason")
     if replaces_by_key(command) and command.external_key is None:

@@ -65,13 +65,11 @@ function distinctColor(index: number): string {
 }
 
 function themeLegend(graph: Graph, keys: string[], hasOthers: boolean): LegendEntry[] {
-  const themes = keys
-    .slice(0, MAX_THEMES)
-    .map((key, index) => ({
-      key,
-      label: graph.themes[Number(key)]?.label ?? key,
-      color: distinctColor(index),
-    }));
+  const themes = keys.slice(0, MAX_THEMES).map((key, index) => ({
+    key,
+    label: graph.themes[Number(key)]?.label ?? key,
+    color: distinctColor(index),
+  }));
   const label = keys.length > MAX_THEMES ? text.otherThemes : text.noTheme;
   return hasOthers || keys.length > MAX_THEMES
     ? [...themes, { key: "", label, color: `var(${OTHER})` }]
