@@ -7,9 +7,9 @@ from typing import TypeVar
 from engine.model.catalog_commands import DeclareIndex, DropIndex
 from engine.model.commands import Principal
 from engine.model.events import Event, IndexDeclared
+from engine.query.draft import locate_refusal
 from engine.query.result import QueryResult, result_columns
 from engine.query.write_summary import count_actions
-from engine.query.writes.draft import locate_refusal
 from engine.refusals import unwrap
 from engine.tenant_interface import TenantInterface
 from memql.compiler import CompiledQuery

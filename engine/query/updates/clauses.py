@@ -4,12 +4,12 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from engine.model.commands import Absences
+from engine.query.draft import query_error
 from engine.query.execution import QueryExecution
 from engine.query.expression_traits import analyze_expression
 from engine.query.updates import values
 from engine.query.updates.draft_graph import DraftGraph, E
 from engine.query.updates.merge import Bindings, MergeInput, PatternMatcher
-from engine.query.writes.draft import query_error
 from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Span
 from memql.functions.function import describe_value

@@ -1,8 +1,8 @@
 """Turn the differences between a draft and the stored graph into commands: one version for each node and relation."""
 
 from engine.model.commands import AddItem, Command, Relate, RetireItem, RetireRelation, ReviseItem, ReviseRelation
+from engine.query.draft import Draft, add_hint, create_item_command
 from engine.query.updates.draft_graph import DraftGraph, Edit
-from engine.query.writes.draft import Draft, add_hint, create_item_command
 from engine.refusals import RefusedError
 from memql.catalog.plain_nodes import PLAIN_KIND, rename_hint
 from memql.types.graph_values import Node, Relation

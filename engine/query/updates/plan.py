@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 
 from engine.query.batch import UNIT, Batch, Values
+from engine.query.draft import Draft, find_ids, query_error
 from engine.query.execution import Cost, QueryExecution, limit_refusal
 from engine.query.plan_runner import run_operator
 from engine.query.run_result import collect_rows
@@ -11,7 +12,6 @@ from engine.query.updates.commands import add_commands
 from engine.query.updates.draft_graph import DraftGraph
 from engine.query.updates.merge import Bindings
 from engine.query.updates.values import ACCESS_HINT
-from engine.query.writes.draft import Draft, find_ids, query_error
 from engine.refusals import RefusedError
 from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.compiler import CompiledQuery

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 from typing import Any
 
 from engine.model.state import ItemState, RelationState
+from engine.query.draft import Draft
 from engine.query.result import PathState, collect_items
-from engine.query.writes.draft import Draft
 from engine.read.read_view import ReadView
 
 

@@ -6,8 +6,8 @@ Later clauses read them, so values are converted here. All other rules of kinds 
 from collections.abc import Mapping
 
 from engine.model.references import DOMAINS
+from engine.query.draft import query_error
 from engine.query.updates.draft_graph import DraftGraph, Entity
-from engine.query.writes.draft import query_error
 from memql.catalog.catalog import RESERVED, WORK_KINDS, Catalog, Property
 from memql.catalog.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND, rename_hint
 from memql.errors import Span

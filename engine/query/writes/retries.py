@@ -4,7 +4,7 @@ another writer has changed what it relied on."""
 from dataclasses import replace
 
 from engine.model.record_format import Receipt
-from engine.query.writes.draft import Draft
+from engine.query.draft import Draft
 from engine.query.writes.statement import WriteStatement, draft_statement, write_draft
 from engine.read.read_options import ReadOptions
 from engine.refusals import unwrap

@@ -17,6 +17,7 @@ from engine.model.commands import Command, Curate, Principal, RetireItem, Supers
 from engine.model.events import Event, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
 from engine.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
+from engine.query.draft import Draft, add_hint, locate_refusal
 from engine.query.execution import QueryExecution
 from engine.query.lazy_values import LazyGraph, as_node
 from engine.query.result import QueryResult, result_columns
@@ -25,7 +26,7 @@ from engine.query.updates.draft_graph import DraftGraph
 from engine.query.updates.plan import draft_updates
 from engine.query.updates.result import committed_rows
 from engine.query.write_summary import count_actions, format_preview, preview_changes
-from engine.query.writes.draft import Draft, add_hint, build_draft, locate_refusal
+from engine.query.writes.verbs import build_draft
 from engine.read.read_view import ReadView
 from engine.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
 from engine.write.decide.decision import Decision

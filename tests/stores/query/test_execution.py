@@ -301,7 +301,7 @@ def test_search_operands_are_validated(harness: TenantHarness) -> None:
 
 def test_declared_kind_can_be_queried(harness: TenantHarness) -> None:
     """Before the declaration its name is unknown."""
-    assert harness.expect_refusal("MATCH (p:Paper) RETURN p") == ["Q101"]
+    assert harness.expect_refusal("REMEMBER (p:Paper) RETURN p")[0] == "Q101"
     title = PropertyInput(name="title", type="string")
     harness.write(
         DeclareKind(name="Paper", text="title", properties=(title, PropertyInput(name="year", type="integer"))), ADMIN

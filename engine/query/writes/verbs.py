@@ -4,80 +4,35 @@ All rows of a verb are processed before the next verb, so that a later verb can 
 Rows that say the same about the same item produce one command.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Sequence
 from typing import Any
 
-from engine.model.command_parsing import parse_command
 from engine.model.commands import (
-    Absences,
-    AddItem,
-    AddTask,
-    Command,
-    DeriveInsight,
     MeetEntity,
     NameEntity,
-    NewItem,
-    Remember,
-    RememberFact,
-    SetGoal,
 )
 from engine.query.batch import Batch, concat_batches
+from engine.query.draft import (
+    Draft,
+    create_item_command,
+    find_ids,
+    new_item_fields,
+    parse_step,
+    query_error,
+    without_nulls,
+)
 from engine.query.execution import QueryExecution, limit_refusal
 from engine.query.parameters import to_microseconds
 from engine.query.plan_runner import run_operator
 from engine.refusals import RefusedError
 from memql import ir
-from memql.errors import Problem, Reason, Refusal, Span
 from memql.functions.function import describe_value
 from memql.ir import Expression, Variable, visitor
 from memql.ir.write_steps import ALL_PROPERTIES, WriteStep
 from memql.planner import operators
 from memql.types.comparison import group_key
-from memql.types.graph_values import Datum, Node, Path, Relation
+from memql.types.graph_values import Datum, Node, Relation
 from memql.types.values import instant
-
-_COMMAND_TYPES: Mapping[str, type[NewItem]] = {
-    command_type.kind_name: command_type
-    for command_type in (Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity)
-}
-_ITEM_FIELDS = frozenset({"owner", "domain", "external_key", "metadata"})
-_PROPERTY_FIELDS = frozenset(
-    {"due_at", "remind_at", "happened_from", "happened_to", "payload", "ends", "on_existing_key"}
-)
-"""Fields of commands that are passed as properties, because the checks of properties accept every type of time, and
-the type that a tenant has declared for `payload`. The last two aren't available in statements."""
-
-
-@dataclass(slots=True)
-class Draft:
-    """The commands of a statement, each with the place of its verb in `spans`, and the rows that were read.
-
-    `read_ids` are the items and relations that the commands depend on. `references` has, for each variable that a step
-    binds, what each row refers to: an id, or `@n` for what command n creates.
-    """
-
-    rows: Batch
-    commands: list[Command] = field(default_factory=list)
-    spans: list[Span] = field(default_factory=list)
-    read_ids: set[str] = field(default_factory=set)
-    references: dict[Variable, list[str]] = field(default_factory=dict)
-    position: int = 0
-    notices: tuple[str, ...] = ()
-    has_rows: bool = False
-    """Whether updating clauses have run for any row. The remaining fields are also theirs alone."""
-    absences: Absences | None = None
-    new_ids: tuple[str, ...] = ()
-    """The ids of what the first commands create."""
-    hints: dict[int, str] = field(default_factory=dict)
-    """What to add if the command with that number is invalid."""
-    result_rows: list[tuple[Any, ...]] = field(default_factory=list)
-
-    def add_command(self, command: Command, span: Span) -> str:
-        """Add a command, and return the reference to what it creates or finds."""
-        self.commands.append(command)
-        self.spans.append(span)
-        return f"@{len(self.commands) - 1}"
 
 
 def build_draft(execution: QueryExecution, operator: operators.Write) -> Draft:
@@ -148,9 +103,7 @@ class _DraftBuilder:
         references: list[str] = []
         reference_by_key: dict[object, str] = {}
         for values, common in zip(self._values(step), self._common_fields(step), strict=True):
-            entity = _parse_command(
-                NameEntity, {**_new_item_fields(step.kind, step.labels, values), **common}, step.span
-            )
+            entity = parse_step(NameEntity, {**new_item_fields(step.kind, step.labels, values), **common}, step.span)
             assert isinstance(entity, NameEntity)
             key = entity.model_dump_json()
             if key not in reference_by_key:
@@ -172,10 +125,8 @@ class _DraftBuilder:
             if key not in self._link_references:
                 weight = values.pop("weight", None)
                 body = {"source": source, "kind": step.kind, "target": target, **common}
-                body |= {"properties": _without_nulls(values), **({} if weight is None else {"weight": weight})}
-                self._link_references[key] = self._draft.add_command(
-                    _parse_command("Relate", body, step.span), step.span
-                )
+                body |= {"properties": without_nulls(values), **({} if weight is None else {"weight": weight})}
+                self._link_references[key] = self._draft.add_command(parse_step("Relate", body, step.span), step.span)
             references.append(self._link_references[key])
         self._draft.references[step.subject] = references
 
@@ -202,7 +153,7 @@ class _DraftBuilder:
                 body[special_field] = value
             body["set"] = values
             self._draft.add_command(
-                _parse_command("ReviseRelation" if is_relation else "ReviseItem", body, step.span), step.span
+                parse_step("ReviseRelation" if is_relation else "ReviseItem", body, step.span), step.span
             )
 
     def _supersede(self, step: WriteStep) -> None:
@@ -218,7 +169,7 @@ class _DraftBuilder:
             if old not in replacement_by_item:
                 replacement_by_item[old] = new
                 self._draft.add_command(
-                    _parse_command("SupersedeItem", {"id": old, "by": new, **common}, step.span), step.span
+                    parse_step("SupersedeItem", {"id": old, "by": new, **common}, step.span), step.span
                 )
 
     def _forget(self, step: WriteStep) -> None:
@@ -229,7 +180,7 @@ class _DraftBuilder:
             retired_ids.add(subject)
             is_relation = subject.startswith("rel_") or step.subject.type.name == "relation"
             command = "RetireRelation" if is_relation else "RetireItem"
-            self._draft.add_command(_parse_command(command, {"id": subject, **common}, step.span), step.span)
+            self._draft.add_command(parse_step(command, {"id": subject, **common}, step.span), step.span)
 
     # Values of the rows
 
@@ -305,69 +256,3 @@ class _DraftBuilder:
             [{"kind": "DERIVED_FROM", "target": name, **time} for name in row]
             for row, time in zip(sources, times, strict=True)
         ]
-
-
-def create_item_command(
-    kind: str, labels: Sequence[str], values: Mapping[str, Datum], fields: Mapping[str, Any], span: Span
-) -> Command:
-    """Return the command that creates an item with these properties, and with further `fields` of the command."""
-    return _parse_command(_COMMAND_TYPES.get(kind, AddItem), {**_new_item_fields(kind, labels, values), **fields}, span)
-
-
-def _new_item_fields(kind: str, labels: Sequence[str], values: Mapping[str, Datum]) -> dict[str, Any]:
-    """Return the fields of the command that creates an item."""
-    command_type = _COMMAND_TYPES.get(kind, AddItem)
-    command_fields = (command_type.model_fields.keys() - NewItem.model_fields.keys() - _PROPERTY_FIELDS) | _ITEM_FIELDS
-    non_null = _without_nulls(values)
-    body = {name: value for name, value in non_null.items() if name in command_fields}
-    body["properties"] = {name: value for name, value in non_null.items() if name not in command_fields}
-    body["labels"] = list(labels)
-    return body if command_type is not AddItem else {**body, "kind": kind}
-
-
-def _without_nulls(values: Mapping[str, Datum]) -> dict[str, Datum]:
-    return {name: value for name, value in values.items() if value is not None}
-
-
-def _parse_command(command_type: type[Command] | str, body: Mapping[str, Any], span: Span) -> Command:
-    command = parse_command(command_type if isinstance(command_type, str) else command_type.__name__, body)
-    if isinstance(command, Refusal):
-        raise RefusedError(locate_refusal(command, span))
-    return command
-
-
-def locate_refusal(refusal: Refusal, span: Span, *, include_field: bool = True) -> Refusal:
-    """Return the refusal of a command with the place of its verb in the text. The place in the command becomes part of
-    the message, unless `include_field` is false."""
-    problems = []
-    for problem in refusal.problems:
-        field = problem.place.rpartition("].")[2] if problem.place.startswith("steps[") else problem.place
-        message = f"{problem.message} ({field})" if field and include_field else problem.message
-        place = f"line {span.line}, column {span.column}"
-        problems.append(Problem(problem.code, message, place, problem.hint, span))
-    return Refusal(refusal.reason, tuple(problems))
-
-
-def query_error(code: str, message: str, span: Span, hint: str = "") -> RefusedError:
-    problem = Problem(code, message, f"line {span.line}, column {span.column}", hint, span)
-    return RefusedError(Refusal(Reason.INVALID, (problem,)))
-
-
-def add_hint(refusal: Refusal, hint: str) -> Refusal:
-    """Return the refusal with a further hint in its first problem."""
-    first, *others = refusal.problems
-    return replace(refusal, problems=(replace(first, hint="; ".join(filter(None, (first.hint, hint)))), *others))
-
-
-def find_ids(values: Iterable[Datum]) -> Iterator[str]:
-    """Yield the ids of all items and relations in these values. Rows often share a list, which is read once."""
-    pending, visited = list(values), set()
-    while pending:
-        value = pending.pop()
-        if type(value) in (Node, Relation):
-            yield value.id
-        elif type(value) is Path:
-            pending += (*value.nodes, *value.relations)
-        elif type(value) in (list, dict) and id(value) not in visited:
-            visited.add(id(value))
-            pending += value.values() if type(value) is dict else value
