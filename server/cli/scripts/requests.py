@@ -7,6 +7,7 @@ from typing import Any
 
 from engine.clock import Clock, create_ulid
 from memql.errors import Reason, Refusal, Span, unavailable
+from memql.ir.write_steps import SUMMARY_COLUMNS
 from server.cli.connection import Client
 from server.cli.output import print_note
 from server.cli.statement_results import run_statement
@@ -25,7 +26,7 @@ _INTERRUPTED = unavailable("INTERRUPTED", "the script was interrupted", "")
 class RequestSender:
     """Sends requests one after the other, until it is cancelled or `is_interrupted` returns true.
 
-    - `positions`: those of the records that it has written.
+    - `positions`: those of the records in which it has changed nodes or relations.
     - `is_in_doubt`: the last request failed in such a way that the server may have written it.
     """
 
@@ -52,8 +53,7 @@ class RequestSender:
             result = await request
         if isinstance(result, dict) and result["receipt"]:
             self._last_write = text
-            # The receipt of a statement without effect may name the record of another one, which must not be undone.
-            if not any(notice.endswith(NO_CHANGE_ENDINGS) for notice in result["notices"]):
+            if _can_be_undone(result):
                 self.positions.append(result["receipt"]["position"])
         return result
 
@@ -82,6 +82,14 @@ class RequestSender:
                 return result
             print_note(f"{problem.message}; trying again in {seconds:g} s")
             await asyncio.sleep(seconds)
+
+
+def _can_be_undone(result: Mapping[str, Any]) -> bool:
+    """Return whether a write changed nodes or relations. If not, its receipt names the record of a constraint or an
+    index, or even that of another statement."""
+    if tuple(column["name"] for column in result["columns"]) == SUMMARY_COLUMNS:
+        return any(map(any, result["rows"]))
+    return not any(notice.endswith(NO_CHANGE_ENDINGS) for notice in result["notices"])
 
 
 def _parse_query_errors(error: Mapping[str, Any]) -> Refusal:

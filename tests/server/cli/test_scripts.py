@@ -243,3 +243,10 @@ def test_example_of_the_guide(memql: CommandLine) -> None:
     assert query_rows(memql, "shop.cypher") == [["Clayworks", 2], ["Leaf & Co", 1]]
     run_printed_undo(output)
     assert query_rows(memql, "MATCH (n) RETURN count(*)") == [[0]]
+
+
+def test_constraint_has_no_undo_and_stops_a_load_at_the_duplicate(memql: CommandLine) -> None:
+    schema = memql.write_file("a.cypher", "CREATE CONSTRAINT FOR (n:Note) REQUIRE n.id IS UNIQUE")
+    assert "memql undo" not in memql.run("query", schema).stderr
+    memql.write_file("notes.csv", "id", *"abcbd")
+    assert "at row 4 (notes.csv:5)" in memql.run("query", f"{LOAD} CREATE (:Note {{id: row.id}})").stderr
