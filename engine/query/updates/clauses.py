@@ -166,6 +166,10 @@ class ClauseRunner:
                     values.set_labels(self._graph, self._find_writable(node, each.span), each)
             elif target := self._evaluate(each.target, row, (Node, Relation), "only a node or a relation is changed"):
                 entity, properties = self._find_writable(target, each.span), self._evaluate_map(each.values, row)
+                if each.replaces and not properties and self._evaluate(each.values, row, object, "") is None:
+                    raise query_error(
+                        "Q213", "properties are a map, not null", each.span, "SET n = {} removes them all"
+                    )
                 values.set_properties(self._graph, entity, properties, each.span, replaces=each.replaces)
 
     def _delete(self, clause: updates.Delete, rows: Sequence[Bindings]) -> None:

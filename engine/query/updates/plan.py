@@ -48,7 +48,10 @@ def draft_updates(execution: QueryExecution, graph: DraftGraph, compiled: Compil
     _detach_deleted_nodes(graph, findings)
     add_commands(draft, graph)
     draft.read_ids = draft.read_ids.union(findings.merged_ids, graph.edits).difference(draft.new_ids)
-    draft.absences, draft.notices = findings.absences, (*execution.notices, *_describe_owners(graph))
+    draft.absences, draft.notices = (
+        findings.absences,
+        (*execution.notices, *_describe_owners(graph), *_describe_deletions(graph)),
+    )
     return draft
 
 
@@ -128,4 +131,12 @@ def _describe_owners(graph: DraftGraph) -> Sequence[str]:
         [f"nodes were given to `{min(strangers)[:80]}`, who had no items: {ACCESS_HINT.format('owner')}"]
         if strangers
         else []
+    )
+
+
+def _describe_deletions(graph: DraftGraph) -> Sequence[str]:
+    """Return a notice if conversations are deleted: scripts for an empty database often begin by deleting all nodes."""
+    count = sum(edit.entity.is_deleted and edit.entity.kind == "Event" for edit in graph.edits.values())
+    return (
+        [f"{count:,} of the deleted nodes are events of conversations; `memql undo` brings them back"] if count else []
     )

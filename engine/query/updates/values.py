@@ -17,6 +17,8 @@ from memql.types.graph_values import Datum, Node, Relation
 from memql.types.values import Value, ValueMismatch, convert_value, is_identical
 
 ACCESS_HINT = "`{0}` decides who sees a node; give a property of your own another name, such as `{0}_name`"
+_LINK_FIELDS = {"Goal": ("part_of",), "Task": ("part_of", "depends_on"), "Fact": ("object_entity",)}
+"""Fields of commands that become relations. MERGE would never find them again."""
 
 
 def create_node(graph: DraftGraph, template: NodeTemplate, values: Mapping[str, Datum]) -> Node:
@@ -51,6 +53,8 @@ def set_properties(
         elif name in RESERVED and not is_plain:
             hint = rename_hint(entity.kind) if is_node else "use another name"
             raise query_error("Q313", f"`{name}` of `{entity.kind}` cannot be set", span, hint)
+        elif name in _LINK_FIELDS.get(entity.kind, ()) and name not in declarations:
+            raise query_error("Q313", f"`{name}` is not a property", span, "write it as a relation in the pattern")
         elif value is None:
             properties.pop(name, None)
         else:

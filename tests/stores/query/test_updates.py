@@ -104,6 +104,8 @@ def test_unknown_label_is_a_warning_until_it_is_used(harbour):
     ("CREATE (:Site {domain: 'example.org'})", "domain_name"),
     ("CREATE (b:Boat) SET b += {owner: 'usr_bo'}", "owner_name"),
     ("CREATE (:Boat {size: {length: 9}})", "metadata"),
+    ("CREATE (b:Boat) SET b = null", "{}"),
+    ("MERGE (:Task {title: 'Paint', part_of: 'refit'})", "relation"),
     ("MERGE (:Boat {id: null})", "WHERE"),
     ("CREATE (b:Boat)-[:MOORS]->() DELETE b", "DETACH"),
     ("CREATE (b:Boat) FORGET b", "two styles"),
@@ -159,6 +161,11 @@ def test_kinds_keep_their_rules(harbour):
     harbour.run("MATCH (m:Memory) DETACH DELETE m")
     assert harbour.rows("MATCH (i:Insight) RETURN i") == []
     harbour.run("CREATE (a:Package)-[:DEPENDS_ON]->(:Package)-[:DEPENDS_ON]->(a)")
+
+
+def test_deleting_everything_tells_of_the_conversations(harbour):
+    harbour.record("High tide is at six.")
+    assert "1 of the deleted nodes are events" in harbour.run("MATCH (n) DETACH DELETE n").notices[0]
 
 
 def test_later_declaration_hides_no_plain_node(harbour):
