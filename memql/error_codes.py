@@ -68,7 +68,7 @@ CODES: Mapping[str, str] = MappingProxyType(
         "Q503": "a statement that writes, where only reading is allowed",
         "Q520": "LIVE in an invalid position",
         "Q521": "a live query of a fixed time in the past",
-        "Q522": "a live query whose result changes without a change of the data",
+        "Q522": "a live query that calls a procedure, or whose result changes without a change of the data",
         "Q523": "a subscription to a query without LIVE",
         "Q901": "a label that is neither declared nor in use",
         "Q902": "a property that is neither declared nor in use",

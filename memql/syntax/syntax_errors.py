@@ -65,6 +65,9 @@ def explain_syntax_error(
     if token.type in RESERVED_KEYWORDS and "IDENT" in accepted:
         hint = f"to use it as a name, write `{token.text}` in backquotes"
         return Problem("Q001", f"`{token.text}` is a keyword", hint=hint, span=token.span)
+    if token.text.upper() == "CALL" and "PROCEDURE" in accepted:
+        hint = "write CALL db.schema(), or CALL (m) { … } to run a query for each row"
+        return Problem("Q001", "CALL needs a procedure or a subquery", hint=hint, span=token.span)
     if correction := _misspelt_keyword(table, tokens, start, position):
         mistaken, word = correction
         hint = f"did you mean {word}?"
@@ -237,7 +240,7 @@ def _misspelt_keyword(
             for words in (1, 2) if " " in keyword_text else (1,):
                 candidates = tokens[index : index + words]
                 similarity = _similarity([token.text for token in candidates], keyword_text)
-                if similarity < _MIN_SIMILARITY or candidates[0].type == keyword:
+                if similarity < _MIN_SIMILARITY or candidates[0].type == keyword or candidates[0].text == keyword_text:
                     continue
                 replacement = Token(
                     keyword, keyword_text, candidates[0].start, candidates[0].line, candidates[0].column

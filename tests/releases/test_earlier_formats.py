@@ -1,4 +1,4 @@
-"""Tenants in the formats from before the first release: each opens, is intact, and returns the same rows as then.
+"""Tenants in the formats of which no release has a sample: each opens, is intact, and returns the same rows as then.
 
 Each folder of `earlier_formats/` was written by the code that had these versions of records and of the journal's file.
 `tenant.tar.xz` is the directory of the tenant, `rows.json` the rows of each query at that time. Neither is ever written

@@ -2,6 +2,10 @@
 
 from typing import Any
 
+from memql.catalog.catalog_json import catalog_from_json
+from memql.language_service import diagnose
+from server.cli.catalog import CATALOG_QUERY
+
 CHECK = """
     query ($text: String!) {
         memqlCheck(text: $text) {
@@ -87,6 +91,13 @@ async def test_catalog_has_built_in_and_declared_names(caller: Any) -> None:
     assert relations["CITES"]["description"] == "names as a source"
     assert relations["SUPERSEDES"]["acyclic"]
     assert (catalog["labels"], catalog["open"], catalog["version"]) == (["Draft"], False, 3)
+
+
+async def test_catalog_has_the_names_of_plain_nodes(caller: Any) -> None:
+    statement = "CREATE (:Movie {released: 1})-[:SEQUEL {gap: 2}]->()"
+    await caller.ask(f'mutation {{ memqlWrite(input: {{statement: "{statement}"}}) {{ __typename }} }}')
+    catalog = catalog_from_json((await caller.ask(CATALOG_QUERY))["catalog"])
+    assert diagnose("MATCH (m:Movie)-[r:SEQUEL]->() RETURN m.released, r.gap", catalog) == ()
 
 
 async def test_unknown_tenant_and_overlong_text_are_refused(caller: Any) -> None:

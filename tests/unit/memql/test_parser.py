@@ -279,7 +279,7 @@ def test_query_just_below_the_limits_is_parsed() -> None:
         ("SEARCH (m) MATCHES 'a' RETURN m", "SEARCH m:Memory"),
         ("SEARCH m:Memory 'tea' RETURN m", "MATCHES or SIMILAR TO"), ("LET x = 1 RETURN x", "WITH *, 1 AS x"),
         ("SEARCH m:Memory FOR 'tea' RETURN m", "MATCHES or SIMILAR TO"), ("FOR x IN [1] RETURN x", "UNWIND list AS x"),
-        ("MATCH (m) FILTER m.id = 'a' RETURN m", "WITH * WHERE"), ("SHOW INDEXES", "memql catalog"),
+        ("MATCH (m) FILTER m.id = 'a' RETURN m", "WITH * WHERE"), ("SHOW TABLES", "db.schema()"),
     ],
 )  # fmt: skip
 def test_habits_from_other_languages_have_a_hint(text: str, hint: str) -> None:

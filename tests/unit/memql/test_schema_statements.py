@@ -54,6 +54,7 @@ def test_keywords_stay_names(word):
         ("SHOW DATABASES", "SHOW DATABASES is not"),
         ("LIVE DROP INDEX i", "cannot write"),
         ("CALL apoc.meta.data() YIELD label RETURN label", "CALL db.schema()"),
+        ("CALL 1", "needs a procedure"),
         ("CALL db.lables()", "db.labels"),
         ("CALL db.labels(1)", "too many arguments"),
         ("CALL db.awaitIndexes('a')", "takes an integer"),

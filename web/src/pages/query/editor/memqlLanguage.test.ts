@@ -78,5 +78,10 @@ test("strings and comments continue on the next line", () => {
 
 test("the words of constraints are names in other statements", () => {
   expect(styles("CREATE CONSTRAINT FOR (n:A) REQUIRE n.b IS UNIQUE")).toContain("UNIQUE:keyword");
-  expect(styles("MERGE (index) RETURN index")).toEqual(["MERGE:keyword", "index:variable", "RETURN:keyword", "index:variable"]);
+  expect(styles("MERGE (index) RETURN index")).toEqual([
+    "MERGE:keyword",
+    "index:variable",
+    "RETURN:keyword",
+    "index:variable",
+  ]);
 });

@@ -67,7 +67,9 @@ export function WriteResult({
                 <span>{text.actions[action] ?? action}</span> {summary}
               </li>
             ))}
-            {changes.length > 0 && changeCount > changes.length && <li>{text.moreChanges(changeCount - changes.length)}</li>}
+            {changes.length > 0 && changeCount > changes.length && (
+              <li>{text.moreChanges(changeCount - changes.length)}</li>
+            )}
           </ul>
           {write.error && <QueryProblems error={write.error} onSelect={onSelectProblem} />}
           {mayWrite ? (
