@@ -45,7 +45,6 @@ from engine.model.events import (
 from engine.model.record_format import GENESIS, Record, RecordDamage, encode_record
 from engine.refusals import RefusedError
 from memql.catalog.catalog import Catalog
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Problem, suggest_name
 
 _START: Mapping[str, ValueFormat] = {"position": INTEGER, "recordedAt": TIME, "actor": TEXT, "command": TEXT}
@@ -202,7 +201,11 @@ class _JournalWriter:
         attributes = read_change(change, data, self._find_root)
         event: Event = change.event_type(**attributes, **self._number_versions(change, attributes))
         self._catalog = apply_declaration(self._catalog, event)
-        if isinstance(event, ItemRecorded) and event.kind not in self._catalog.kinds and event.kind != PLAIN_KIND:
+        if (
+            isinstance(event, ItemRecorded)
+            and not (self._catalog.open or self._catalog.was_open)
+            and event.kind not in self._catalog.kind_names
+        ):
             hint = suggest_name(event.kind, self._catalog.kinds)
             raise invalid_data("UNKNOWN_KIND", f"no kind `{event.kind[:80]}` was declared", "item.kind", hint)
         return event

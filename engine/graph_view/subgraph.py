@@ -11,7 +11,7 @@ from engine.projections.columns.adjacency import Direction, RelationSteps
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
-from memql.catalog.plain_nodes import PLAIN_KIND
+from memql.types.plain_nodes import PLAIN_KIND
 
 HIDDEN_KINDS = (
     "Event",

@@ -30,8 +30,8 @@ from engine.text.sentences import find_embedded_sentences
 from engine.text.speakers import is_from_person
 from engine.worker import Worker, WorkerPhase, WorkerStatus
 from memql.catalog.catalog import RUN_KIND
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Refusal
+from memql.types.plain_nodes import PLAIN_KIND
 
 log = structlog.get_logger(__name__)
 

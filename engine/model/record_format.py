@@ -31,8 +31,8 @@ from engine.model.events import (
     VersionsErased,
 )
 from engine.model.state import ItemState, create_item_state
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Problem
+from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER, Value, properties_from_json, properties_to_json
 
 RECORD_VERSION = 5

@@ -100,7 +100,9 @@ def locate_refusal(refusal: Refusal, span: Span, *, include_field: bool = True) 
     the message, unless `include_field` is false."""
     problems = []
     for problem in refusal.problems:
-        field = problem.place.rpartition("].")[2] if problem.place.startswith("steps[") else problem.place
+        field = problem.place
+        if field.startswith("steps["):
+            field = field.rpartition("].")[2] if "]." in field else ""
         message = f"{problem.message} ({field})" if field and include_field else problem.message
         place = f"line {span.line}, column {span.column}"
         problems.append(Problem(problem.code, message, place, problem.hint, span))

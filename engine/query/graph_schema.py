@@ -17,7 +17,7 @@ from engine.projections.columns.visibility import Numbers, isin_codes
 from engine.query.execution import QueryExecution
 from engine.read.read_view import ReadView
 from memql.catalog.catalog import Kind, RelationKind
-from memql.catalog.plain_nodes import PLAIN_KIND, list_labels
+from memql.types.plain_nodes import PLAIN_KIND, list_labels
 from memql.types.values import Value, type_of
 
 K = TypeVar("K")

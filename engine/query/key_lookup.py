@@ -8,8 +8,8 @@ from engine.projections.columns.key_index import KeyIndex, create_key
 from engine.projections.columns.visibility import Numbers, isin_codes
 from engine.read.draft_view import DraftView
 from engine.read.read_view import ReadView
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.types.graph_values import Datum
+from memql.types.plain_nodes import PLAIN_KIND
 
 _MAX_OWN_VERSIONS = 2_048
 """Up to this many versions of one user are read, instead of indexing the memories and events of all users."""

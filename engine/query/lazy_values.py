@@ -17,9 +17,9 @@ from engine.read.activation import read_activation
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 from memql.catalog.catalog import COUNTERS, STATE
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.functions import UndefinedResultError
 from memql.types.graph_values import Change, Node, Relation
+from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import instant
 
 T = TypeVar("T")

@@ -8,9 +8,9 @@ from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRecord
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from memql.catalog.catalog import Catalog
-from memql.catalog.plain_nodes import PLAIN_KIND, find_caption
 from memql.functions.function import describe_value
 from memql.ir.write_steps import SUMMARY_COLUMNS
+from memql.types.plain_nodes import PLAIN_KIND, find_caption
 
 MAX_PREVIEWED_CHANGES = 10
 """Changes that a preview shows: enough to see whether the statement selects the right items."""

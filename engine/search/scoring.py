@@ -29,8 +29,8 @@ from engine.search.sentences import rescore_long_texts
 from engine.search.signals import SearchSignal, Vector
 from engine.search.weights import SEARCH_WEIGHTS
 from engine.text.time_expressions import TimeSpan
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Refusal
+from memql.types.plain_nodes import PLAIN_KIND
 
 MAX_WORD_MATCHES = 200
 """Word matches that count, as hits and as neighbours. Lower ones have almost no score."""

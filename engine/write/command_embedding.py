@@ -11,8 +11,8 @@ from engine.embedding.passage_embedding import embed_accepted_texts
 from engine.limits import Limits
 from engine.model.commands import AddItem, Command, Curate, NewItem, ReviseItem
 from memql.catalog.catalog import Catalog
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Refusal
+from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import check_text
 
 log = structlog.get_logger(__name__)

@@ -8,6 +8,8 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypeAlias
 
+import numpy as np
+
 from engine.model.commands import Principal, Undo
 from engine.model.events import (
     Event,
@@ -34,8 +36,8 @@ from engine.write.decide.staged_view import StagedView
 from engine.write.erasure.stored_items import StoredItems
 from engine.write.undone_records import select_records, unknown_record
 from memql.catalog.catalog import RULE_KIND
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
+from memql.types.plain_nodes import PLAIN_KIND
 
 VersionState: TypeAlias = ItemState | RelationState
 _ChangeEvent: TypeAlias = ItemRecorded | ItemRetired | RelationRecorded | RelationRetired
@@ -92,13 +94,14 @@ def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Ch
     changes: dict[str, _Change] = {}
     problems: list[Problem] = []
     for record in records:
+        ended_items, newest_items = _read_items(data, record)
         for event in record.events:
             previous: VersionState | None
             current: VersionState | None
             match event:
                 case ItemRecorded() | ItemRetired():
                     dense = event.previous if isinstance(event, ItemRecorded) else event.dense
-                    previous, current = data.index.items([dense]).get(dense), data.index.item(event.id)
+                    previous, current = ended_items.get(dense), newest_items.get(event.root)
                 case RelationRecorded() | RelationRetired():
                     row = event.previous if isinstance(event, RelationRecorded) else event.row
                     previous, current = data.index.relations([row]).get(row), data.index.relation(event.id)
@@ -121,6 +124,14 @@ def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Ch
     if problems:
         raise RefusedError(Refusal(Reason.CONFLICT, tuple(problems[:_MAX_PROBLEMS])))
     return changes
+
+
+def _read_items(data: StoredItems, record: Record) -> tuple[dict[int, ItemState], dict[int, ItemState]]:
+    """Return the versions that a record ended by dense id, and the newest versions of its items by root."""
+    events = [event for event in record.events if isinstance(event, ItemRecorded | ItemRetired)]
+    ended = data.index.items(each.previous if isinstance(each, ItemRecorded) else each.dense for each in events)
+    newest = data.columns.newest_versions(np.array([each.root for each in events], np.int64), data.columns.position)
+    return ended, {item.root: item for item in data.index.items(newest).values()}
 
 
 def _changes_between(change: _Change, previous: VersionState | None, position: int) -> Iterator[Problem]:

@@ -18,7 +18,6 @@ from memql.binder.type_checker import (
     describe_type,
 )
 from memql.catalog.catalog import STATE
-from memql.catalog.plain_nodes import ACCESS_PROPERTIES
 from memql.errors import Span, suggest_name
 from memql.functions import FUNCTIONS, OPERATORS, Function
 from memql.ir import Expression, visitor
@@ -38,6 +37,7 @@ from memql.types.expression_types import (
     parse_type,
 )
 from memql.types.graph_values import NODE_PROPERTIES, RELATION_PROPERTIES, TIME_PROPERTIES
+from memql.types.plain_nodes import ACCESS_PROPERTIES
 from memql.types.temporal import InvalidTimeError, parse_temporal, to_python
 from memql.types.values import INT64, PARAMETER_TYPES, ValueMismatch, instant, parse_instant
 

@@ -5,12 +5,12 @@ from collections.abc import Collection, Iterable, Mapping
 from memql.binder.scope import BindingContext
 from memql.binder.type_checker import describe_type
 from memql.catalog.catalog import ADDED_STATE, ANSWER_KIND, STATE, Catalog, Property
-from memql.catalog.plain_nodes import PlainNames
 from memql.errors import Span, suggest_name
 from memql.syntax import ast
 from memql.syntax.traversal import walk_syntax
 from memql.types.expression_types import ANY, DATETIME, FLOAT, INTEGER, STRING, Type, list_of, parse_type
 from memql.types.graph_values import NODE_PROPERTIES, RELATION_PROPERTIES
+from memql.types.plain_nodes import PlainNames
 from memql.types.temporal import COMPONENTS, STRING_COMPONENTS, canonical_component
 
 _RESERVED_TYPES = {

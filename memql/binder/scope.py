@@ -6,12 +6,12 @@ from dataclasses import dataclass, field, replace
 from itertools import count
 
 from memql.catalog.catalog import Catalog
-from memql.catalog.plain_nodes import PlainNames
 from memql.errors import Problem, Span, is_typo, suggest_name
 from memql.ir import QueryParameter, ReadTime, Variable
 from memql.syntax import ast
 from memql.types.expression_types import ANY, Type
 from memql.types.graph_values import NODE_PROPERTIES, RELATION_PROPERTIES
+from memql.types.plain_nodes import PlainNames
 
 MAX_PROBLEMS = 20
 """Maximum number of problems, and of warnings, that are reported for one query."""

@@ -10,8 +10,8 @@ from dataclasses import dataclass, field, replace
 from types import MappingProxyType
 
 from memql.catalog.indexes import IndexDefinition
-from memql.catalog.plain_nodes import PLAIN_KIND, PlainNames, join_texts
 from memql.catalog.predicates import PREDICATES, Predicate
+from memql.types.plain_nodes import PLAIN_KIND, PlainNames, join_texts
 from memql.types.values import SCALARS
 
 NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_]{0,62}\Z")

@@ -6,9 +6,9 @@ from types import MappingProxyType
 from typing import Any
 
 from memql.catalog.catalog import Catalog, Kind, Property, RelationKind
-from memql.catalog.plain_nodes import PlainNames
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.errors import Refusal, invalid
+from memql.types.plain_nodes import PlainNames
 
 
 def catalog_from_json(data: object) -> Catalog | Refusal:

@@ -1,9 +1,9 @@
 """Updating clauses as text, for plans."""
 
-from memql.catalog.plain_nodes import list_labels
 from memql.explain.expression_text import as_text
 from memql.ir import updates
 from memql.syntax.quoting import quote_member
+from memql.types.plain_nodes import list_labels
 
 
 def update_text(clause: updates.UpdateClause) -> str:

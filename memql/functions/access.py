@@ -2,11 +2,11 @@
 
 from collections.abc import Sequence
 
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.functions.function import UndefinedResultError, describe_value, raise_type_error
 from memql.functions.times import is_temporal, temporal_component
 from memql.syntax import ast
 from memql.types.graph_values import Datum, Node, Relation, entity_property
+from memql.types.plain_nodes import PLAIN_KIND
 
 
 def matches_labels(labels: ast.LabelExpression, kind: str, other_labels: Sequence[str]) -> bool:

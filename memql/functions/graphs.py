@@ -1,10 +1,10 @@
 """Functions of nodes, relations and paths, and of their provenance and similarity."""
 
-from memql.catalog.plain_nodes import list_labels
 from memql.functions.access import check_not_deleted
 from memql.functions.function import Function, raise_type_error
 from memql.types.expression_types import DATETIME, INTEGER, NODE, RELATION, STRING, Type, list_of
 from memql.types.graph_values import Datum, GraphAccess, Node, Path, Relation, finite_instant
+from memql.types.plain_nodes import list_labels
 
 
 def require_entity(name: str, value: Datum) -> Node | Relation:

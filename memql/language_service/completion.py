@@ -9,7 +9,6 @@ from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
 from memql.catalog.catalog import SEARCHABLE_TYPES, Catalog
-from memql.catalog.plain_nodes import PlainNames
 from memql.functions import AGGREGATES, FUNCTIONS, ISO_GQL_NAMES, SCORES
 from memql.functions.procedures import PROCEDURES
 from memql.language_service.keyword_docs import FUSION_DOCS, KEYWORD_DOCS, STAGE_DOCS
@@ -33,6 +32,7 @@ from memql.syntax.lexer import KEYWORD_PAIRS, RESERVED_KEYWORDS, Token, tokenize
 from memql.syntax.quoting import quote_member
 from memql.syntax.syntax_errors import MEMQL_KEYWORDS
 from memql.types.expression_types import Type
+from memql.types.plain_nodes import PlainNames
 from memql.types.values import PARAMETER_TYPES
 
 CompletionKind: TypeAlias = Literal[

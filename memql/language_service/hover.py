@@ -4,7 +4,6 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 
 from memql.catalog.catalog import Catalog
-from memql.catalog.plain_nodes import PlainNames
 from memql.errors import Span
 from memql.functions import SCORES, Function, find_aggregate, find_function
 from memql.language_service.completion import CompletionKind
@@ -21,6 +20,7 @@ from memql.language_service.visible_variables import (
 from memql.syntax.lexer import RESERVED_KEYWORDS, Token, tokenize_leniently
 from memql.syntax.syntax_errors import KEYWORD_TEXTS
 from memql.types.expression_types import ANY, Type
+from memql.types.plain_nodes import PlainNames
 
 
 @dataclass(frozen=True, slots=True)

@@ -24,6 +24,7 @@ _MIN_SIMILARITY = 0.6
 
 ALTERNATIVES = {
     "USE": ("USE", "name the tenant in the request; a query reads only that one"),
+    "TRANSACTIONS": ("IN TRANSACTIONS", "WITH n LIMIT 1000 before the write, and repeat the statement"),
     "WALK": ("WALK", "TRAIL, the default: a path passes no relation twice"),
     "SIMPLE": ("SIMPLE", "ACYCLIC visits no node twice, TRAIL passes no relation twice"),
     "PATH": ("PATH", "leave it out"),
@@ -137,7 +138,7 @@ def _unsupported_syntax(token: Token, previous: Token | None, tokens: Sequence[T
     if problem := _path_mistake(token, previous, tokens, position):
         return problem
     if token.type not in ("STRING", "QUOTED", "PARAMETER"):
-        if word in ("VALID", "WITH") and follows is not None:
+        if word in ("VALID", "WITH", "IN") and follows is not None:
             word = follows.text.upper()
         if word in ALTERNATIVES:
             name, instead = ALTERNATIVES[word]

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Any, Protocol, TypeAlias
 
-from memql.catalog.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
+from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND
 from memql.types.values import FOREVER, Value, instant
 
 

@@ -25,11 +25,11 @@ from engine.query.queries import QueryResult, run
 from engine.query.result import PathState
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.compiler import compile_query
 from memql.errors import Problem, Refusal
 from memql.planner.operators import WriteOperator
 from memql.syntax.lexer import tokenize_leniently
+from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.temporal import TEMPORAL_TYPES, from_python
 from tests.harness.worlds.tenants import ENGINE
 

@@ -11,12 +11,12 @@ from typing import Any
 
 from engine.model.commands import AddItem
 from engine.query.queries import QueryResult
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Refusal
 from memql.functions import AGGREGATES
 from memql.syntax import ast
 from memql.syntax.parser import parse_statement
 from memql.syntax.printer import print_tree
+from memql.types.plain_nodes import PLAIN_KIND
 from tests.soak.tck_adapter import MemQL
 
 LiteralReplacement = Callable[[ast.Literal], ast.Expression]

@@ -20,7 +20,7 @@ from engine.model.references import DOMAINS
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.visibility import Columns, Numbers, visible_owners
 from memql.catalog.catalog import Catalog
-from memql.catalog.plain_nodes import PLAIN_KIND, PlainNames
+from memql.types.plain_nodes import PLAIN_KIND, PlainNames
 
 _Audience: TypeAlias = frozenset[str]
 """The owners for all of whom a principal must act to see something; none for items of the organization."""

@@ -26,7 +26,7 @@ from engine.model.state import NEVER, ItemState
 from engine.projections.columns.array_file import Arrays, capacity_for
 from engine.projections.columns.grouped_rows import GroupedRows
 from engine.projections.columns.shared_access import NO_SHARED_ACCESS, SharedAccess, isin_sorted, unite
-from memql.catalog.plain_nodes import PLAIN_KIND
+from memql.types.plain_nodes import PLAIN_KIND
 
 Numbers: TypeAlias = NDArray[np.int64]
 Mask: TypeAlias = NDArray[np.bool_]

@@ -53,7 +53,7 @@ from engine.projections.texts.text_traits import TextTraits
 from engine.projections.texts.word_query import WordQuery
 from engine.text.passages import PASSAGE_TOKENS, Span, estimate_tokens, split_passages
 from memql.catalog.catalog import Catalog, Kind
-from memql.catalog.plain_nodes import PLAIN_KIND
+from memql.types.plain_nodes import PLAIN_KIND
 
 FORMAT = "tantivy 0.27, 9"
 MAX_PENDING_CHARACTERS = 16_000_000

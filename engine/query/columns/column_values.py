@@ -36,10 +36,10 @@ from engine.query.columns.row_comparison import group_rows
 from engine.query.columns.stream_conditions import stream_argument, streams_of
 from engine.query.lazy_values import LazyGraph
 from memql import ir
-from memql.catalog.plain_nodes import list_labels
 from memql.functions.access import matches_labels
 from memql.ir import Expression
 from memql.types.graph_values import NODE_PROPERTIES, Datum
+from memql.types.plain_nodes import list_labels
 
 ColumnarValue: TypeAlias = Callable[[Batch], Column | None]
 """Computes the column of an expression; None if this batch must be evaluated row by row."""

@@ -10,11 +10,11 @@ from engine.query.expression_traits import analyze_expression
 from engine.query.updates import values
 from engine.query.updates.draft_graph import DraftGraph, E
 from engine.query.updates.merge import Bindings, MergeInput, PatternMatcher
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Span
 from memql.functions.function import describe_value
 from memql.ir import Expression, updates
 from memql.types.graph_values import Datum, Node, Path, Relation
+from memql.types.plain_nodes import PLAIN_KIND
 
 
 @dataclass(slots=True)

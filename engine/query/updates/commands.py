@@ -4,8 +4,8 @@ from engine.model.commands import AddItem, Command, Relate, RetireItem, RetireRe
 from engine.query.draft import Draft, add_hint, create_item_command
 from engine.query.updates.draft_graph import DraftGraph, Edit
 from engine.refusals import RefusedError
-from memql.catalog.plain_nodes import PLAIN_KIND, rename_hint
 from memql.types.graph_values import Node, Relation
+from memql.types.plain_nodes import PLAIN_KIND, rename_hint
 from memql.types.values import is_identical
 
 

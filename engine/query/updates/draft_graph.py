@@ -19,9 +19,9 @@ from engine.query.lazy_values import LazyGraph, as_node, convert_state
 from engine.read.draft_view import create_draft_view
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Span
 from memql.types.graph_values import Change, Node, Relation
+from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import FOREVER
 
 Entity: TypeAlias = Node | Relation

@@ -15,12 +15,12 @@ from engine.query.execution import QueryExecution
 from engine.query.key_lookup import find_by_values
 from engine.query.updates.draft_graph import DraftGraph, Entity
 from engine.refusals import unwrap
-from memql.catalog.plain_nodes import list_labels
 from memql.ir import Variable
 from memql.ir.updates import NodeTemplate, PathTemplate
 from memql.syntax.ast import OPPOSITE_DIRECTIONS, Direction
 from memql.types.comparison import is_equal
 from memql.types.graph_values import Datum, Node, Relation, entity_property
+from memql.types.plain_nodes import list_labels
 
 Bindings: TypeAlias = dict[Variable, Datum]
 

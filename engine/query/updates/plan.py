@@ -13,12 +13,12 @@ from engine.query.updates.draft_graph import DraftGraph
 from engine.query.updates.merge import Bindings
 from engine.query.updates.values import ACCESS_HINT
 from engine.refusals import RefusedError
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.compiler import CompiledQuery
 from memql.planner import operators, traversal
 from memql.planner.operators import Operator
 from memql.planner.required_columns import used_variables
 from memql.types.graph_values import Node
+from memql.types.plain_nodes import PLAIN_KIND
 
 _ROW_OPERATORS = (
     operators.Argument, operators.Unit, operators.Project, operators.Filter, operators.Unwind, operators.Aggregate,

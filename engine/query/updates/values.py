@@ -9,11 +9,11 @@ from engine.model.references import DOMAINS
 from engine.query.draft import query_error
 from engine.query.updates.draft_graph import DraftGraph, Entity
 from memql.catalog.catalog import RESERVED, WORK_KINDS, Catalog, Property
-from memql.catalog.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND, rename_hint
 from memql.errors import Span
 from memql.functions.function import describe_value
 from memql.ir.updates import NodeTemplate, SetLabels
 from memql.types.graph_values import Datum, Node, Relation
+from memql.types.plain_nodes import ACCESS_PROPERTIES, PLAIN_KIND, rename_hint
 from memql.types.values import Value, ValueMismatch, convert_value, is_identical
 
 ACCESS_HINT = "`{0}` decides who sees a node; give a property of your own another name, such as `{0}_name`"

@@ -8,8 +8,8 @@ from engine.model.events import IndexDeclared, IndexDropped
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.validation import Validator
-from memql.catalog.plain_nodes import rename_hint
 from memql.errors import conflict, forbidden, invalid, suggest_name
+from memql.types.plain_nodes import rename_hint
 
 
 def declare_index(view: DecisionView, command: DeclareIndex, principal: Principal) -> Decision:

@@ -46,8 +46,8 @@ from memql.catalog.catalog import (
     WORK_KINDS,
     RelationKind,
 )
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
+from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import Value, check_printable, check_text, is_identical
 
 ENTITY_RELATIONS = ("MENTIONS", "ABOUT")

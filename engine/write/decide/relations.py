@@ -12,8 +12,8 @@ from engine.write.decide.cycles import check_cycle
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.items import check_current, find_editable_item, find_relation_kind
 from engine.write.decide.validation import Validator
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import conflict, not_found
+from memql.types.plain_nodes import PLAIN_KIND
 from memql.types.values import is_identical
 
 

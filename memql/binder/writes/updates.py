@@ -11,10 +11,10 @@ from memql.binder.names import required_labels
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import as_list, check_operand, describe_type
 from memql.binder.writes.verbs import check_one_relation
-from memql.catalog.plain_nodes import PLAIN_KIND, rename_hint
 from memql.ir import Expression, Variable, updates, visitor
 from memql.syntax import ast
 from memql.types.expression_types import ANY, MAP, NULL, PATH, Type
+from memql.types.plain_nodes import PLAIN_KIND, rename_hint
 
 
 def bind_update(

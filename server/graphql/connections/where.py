@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from engine.projections.columns.visibility import Mask
 from engine.query.item_queries.filters import filter_items
-from memql.catalog.plain_nodes import PLAIN_KIND
 from memql.errors import Problem, Reason, Refusal
+from memql.types.plain_nodes import PLAIN_KIND
 from server.graphql.connections.filter_compiler import compile_filter
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.types.filter_inputs import ItemFilter

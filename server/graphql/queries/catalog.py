@@ -5,8 +5,8 @@ import strawberry
 from engine.tenant.tenant import Tenant
 from memql.catalog.catalog import Catalog as TenantCatalog
 from memql.catalog.catalog import Kind, RelationKind
-from memql.catalog.plain_nodes import PlainNames
 from memql.errors import Refusal
+from memql.types.plain_nodes import PlainNames
 from server.graphql.context import ResolverInfo
 from server.graphql.types.errors import RefusalError
 from server.graphql.types.fields import field

@@ -19,8 +19,8 @@ from engine.read.read_view import ReadView
 from engine.read.shortest_paths import find_shortest_paths
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
-from memql.catalog.plain_nodes import PLAIN_KIND, find_caption
 from memql.errors import Problem, Reason, Refusal, invalid, not_found
+from memql.types.plain_nodes import PLAIN_KIND, find_caption
 from server.graphql.connections.filter_compiler import check_names
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo

@@ -3,10 +3,10 @@
 import pytest
 
 from memql.catalog.catalog import Catalog
-from memql.catalog.plain_nodes import PlainNames
 from memql.explain.signature import describe_query
 from memql.language_service import complete, describe_word, highlight
 from memql.statement_files.formatter import format_statements
+from memql.types.plain_nodes import PlainNames
 
 NAMES = ({"Movie", "TV show"}, {"ACTED_IN"}, {"released"}, {"roles"})
 CATALOG = Catalog(plain_names=PlainNames(True, *map(frozenset, NAMES)))
