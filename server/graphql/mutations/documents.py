@@ -31,6 +31,10 @@ from server.graphql.types.fields import field, optional_field
 from server.graphql.types.receipts import Receipt, receipt_fields
 from server.graphql.types.scalars import Domain
 
+_OUTDATED_ANSWERS = (
+    "IDs of the answers that relied on a section which this write has ended, as far as you may see them."
+)
+
 
 @strawberry.input(description="The document to remove.")
 class RemoveDocumentInput:
@@ -68,7 +72,7 @@ class PutDocumentInput(RemoveDocumentInput):
 @strawberry.type(description="The receipt of a removal.")
 class RemoveDocumentPayload(Receipt):
     removed_sections: int = field("Number of the sections that have ended.")
-    outdated_answer_ids: list[strawberry.ID] = field("The answers that you may see and that relied on them.")
+    outdated_answer_ids: list[strawberry.ID] = field(_OUTDATED_ANSWERS)
 
 
 @strawberry.type(description="The receipt of a version, and how it differs from the one before.")
@@ -77,7 +81,7 @@ class PutDocumentPayload(Receipt):
     added_sections: int = field("Number of the new or changed sections.")
     kept_sections: int = field("Number of the unchanged sections.")
     removed_sections: int = field("Number of the sections that were changed or left out, and have ended.")
-    outdated_answer_ids: list[strawberry.ID] = field("The answers that you may see and that relied on those.")
+    outdated_answer_ids: list[strawberry.ID] = field(_OUTDATED_ANSWERS)
     notices: list[str] = field("Notes on how the file was read, such as pages without text.")
 
 
