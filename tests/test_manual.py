@@ -5,6 +5,7 @@ the pages run in tests/system/documentation.
 writes the references and the lists of contents anew.
 """
 
+import inspect
 import re
 from collections.abc import Iterator
 from pathlib import Path
@@ -14,6 +15,7 @@ from graphql import build_schema, parse, validate
 
 from memql.errors import Refusal
 from server.config.settings import Settings, load_settings
+from tests.harness.manual.client_reference import CLASSES, list_methods
 from tests.harness.manual.generated_blocks import BLOCK, CONTENTS, GENERATORS, update_page
 from tests.harness.manual.pages import Example, find_examples, find_headings, find_links
 from tests.harness.repository import ROOT
@@ -51,6 +53,16 @@ def test_generated_blocks_are_current(request: pytest.FixtureRequest) -> None:
 def test_every_reference_is_on_one_page() -> None:
     names = [block["name"] for path in PAGES for block in BLOCK.finditer(path.read_text("utf-8"))]
     assert sorted(name for name in names if name != CONTENTS) == sorted(GENERATORS)
+
+
+def test_calls_of_the_python_client_describe_each_parameter() -> None:
+    report(
+        f"the docstring of {method.__qualname__} doesn't describe `{name}`"
+        for owner in CLASSES.values()
+        for method in list_methods(owner)
+        for name in inspect.signature(method).parameters
+        if name != "self" and f"`{name}`" not in (method.__doc__ or "")
+    )
 
 
 def test_links_resolve() -> None:

@@ -47,12 +47,14 @@ class Context:
         )  # fmt: skip
 
     def answered(self, text: str, **options: Unpack[AnswerOptions]) -> str:
-        """Record what the model has answered from this context, and return the ID of the answer. Citations such as
-        `[2]` are read from the text.
+        """Record the `text` that the model has answered from this context, and return the ID of the answer. Citations
+        such as `[2]` are read from the text.
 
         >>> context.answered("Try the risotto [2].", conversation="c1")
 
-        This adds no message. Raise `ConflictError` if an item of the context was erased meanwhile.
+        The `options` are the key of its `conversation`, the agent as `author`, the name of its `model`, the
+        `input_tokens` and `output_tokens` of the call, and your own `metadata`. This adds no message. Raise
+        `ConflictError` if an item of the context was erased meanwhile.
         """
         fields = to_answer_input(text, self.question, self._given_items, options)
         receipt = (self._connection.execute(operations.RECORD_ANSWER, {"input": fields}))["result"]

@@ -35,7 +35,8 @@ class AsyncConversation:
     async def add(
         self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
     ) -> Added:
-        """Record those of the messages that are new, without the system's. `User.add` has the details."""
+        """Record those of the `messages` that are new, without the system's. `metadata` and `expires` are those of
+        `User.add`."""
         given = self._read_messages(messages)
         spoken = [message for message in given if message.role != "system"]
         if not spoken:
@@ -54,7 +55,8 @@ class AsyncConversation:
     async def append(
         self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
     ) -> tuple[str, ...]:
-        """Record all of the messages, even if they repeat earlier ones, for an exact transcript. Return their IDs."""
+        """Record all of the `messages`, even if they repeat earlier ones, for an exact transcript. Return their IDs.
+        `metadata` and `expires` are those of `User.add`."""
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
         events = []
         for message in self._read_messages(messages):
@@ -64,7 +66,8 @@ class AsyncConversation:
         return await self._record(events)
 
     async def events(self, last: int | None = None) -> list[Item]:
-        """Return all events, or the last ones, the oldest first. A conversation that does not exist has none."""
+        """Return all events, or as many as `last` from the end, the oldest first. A conversation that does not exist
+        has none."""
         events: list[Item] = []
         cursor = None
         while last is None or len(events) < last:
@@ -81,7 +84,7 @@ class AsyncConversation:
         return events
 
     async def messages(self, last: int | None = None) -> list[dict[str, Any]]:
-        """Return all messages, or the last ones, as they were added; objects of SDKs as dicts."""
+        """Return all messages, or as many as `last` from the end, as they were added; objects of SDKs as dicts."""
         return [event.message for event in await self.events(last)]
 
     async def pop(self) -> dict[str, Any] | None:

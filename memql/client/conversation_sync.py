@@ -36,7 +36,8 @@ class Conversation:
     def add(
         self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
     ) -> Added:
-        """Record those of the messages that are new, without the system's. `User.add` has the details."""
+        """Record those of the `messages` that are new, without the system's. `metadata` and `expires` are those of
+        `User.add`."""
         given = self._read_messages(messages)
         spoken = [message for message in given if message.role != "system"]
         if not spoken:
@@ -55,7 +56,8 @@ class Conversation:
     def append(
         self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
     ) -> tuple[str, ...]:
-        """Record all of the messages, even if they repeat earlier ones, for an exact transcript. Return their IDs."""
+        """Record all of the `messages`, even if they repeat earlier ones, for an exact transcript. Return their IDs.
+        `metadata` and `expires` are those of `User.add`."""
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
         events = []
         for message in self._read_messages(messages):
@@ -65,7 +67,8 @@ class Conversation:
         return self._record(events)
 
     def events(self, last: int | None = None) -> list[Item]:
-        """Return all events, or the last ones, the oldest first. A conversation that does not exist has none."""
+        """Return all events, or as many as `last` from the end, the oldest first. A conversation that does not exist
+        has none."""
         events: list[Item] = []
         cursor = None
         while last is None or len(events) < last:
@@ -82,7 +85,7 @@ class Conversation:
         return events
 
     def messages(self, last: int | None = None) -> list[dict[str, Any]]:
-        """Return all messages, or the last ones, as they were added; objects of SDKs as dicts."""
+        """Return all messages, or as many as `last` from the end, as they were added; objects of SDKs as dicts."""
         return [event.message for event in self.events(last)]
 
     def pop(self) -> dict[str, Any] | None:

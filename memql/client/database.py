@@ -43,7 +43,8 @@ class AsyncDatabase(AsyncQueries):
         default that of this installation, or else the one on PATH. Raise `UnavailableError` if it can't be started.
 
         `language_model` is the setting of that name: "openai", "gemini" or "ollama", perhaps with a model, as in
-        "ollama:qwen3:8b". The server sends messages to it, for facts and summaries.
+        "ollama:qwen3:8b". The server sends messages to it, for facts and summaries. `tenant` and `timeout` are those of
+        `connect`.
         """
         model = {"language_model": language_model} if language_model else {}
         server = LocalServer(path, to_options({**PRIVATE_SETTINGS, **(settings or {}), **model}), program=program)
@@ -64,15 +65,17 @@ class AsyncDatabase(AsyncQueries):
     ) -> Self:
         """Use the server at `url`, or the nodes of a cluster, separated by commas. Nothing is sent yet.
 
-        `key` is an API key or a token, or a function that returns one; by default the variable MEMQL_KEY. `timeout` is
-        in seconds. An `http` client of your own can have further headers, certificates or a proxy.
+        `key` is an API key or a token, or a function that returns one; by default the variable MEMQL_KEY. `tenant`
+        defaults to that of the key, or else of the server. `timeout` is the longest wait for a response, in seconds,
+        and `retries` says how often and when a failed request is repeated. An `http` client of your own can have
+        further headers, certificates or a proxy.
         """
         key = os.environ.get("MEMQL_KEY", "").strip() or None if key is None else key
         return cls(AsyncConnection(url, key, tenant, timeout, retries, http))
 
     def user(self, id: str | int | UUID, name: str | None = None) -> AsyncUser:
         """Return the memory of a user or an agent, who needs no registration. `name` is what facts call them: "Ann is
-        allergic to peanuts" instead of "The user is …". It may change: the ID decides who they are, and `42` is the
+        allergic to peanuts" instead of "The user is …". It may change: the `id` decides who they are, and `42` is the
         same as `"42"`. This sends no request."""
         if isinstance(id, bool) or not isinstance(id, str | int | Integral | UUID):
             raise TypeError(f"the ID of a user is a string, an integer or a UUID, not {type(id).__name__}")
@@ -96,11 +99,13 @@ class AsyncDatabase(AsyncQueries):
         all_owners: bool = False,
         limit: int = 10,
     ) -> RetentionPreview:
-        """Return what a ready rule, or a MemQL `query`, would forget now. Nothing is added or forgotten.
+        """Return what the ready rule `template`, or a MemQL `query`, would forget now, with the first `limit` items.
+        Nothing is added or forgotten.
 
         >>> db.preview_retention("inactive", days=180, all_owners=True).count
 
-        Without `all_owners`, which needs an administrator, a rule leaves the private items of users alone.
+        A ready rule takes the minimum age in `days`, and the `threshold` of importance or activation below which it
+        forgets. Without `all_owners`, which needs an administrator, a rule leaves the private items of users alone.
         """
         if threshold is not None and not math.isfinite(threshold):
             raise ValueError(f"`threshold` is a finite number, not {threshold}")
@@ -109,7 +114,8 @@ class AsyncDatabase(AsyncQueries):
         return RetentionPreview.parse(data["result"], all_owners=all_owners)
 
     async def add_retention_rule(self, name: str, preview: RetentionPreview) -> Item:
-        """Add the rule of a preview: from now on, the server forgets what it returns, by default once an hour.
+        """Add the rule of a `preview`, under a `name` for people: from now on, the server forgets what it returns, by
+        default once an hour.
 
         >>> db.add_retention_rule("idle", db.preview_retention("inactive", days=180))
         """

@@ -44,13 +44,15 @@ class AsyncQueries:
         embedding: Mapping[str, Any] | None = None,
         domain: Domain | None = None,
     ) -> Item:
-        """Store a memory as it is. With the `key` of an earlier one, it becomes the next version of that.
+        """Store `text` as a memory, unchanged. With the `key` of an earlier one, it becomes the next version of that.
 
         >>> ann.remember("Prefers aisle seats", key="seat")
 
-        `payload` is any JSON, which is returned with it but not searched. `sources` are the IDs of the items that it
-        follows from. `embedding` is a vector of your own: `{"model": name, "vector": numbers}`. With the `domain`
-        "organization", which a database may write and a user may not, all users read it.
+        `where` finds it by its `metadata` and `tags`. Its `importance`, from 0 to 1, can count in searches and
+        retention rules. After `expires` it is hidden. `payload` is any JSON, which is returned with it but not
+        searched. `sources` are the IDs of the items that it follows from. `embedding` is a vector of your own:
+        `{"model": name, "vector": numbers}`. With the `domain` "organization", which a database may write and a user
+        may not, all users read it.
         """
         fields = without_none(
             text=text,
@@ -106,7 +108,8 @@ class AsyncQueries:
         )
 
     async def query(self, text: str, /, **parameters: object) -> Table:
-        """Run a MemQL query. Raise `StatementError`, which shows the place, if it has a mistake.
+        """Run the MemQL query `text`, with `parameters` as the values of its `$names`. Raise `StatementError`, which
+        shows the place, if it has a mistake.
 
         >>> db.query("MATCH (f:Fact {predicate: $name}) RETURN f.text", name="works_at").to_pandas()
         """
@@ -114,12 +117,14 @@ class AsyncQueries:
         return Table.parse(raise_problems(result))
 
     async def execute(self, text: str, /, **parameters: object) -> Table:
-        """Run a MemQL statement that writes, such as CREATE, MERGE or REMEMBER. It takes effect once."""
+        """Run the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `parameters` as in `query`. It takes
+        effect once."""
         variables = {"input": {"statement": text, "params": to_json(parameters)}}
         return Table.parse(raise_problems(await self._connection.read(operations.WRITE, variables)))
 
     async def live(self, text: str, /, **parameters: object) -> AsyncGenerator[LiveTable, None]:
-        """Yield the rows of a MemQL query, and again whenever they change. It resumes after a lost connection.
+        """Yield the rows of the MemQL query `text` with its `parameters`, and again whenever they change. It resumes
+        after a lost connection.
 
         >>> for table in db.live("MATCH (f:Fact) RETURN f.text AS text"):
         ...     print(table.added)
@@ -145,8 +150,9 @@ class AsyncQueries:
 
         >>> db.analytics(start=date(2026, 9, 1), interval="week").totals.empty_searches
 
-        Days begin at `utc_offset`, by default that of this machine. Items count `by` when they happened, or when they
-        were recorded. `limit` is the length of the rankings.
+        `interval` is the step of the series: "hour", "day", "week" or "month". Days begin at `utc_offset`, by default
+        that of this machine. Items count `by` when they happened, or when they were recorded. `limit` is the length of
+        the rankings.
         """
         zone = find_zone(utc_offset)
         variables = {
@@ -156,7 +162,8 @@ class AsyncQueries:
         return Analytics.parse(await self._connection.read(ANALYTICS, variables), zone)
 
     async def graphql(self, text: str, variables: Mapping[str, Any] | None = None) -> dict[str, Any]:
-        """Run a GraphQL query or mutation, and return its data. A mutation is not repeated if its response is lost.
+        """Run the GraphQL query or mutation `text` with its `variables`, and return its data. A mutation is not
+        repeated if its response is lost.
 
         >>> db.graphql("{ tasks { nodes { title status } } }")["tasks"]["nodes"]
         """
@@ -165,8 +172,8 @@ class AsyncQueries:
         return data
 
     def subscribe(self, text: str, variables: Mapping[str, Any] | None = None) -> AsyncGenerator[dict[str, Any], None]:
-        """Yield the data of each message of a GraphQL subscription. Raise `DisconnectedError` if the connection is
-        lost; pass the last cursor as `after` to go on."""
+        """Yield the data of each message of the GraphQL subscription `text` with its `variables`. Raise
+        `DisconnectedError` if the connection is lost; pass the last cursor as `after` to go on."""
         return self._connection.subscribe(Document(None, text), to_variable(variables or {}))
 
     async def _read_pages(self, document: Document, **arguments: object) -> list[Any]:

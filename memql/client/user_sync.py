@@ -64,14 +64,15 @@ class User(Queries):
         >>> ann.add("I am allergic to peanuts.")
         >>> ann.add([{"role": "user", "content": "Hi"}, completion.choices[0].message], conversation="c1")
 
-        Pass the whole conversation, or its last messages: only what is new is recorded. Tool calls and their results
-        are kept, but become no memories. System messages are left out. `metadata` is for `where`; after `expires`, the
-        messages and what was derived from them are hidden.
+        `messages` is a text, a message or a list of them, and `conversation` the key of their conversation. Pass all of
+        it, or its last messages: only what is new is recorded. Tool calls and their results are kept, but become no
+        memories. System messages are left out. `where` finds them by their `metadata`. After `expires`, a time or a
+        duration, the messages and what was derived from them are hidden.
         """
         return self.conversation(conversation).add(messages, metadata=metadata, expires=expires)
 
     def conversation(self, key: str = DEFAULT_CONVERSATION) -> Conversation:
-        """Return the conversation with this key. Its first message creates it."""
+        """Return the conversation with this `key`. Its first message creates it."""
         return Conversation(self._connection, key, self.name)
 
     def update(
@@ -83,20 +84,22 @@ class User(Queries):
         expires: Lifetime | None = None,
         reason: str | None = None,
     ) -> Item:
-        """Correct a memory or a fact, and return its new version. The earlier one stays in its `history`."""
+        """Correct the memory or fact `id`, and return its new version. The earlier one stays in its `history`. `text`,
+        `metadata` and the end of its validity, `expires`, are replaced if given. `reason` goes to the audit log."""
         properties = without_none(text=text, metadata=metadata) or None
         fields = without_none(id=id, set=properties, validTo=to_expiry(expires), reason=reason)
         return Item.parse((self._connection.execute(operations.CORRECT, {"input": fields}))["result"]["item"])
 
     def forget(self, id: str | None = None, *, key: str | None = None, reason: str | None = None) -> None:
-        """Forget an item, or the memory with a key. No read finds it any more; it stays in the history, and can be
-        undone. Raise `NotFoundError` if there is none, and `ConflictError` if it is forgotten already."""
+        """Forget the item `id`, or the memory with a `key`, with a `reason` for the audit log. No read finds it any
+        more; it stays in the history, and can be undone. Raise `NotFoundError` if there is none, and `ConflictError` if
+        it is forgotten already."""
         fields = to_reference(id, key) | without_none(reason=reason)
         self._connection.execute(operations.FORGET, {"input": fields})
 
     def erase(self, ids: str | Sequence[str] | EllipsisType = ..., *, reason: str | None = None) -> Erased:
-        """Erase everything of this user, or some items, with their history and all that was derived from them. This
-        can't be undone."""
+        """Erase everything of this user, or the items `ids`, with their history and all that was derived from them.
+        This can't be undone. `reason` goes to the audit log."""
         # The default is not None, which an ID may be by mistake.
         selection = {"owner": self.id} if ids is ... else {"ids": [ids] if isinstance(ids, str) else list(ids)}
         erased: dict[str, None] = {}
@@ -127,12 +130,13 @@ class User(Queries):
         arbitrate: bool = False,
     ) -> Context:
         """Return what a language model should know to answer: what always holds for the user, and the sentences that
-        matter, with what was said later. An empty question gives their rules and latest decisions.
+        matter, with what was said later. The text has at most `max_tokens`, and an empty `question` gives their rules
+        and latest decisions.
 
         >>> prompt = f"What you know:\\n{ann.context('What should I cook?', max_tokens=500)}"
 
-        The profile does not depend on `where`; leave it out if a prompt must have nothing from outside the filter.
-        `weights` and `arbitrate` are those of `search`. Record what the model makes of it with `answered`.
+        The `profile` comes first and ignores the filter `where`; turn it off if a prompt must have nothing from outside
+        the filter. `weights` and `arbitrate` are those of `search`. Record what the model makes of it with `answered`.
 
         "Last week" is counted from `now`. `recent_turns`, texts or messages, complete a question such as "and for
         him?". With `explain`, `context.lines` says why each line is there. `context.expected` says why the `expected`
@@ -163,10 +167,11 @@ class User(Queries):
         weights: Mapping[str, float] | None = None,
         arbitrate: bool = False,
     ) -> Hits:
-        """Return the memories, insights, goals and tasks that match a question or keywords, the best first.
+        """Return up to `limit` items that match `text`, a question or keywords, and the filter `where`, the best first.
 
         >>> hits = ann.search("allergy", where={"metadata.project": "kiln"})
 
+        `kinds` defaults to Memory, Insight, Goal and Task. `min_relevance`, from 0 to 1, drops weak hits; 0 keeps all.
         `embedding` is a vector of your own to search by: `{"model": name, "vector": numbers}`. `weights` such as
         `{"recency": 1}` let `importance`, `recency` and `use` count. With `arbitrate`, the server's language model
         leaves out the hits that others replace or repeat; `notices` names them, or says that it failed.
@@ -190,26 +195,30 @@ class User(Queries):
     def memories(
         self, *, where: Where | None = None, limit: int | None = None, newest_first: bool = False
     ) -> list[Item]:
-        """Return the current memories with their sources, in the order in which they were recorded."""
+        """Return the current memories that match the filter `where`, with their sources: all or the first `limit`, in
+        the order of recording or `newest_first`."""
         return self._list(operations.MEMORIES, where, limit, newest_first)
 
     def facts(self, *, where: Where | None = None, limit: int | None = None, newest_first: bool = False) -> list[Item]:
-        """Return the facts that are true now with their sources, in the order in which they were recorded."""
+        """Return the facts that are true now, with their sources. `where`, `limit` and `newest_first` are those of
+        `memories`."""
         return self._list(operations.FACTS, where, limit, newest_first)
 
     def conversations(self, *, limit: int | None = None, newest_first: bool = False) -> list[Conversation]:
-        """Return the user's conversations, in the order in which they began."""
+        """Return the user's conversations: all or the first `limit`, in the order in which they began or
+        `newest_first`."""
         streams = self._list(operations.STREAMS, {"owner": self.id}, limit, newest_first)
         return [self.conversation(stream.key or stream.text) for stream in streams]
 
     def get(self, id: str | None = None, *, key: str | None = None) -> Item | None:
-        """Return the current version of an item, or of the memory with a key; None if there is none, or it was
+        """Return the current version of the item `id`, or of the memory with a `key`; None if there is none, or it was
         forgotten."""
         node = (self._connection.execute(operations.ITEM, to_reference(id, key)))["result"]
         return Item.parse(node) if node and not node["retiredAt"] else None
 
     def history(self, id: str) -> list[Item]:
-        """Return all versions of an item, the oldest first, with who wrote each and why; none if there is no item."""
+        """Return all versions of the item `id`, the oldest first, with who wrote each and why; none if there is no
+        item."""
         node = (self._connection.execute(operations.HISTORY, {"id": id}))["result"]
         return [Item.parse(version) for version in (node or {}).get("history", ())]
 
@@ -224,8 +233,9 @@ class User(Queries):
         where: Where | None = None,
         recent_turns: Messages = (),
     ) -> Answer:
-        """Let the server's language model answer from the user's context, and record the answer. Raise
-        `InvalidInputError` if the server has no model."""
+        """Let the server's language model answer a `question` from the user's context, and record the answer under the
+        key `conversation`. `max_tokens`, `where` and `recent_turns` are those of `context`. Raise `InvalidInputError`
+        if the server has no model."""
         stream, item_filter = None if conversation is None else {"key": conversation}, where and to_filter(where)
         turns = read_recent_turns(recent_turns or (), question) or None
         fields = without_none(
@@ -236,22 +246,23 @@ class User(Queries):
     def record_answer(
         self, text: str, sources: Sequence[Item], *, question: str | None = None, **options: Unpack[AnswerOptions]
     ) -> str:
-        """Record an answer from a prompt of your own, in which the first of `sources` is `[1]`. Return its ID. With a
-        `context`, use its method `answered`."""
+        """Record the answer `text` to a `question` from a prompt of your own, in which the first of `sources` is `[1]`.
+        Return its ID. With a `context`, use its method `answered`, which has the same `options`."""
         items = [{"id": item.id, "version": item.version, "label": str(n)} for n, item in enumerate(sources, 1)]
         fields = to_answer_input(text, question, items, options)
         return str((self._connection.execute(operations.RECORD_ANSWER, {"input": fields}))["result"]["ids"][0])
 
     def rate(self, id: str, feedback: Feedback | None, *, reason: str | None = None) -> None:
-        """Say whether an answer was "helpful" or "wrong"; None takes that back. It counts for what the answer cites."""
+        """Give the answer `id` the `feedback` "helpful" or "wrong", with a `reason` for the audit log; None takes that
+        back. It counts for what the answer cites."""
         fields = without_none(id=id, feedback=feedback and feedback.upper(), reason=reason)
         self._connection.execute(operations.RATE_ANSWER, {"input": fields})
 
     def answers(
         self, *, outdated: bool | None = None, relied_on: str | None = None, limit: int | None = None
     ) -> list[Answer]:
-        """Return the recorded answers, the newest first: all, the `outdated` ones, or those that relied on the item
-        with an ID. One that `cites_nothing` was only given it."""
+        """Return up to `limit` recorded answers, the newest first: by default all, else those that are `outdated` or
+        not, or that `relied_on` the item with this ID. One that `cites_nothing` was only given it."""
         answers: list[Answer] = []
         variables = without_none(outdated=outdated, reliedOn=None if relied_on is None else [relied_on])
         while limit is None or len(answers) < limit:
@@ -271,11 +282,13 @@ class User(Queries):
         query: str | None = None, parameters: Mapping[str, Any] | None = None, sources: bool = False,
         expires: Lifetime | None = None, name: str | None = None,
     ) -> Grant:  # fmt: skip
-        """Let another user, an agent or the `organization` read memories and facts: those of a conversation, with
-        labels or of kinds, also later ones; or those with `ids`, or that a MemQL query returns now. With `sources`,
-        they also see the messages from which these come.
+        """Let the user or agent `recipient`, or the `organization`, read memories and facts: those of a `conversation`,
+        with one of the `labels` or of the `kinds`, also later ones; or those with `ids`, or that a MemQL `query` with
+        its `parameters` returns now. With `sources`, they also see the messages from which these come.
 
         >>> grant = ann.share("bob", conversation="house", expires=timedelta(days=7))
+
+        The grant ends when it `expires`. Its `name` tells the recipient what it is for.
         """
         stream = None if conversation is None else {"key": conversation}
         self.memories(limit=1)  # This waits for the memories of what was just added.
@@ -286,11 +299,11 @@ class User(Queries):
         return Grant.parse((self._connection.execute(operations.CREATE_GRANT, {"input": fields}))["result"]["grant"])
 
     def revoke(self, id: str, *, block: bool = False) -> None:
-        """End a grant of this user, or decline one to them. With `block`, also block its owner."""
+        """End the grant `id` of this user, or decline one to them. With `block`, also block its owner."""
         self._connection.execute(operations.REVOKE_GRANT, {"input": {"id": id, "block": block}})
 
     def accept(self, id: str) -> None:
-        """Accept a grant that is `pending`."""
+        """Accept the grant `id`, which is `pending`."""
         self._connection.execute(operations.ACCEPT_GRANT, {"input": {"id": id}})
 
     def grants(self, *, received: bool | None = None) -> list[Grant]:
@@ -298,11 +311,11 @@ class User(Queries):
         return [Grant.parse(node) for node in self._read_pages(operations.GRANTS, received=received)]
 
     def block(self, sharer: str) -> None:
-        """Hide all grants of a user or an agent from this user, also later ones. The sharer isn't told."""
+        """Hide all grants of the user or agent `sharer` from this user, also later ones. The sharer isn't told."""
         self._connection.execute(operations.BLOCK_SHARER, {"input": {"sharer": sharer}})
 
     def unblock(self, sharer: str) -> None:
-        """Let the grants of a sharer apply again. Raise `NotFoundError` if it isn't blocked."""
+        """Let the grants of a `sharer` apply again. Raise `NotFoundError` if it isn't blocked."""
         self._connection.execute(operations.UNBLOCK_SHARER, {"input": {"sharer": sharer}})
 
     def blocked(self) -> list[str]:

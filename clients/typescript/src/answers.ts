@@ -11,13 +11,17 @@ export type Feedback = "helpful" | "wrong";
 
 /** What else is known about an answer. */
 export interface AnswerOptions {
+  /** The key of the conversation to which it belongs. */
   readonly conversation?: string | undefined;
   /** The agent that has answered. */
   readonly author?: string | undefined;
   /** Its language model. */
   readonly model?: string | undefined;
+  /** Tokens of the prompt, for `analytics`. */
   readonly inputTokens?: number | undefined;
+  /** Tokens of the reply, for `analytics`. */
   readonly outputTokens?: number | undefined;
+  /** Values of your own, which are stored with it. */
   readonly metadata?: Readonly<Record<string, Json>> | undefined;
 }
 

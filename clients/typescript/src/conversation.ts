@@ -42,7 +42,7 @@ export class Conversation {
     private readonly userName: string | undefined,
   ) {}
 
-  /** Records those of the messages that are new, without the system's. `User.add` has the details. */
+  /** Records those of the `messages` that are new, without the system's. `User.add` has the details. */
   async add(messages: Messages, options: AddOptions = {}): Promise<Added> {
     this.connection.checkOptions("add", options, ADD_OPTIONS);
     const given = this.readMessages(messages);
@@ -58,7 +58,7 @@ export class Conversation {
     return { ids, knownCount: spoken.length - ids.length, systemCount: given.length - spoken.length };
   }
 
-  /** Records all of the messages, even if they repeat earlier ones, for an exact transcript. Returns their IDs. */
+  /** Records all of the `messages`, even if they repeat earlier ones, for an exact transcript. Returns their IDs. */
   async append(messages: Messages, options: AddOptions = {}): Promise<string[]> {
     this.connection.checkOptions("append", options, ADD_OPTIONS);
     const given = this.readMessages(messages);
@@ -70,7 +70,10 @@ export class Conversation {
     );
   }
 
-  /** Returns all events, or the last ones, the oldest first. A conversation that does not exist has none. */
+  /**
+   * Returns all events, or as many as `last` from the end, the oldest first. A conversation that does not exist has
+   * none.
+   */
   async events(last = Infinity): Promise<Item[]> {
     let events: Item[] = [];
     for (let before: string | null = null; events.length < last;) {
@@ -90,7 +93,7 @@ export class Conversation {
     return events;
   }
 
-  /** Returns all messages, or the last ones, as they were added. */
+  /** Returns all messages, or as many as `last` from the end, as they were added. */
   async messages(last?: number): Promise<Record<string, unknown>[]> {
     return (await this.events(last)).map(toMessage);
   }

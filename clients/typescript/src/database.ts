@@ -41,7 +41,7 @@ export class Database extends Queries {
 
   /**
    * Returns the memory of a user or an agent, who needs no registration. `name` is what facts call them: "Ann is
-   * allergic to peanuts" instead of "The user is …". It may change: the ID decides who they are, and `42` is the same
+   * allergic to peanuts" instead of "The user is …". It may change: the `id` decides who they are, and `42` is the same
    * as `"42"`. This sends no request.
    */
   user(id: string | number | bigint, options: { readonly name?: string } = {}): User {
@@ -60,7 +60,7 @@ export class Database extends Queries {
     return this.connection.execute(operations.retentionTemplates, {});
   }
 
-  /** Returns what a rule would forget now, with the first `limit` items. Nothing is added or forgotten. */
+  /** Returns what a `rule` would forget now, with the first `limit` items. Nothing is added or forgotten. */
   async previewRetention(
     rule: RetentionRule,
     options: { readonly limit?: number } = {},
@@ -76,7 +76,10 @@ export class Database extends Queries {
     return { ...result, allOwners: rule.allOwners ?? false, items: result.items.map(parseItem) };
   }
 
-  /** Adds the rule of a preview: from now on, the server forgets what it returns, by default once an hour. */
+  /**
+   * Adds the rule of a preview, under a `name` for people: from now on, the server forgets what it returns, by default
+   * once an hour.
+   */
   async addRetentionRule(name: string, { query, allOwners }: RetentionPreview): Promise<Item> {
     const input = { kind: "RetentionRule", properties: { name, query, all_owners: allOwners } };
     const { item } = await this.connection.execute<{ item: ItemJson }>(operations.rememberItem, { input });

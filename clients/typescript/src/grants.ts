@@ -9,16 +9,21 @@ export interface ShareOptions {
   readonly recipient?: string;
   /** Share with everybody instead. */
   readonly organization?: boolean;
+  /** Shares what comes from the conversation with this key. */
   readonly conversation?: string;
+  /** Shares what has one of these labels. */
   readonly labels?: readonly string[];
   /** `Memory`, `Fact` or both. */
   readonly kinds?: readonly string[];
+  /** Shares these memories and facts. */
   readonly ids?: readonly string[];
   /** A MemQL query that returns items. It runs once, now. */
   readonly query?: string;
+  /** The values of the `$names` in `query`. */
   readonly parameters?: Readonly<Record<string, Json>>;
   /** Whether the recipient also sees the messages from which the items come. */
   readonly sources?: boolean;
+  /** When the grant ends. Default: when it is revoked. */
   readonly expires?: Lifetime;
   /** What it is for. The recipient sees it. */
   readonly name?: string;

@@ -48,12 +48,15 @@ export interface Embedding {
 export interface RememberOptions extends AddOptions {
   /** With the key of an earlier memory, it becomes the next version of that. */
   readonly key?: string;
+  /** Words by which `where` finds it. */
   readonly tags?: readonly string[];
+  /** From 0 to 1. It can count in searches and retention rules. */
   readonly importance?: number;
   /** Any JSON, which is returned with the memory but not searched. */
   readonly payload?: unknown;
   /** The IDs of the items that it follows from. */
   readonly sources?: readonly string[];
+  /** A vector of your own, in place of that of the text. */
   readonly embedding?: Embedding;
   /** With "organization", which a database may write and a user may not, all users read it. */
   readonly domain?: Domain;
@@ -63,7 +66,7 @@ export interface RememberOptions extends AddOptions {
 export class Queries {
   constructor(protected readonly connection: Connection) {}
 
-  /** Stores a memory as it is. */
+  /** Stores `text` as a memory, unchanged. */
   async remember(text: string, options: RememberOptions = {}): Promise<Item> {
     const { key, expires, payload, sources = [], ...fields } = options;
     return this.write(operations.remember, {
@@ -78,7 +81,9 @@ export class Queries {
     });
   }
 
-  /** Stores a text in Markdown or a file as a document, or as the next version of the one with this key. */
+  /**
+   * Stores `content`, a text in Markdown or a file, as a document, or as the next version of the one with this `key`.
+   */
   async putDocument(
     key: string,
     content: string | DocumentFile,
@@ -96,7 +101,7 @@ export class Queries {
     return (await this.readPages<DocumentJson>(operations.documents, variables)).map(parseDocument);
   }
 
-  /** Forgets a document with its facts. It stays in the history. */
+  /** Forgets the document with this `key` in this `domain`, with its facts. It stays in the history. */
   async removeDocument(
     key: string,
     options: Pick<DocumentOptions, "domain"> = {},
@@ -105,17 +110,26 @@ export class Queries {
     return this.connection.execute(operations.removeDocument, { input });
   }
 
-  /** Runs a MemQL query. Throws `StatementError`, which shows the place, if it has a mistake. */
+  /**
+   * Runs the MemQL query `text`, with `params` as the values of its `$names`. Throws `StatementError`, which shows the
+   * place, if it has a mistake.
+   */
   async query<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
     return toRows(await this.connection.read(operations.query, { query: text, params }));
   }
 
-  /** Runs a MemQL statement that writes, such as REMEMBER, LINK or FORGET. It takes effect once. */
+  /**
+   * Runs the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `params` as in `query`. It takes effect
+   * once.
+   */
   async execute<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
     return toRows(await this.connection.read(operations.write, { input: { statement: text, params } }));
   }
 
-  /** Yields the rows of a MemQL query, and again whenever they change. It resumes after a lost connection. */
+  /**
+   * Yields the rows of the MemQL query `text` with its `params`, and again whenever they change. It resumes after a
+   * lost connection.
+   */
   async *live<T = Row>(
     text: string,
     params: object = {},
@@ -161,12 +175,18 @@ export class Queries {
     return readAnalytics(this.connection, options);
   }
 
-  /** Runs a GraphQL query or mutation, and returns its data. A mutation is not repeated if its response is lost. */
+  /**
+   * Runs the GraphQL query or mutation `text` with its `variables`, and returns its data. A mutation is not repeated if
+   * its response is lost.
+   */
   graphql<T = Row>(text: string, variables: object = {}): Promise<T> {
     return this.connection.query({ name: "", text, isRepeatable: !text.includes("mutation") }, variables);
   }
 
-  /** Yields the data of each message of a GraphQL subscription. Throws `DisconnectedError` if the connection is lost. */
+  /**
+   * Yields the data of each message of the GraphQL subscription `text` with its `variables`. Throws `DisconnectedError`
+   * if the connection is lost.
+   */
   subscribe<T = Row>(
     text: string,
     variables: object = {},

@@ -89,8 +89,8 @@ export interface Context {
   /** Notes of the server, such as why there are no hits. */
   readonly notices: readonly string[];
   /**
-   * Records what the model has answered from this context, and returns the ID of the answer. Citations such as `[2]`
-   * are read from the text. This adds no message.
+   * Records the `text` that the model has answered from this context, and returns the ID of the answer. Citations such
+   * as `[2]` are read from the text. This adds no message.
    */
   answered(text: string, options?: AnswerOptions): Promise<string>;
 }

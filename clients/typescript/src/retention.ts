@@ -10,7 +10,10 @@ export interface RetentionTemplate {
   readonly query: string;
 }
 
-/** A ready rule with its values, or a MemQL query that returns the items to forget. */
+/**
+ * The ready rule `template`, or a MemQL `query` that returns the items to forget. A ready rule takes the minimum age in
+ * `days`, and the `threshold` of importance or activation below which it forgets.
+ */
 export type RetentionRule = (
   | { readonly template: string; readonly days?: number; readonly threshold?: number }
   | { readonly query: string }
@@ -21,7 +24,9 @@ export type RetentionRule = (
 
 /** What a rule would forget now. `addRetentionRule` adds that rule. */
 export interface RetentionPreview {
+  /** The MemQL query of the rule. */
   readonly query: string;
+  /** Whether the rule applies to the private items of all users. */
   readonly allOwners: boolean;
   /** Without what was derived from these items alone, such as their facts, which is forgotten with them. */
   readonly count: number;

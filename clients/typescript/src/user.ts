@@ -37,11 +37,13 @@ export type { Embedding, RememberOptions } from "./queries.js";
 export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", number>>>;
 
 export interface ContextOptions {
-  /** Default: 1,000. */
+  /** Maximum length of the text. Default: 1,000. */
   readonly maxTokens?: number | undefined;
+  /** Conditions that must all hold, such as `{ "metadata.project": "kiln" }`. */
   readonly where?: Where | undefined;
   /** Whether the text begins with the user's profile, which does not depend on `where`. Default: true. */
   readonly profile?: boolean | undefined;
+  /** How much importance, recency and use count, such as `{ recency: 1 }`. Default: not at all. */
   readonly weights?: Weights | undefined;
   /** The present time, from which "last week" is counted. */
   readonly now?: Date | undefined;
@@ -56,22 +58,28 @@ export interface ContextOptions {
 }
 
 export interface SearchOptions {
+  /** Conditions that must all hold, such as `{ "metadata.project": "kiln" }`. */
   readonly where?: Where;
-  /** Default: 10. */
+  /** Maximum number of hits. Default: 10. */
   readonly limit?: number;
+  /** The kinds of items to search. Default: Memory, Insight, Goal and Task. */
   readonly kinds?: readonly string[];
+  /** Hits with a lower relevance, from 0 to 1, are dropped. 0 keeps all. */
   readonly minRelevance?: number;
   /** Whether the server's language model leaves out what others replace or repeat. `notices` say what, or that it failed. */
   readonly arbitrate?: boolean | undefined;
+  /** How much importance, recency and use count, such as `{ recency: 1 }`. Default: not at all. */
   readonly weights?: Weights;
+  /** A vector of your own, in place of that of the text. */
   readonly embedding?: Embedding;
 }
 
 export interface ListOptions {
+  /** Conditions that must all hold, such as `{ "metadata.project": "kiln" }`. */
   readonly where?: Where;
-  /** Default: all. */
+  /** Maximum number of results. Default: all. */
   readonly limit?: number;
-  /** Default: in the order in which they were recorded. */
+  /** Whether to begin with the newest. Default: in the order in which they were recorded. */
   readonly newestFirst?: boolean;
 }
 
@@ -79,10 +87,11 @@ export interface ListOptions {
 export type Reference = string | { readonly key: string };
 
 export interface AnswerListOptions {
+  /** Only the answers of which a source has changed, or with false only the others. */
   readonly outdated?: boolean;
-  /** The ID of an item. */
+  /** Only the answers that relied on the item with this ID. */
   readonly reliedOn?: string;
-  /** Default: all. */
+  /** Maximum number of answers. Default: all. */
   readonly limit?: number;
 }
 
@@ -111,8 +120,9 @@ export class User extends Queries {
   /**
    * Records what was said. The server derives memories and facts from it, and the next read includes them.
    *
-   * Pass the whole conversation, or its last messages: only what is new is recorded. Tool calls and their results are
-   * kept, but become no memories. System messages are left out.
+   * `messages` is a text, a message or a list of them, and `conversation` the key of their conversation. Pass all of
+   * it, or its last messages: only what is new is recorded. Tool calls and their results are kept, but become no
+   * memories. System messages are left out.
    */
   add(
     messages: Messages,
@@ -123,12 +133,15 @@ export class User extends Queries {
     return this.conversation(conversation).add(messages, { metadata, expires });
   }
 
-  /** Returns the conversation with this key. Its first message creates it. */
+  /** Returns the conversation with this `key`. Its first message creates it. */
   conversation(key = "default"): Conversation {
     return new Conversation(this.connection, key, this.name);
   }
 
-  /** Corrects a memory or a fact, and returns its new version. The earlier one stays in its `history`. */
+  /**
+   * Corrects the memory or fact `id`, and returns its new version. The earlier one stays in its `history`. `text`,
+   * `metadata` and `expires` are replaced if given. `reason` goes to the audit log.
+   */
   async update(
     id: string,
     text?: string,
@@ -144,7 +157,10 @@ export class User extends Queries {
     });
   }
 
-  /** Forgets an item. No read finds it any more; it stays in the history, and can be undone. */
+  /**
+   * Forgets an `item`, given by its ID or the key of a memory, with a `reason` for the audit log. No read finds it any
+   * more; it stays in the history, and can be undone.
+   */
   async forget(item: Reference, options: { readonly reason?: string } = {}): Promise<void> {
     this.connection.checkOptions("forget", options, ["reason"]);
     await this.connection.execute(operations.forget, {
@@ -153,8 +169,8 @@ export class User extends Queries {
   }
 
   /**
-   * Erases some items, or without an argument everything of this user, with their history and all that was derived from
-   * them. This can't be undone.
+   * Erases the `items` with these IDs, or without an argument everything of this user, with their history and all that
+   * was derived from them. This can't be undone.
    */
   async erase(...items: [] | [ids: string | readonly string[]]): Promise<Erased> {
     // An ID that is undefined by mistake must not erase everything.
@@ -177,7 +193,10 @@ export class User extends Queries {
     }
   }
 
-  /** Returns what a language model should know to answer: what always holds, and the sentences that matter. */
+  /**
+   * Returns what a language model should know to answer a `question`: what always holds, and the sentences that matter.
+   * An empty one gives the user's rules and latest decisions.
+   */
   async context(question: string, options: ContextOptions = {}): Promise<Context> {
     this.connection.checkOptions("context", options, TURN_OPTIONS);
     const { maxTokens = 1000, where, profile = true, weights, arbitrate } = options;
@@ -189,7 +208,9 @@ export class User extends Queries {
     });
   }
 
-  /** Returns the memories, insights, goals and tasks that match, the best first. `notices` say why there may be none. */
+  /**
+   * Returns the items that match `text`, a question or keywords, the best first. `notices` say why there may be none.
+   */
   async search(text: string, options: SearchOptions = {}): Promise<Hit[] & { notices: string[] }> {
     const { where, limit = 10, ...fields } = options;
     const variables = {
@@ -220,6 +241,7 @@ export class User extends Queries {
     return this.list(operations.facts, options);
   }
 
+  /** Returns the user's conversations. */
   async conversations(options: Omit<ListOptions, "where"> = {}): Promise<Conversation[]> {
     this.connection.checkOptions("conversations", options, ["limit", "newestFirst"]);
     const streams = await this.list(operations.streams, {
@@ -229,19 +251,25 @@ export class User extends Queries {
     return streams.map(({ key, text }) => this.conversation(key ?? text));
   }
 
-  /** Returns the current version of an item; null if there is none, or it was forgotten. */
+  /**
+   * Returns the current version of an `item`, given by its ID or the key of a memory; null if there is none, or it was
+   * forgotten.
+   */
   async get(item: Reference): Promise<Item | null> {
     const node = await this.connection.execute<ItemJson | null>(operations.item, toReference(item));
     return node && !node.retiredAt ? parseItem(node) : null;
   }
 
-  /** Returns all versions of an item, the oldest first, with who wrote each and why; none if there is no item. */
+  /** Returns all versions of the item `id`, the oldest first, with who wrote each and why; none if there is no item. */
   async history(id: string): Promise<Item[]> {
     const node = await this.connection.execute<{ history?: ItemJson[] } | null>(operations.history, { id });
     return node?.history?.map(parseItem) ?? [];
   }
 
-  /** Lets the server's language model answer from the user's context, and records the answer. */
+  /**
+   * Lets the server's language model answer a `question` from the user's context, and records the answer under the key
+   * `conversation`.
+   */
   async ask(
     question: string,
     options: Omit<ContextOptions, "now" | "explain" | "expected" | "arbitrate"> & {
@@ -269,7 +297,10 @@ export class User extends Queries {
     );
   }
 
-  /** Records an answer from a prompt of your own, in which the first of `sources` is `[1]`, and returns its ID. */
+  /**
+   * Records the answer `text` to a `question` from a prompt of your own, in which the first of `sources` is `[1]`, and
+   * returns its ID.
+   */
   recordAnswer(
     text: string,
     sources: readonly Item[],
@@ -284,7 +315,10 @@ export class User extends Queries {
     return recordAnswer(this.connection, { text, question: options.question, givenItems }, options);
   }
 
-  /** Says whether an answer was helpful or wrong; null takes that back. It counts for what the answer cites. */
+  /**
+   * Gives `feedback` on the answer `id`, with a `reason` for the audit log; null takes that back. It counts for what
+   * the answer cites.
+   */
   async rate(
     id: string,
     feedback: Feedback | null,
@@ -335,12 +369,12 @@ export class User extends Queries {
     );
   }
 
-  /** Ends a grant of this user, or declines one to them. With `block`, it also blocks its owner. */
+  /** Ends the grant `id` of this user, or declines one to them. With `block`, it also blocks its owner. */
   async revoke(id: string, { block }: { readonly block?: boolean } = {}): Promise<void> {
     await this.connection.execute(operations.revokeGrant, { input: { id, block } });
   }
 
-  /** Accepts a grant that is `pending`. */
+  /** Accepts the grant `id`, which is `pending`. */
   async accept(id: string): Promise<void> {
     await this.connection.execute(operations.acceptGrant, { input: { id } });
   }
@@ -350,12 +384,12 @@ export class User extends Queries {
     return (await this.readPages<GrantJson>(operations.grants, { received })).map(parseGrant);
   }
 
-  /** Hides all grants of a user or an agent from this user, also later ones. The sharer isn't told. */
+  /** Hides all grants of the user or agent `sharer` from this user, also later ones. The sharer isn't told. */
   async block(sharer: string): Promise<void> {
     await this.connection.execute(operations.blockSharer, { input: { sharer } });
   }
 
-  /** Lets the grants of a sharer apply again. It fails with `NOT_FOUND` if that isn't blocked. */
+  /** Lets the grants of a `sharer` apply again. It fails with `NOT_FOUND` if that isn't blocked. */
   async unblock(sharer: string): Promise<void> {
     await this.connection.execute(operations.unblockSharer, { input: { sharer } });
   }

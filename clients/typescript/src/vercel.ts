@@ -9,6 +9,7 @@ import type { Context } from "./results.js";
 import type { ContextOptions, User } from "./user.js";
 
 export interface MemoryOptions extends AddOptions, ContextOptions {
+  /** The key under which the messages are recorded. Default: "default". */
   readonly conversation?: string;
   /** Whether the model is asked to cite the lines that it uses. Default: false. */
   readonly cite?: boolean;
@@ -23,7 +24,7 @@ const CITATION_REQUEST =
 const QUESTION_CHARACTERS = 2000;
 
 /**
- * Returns middleware that adds the user's context to each prompt, and records the conversation and the answers.
+ * Returns middleware that adds the context of `user` to each prompt, and records the conversation and the answers.
  *
  * ```ts
  * const model = wrapLanguageModel({ model: base, middleware: memoryMiddleware(ann, { conversation: "c1" }) });

@@ -18,20 +18,26 @@ CLASSES = {
 
 
 def format_calls() -> str:
-    """Return a table of the documented public methods of each class."""
+    """Return a table of the public methods of each class."""
     return "\n".join(
         f"### {title}\n\n{format_table(('call', 'description'), _list_calls(owner))}"
         for title, owner in CLASSES.items()
     )
 
 
-def _list_calls(owner: type) -> Iterator[tuple[str, str]]:
-    """Yield each method with its docstring, without the examples, which don't fit into a table."""
+def list_methods(owner: type) -> Iterator[Callable[..., object]]:
+    """Yield the public methods of a class, except `parse`, by which the client reads a response."""
     for name in vars(owner):
         method = getattr(owner, name, None)
-        if not name.startswith("_") and inspect.isroutine(method) and (docstring := inspect.getdoc(method)):
-            paragraphs = (text for text in docstring.split("\n\n") if not text.startswith(">>>"))
-            yield f"`{name}{_format_parameters(method)}`", escape_text(" ".join(paragraphs))
+        if not name.startswith("_") and name != "parse" and inspect.isroutine(method):
+            yield method
+
+
+def _list_calls(owner: type) -> Iterator[tuple[str, str]]:
+    """Yield each method with its docstring, without the examples, which don't fit into a table."""
+    for method in list_methods(owner):
+        paragraphs = (text for text in (inspect.getdoc(method) or "").split("\n\n") if not text.startswith(">>>"))
+        yield f"`{method.__name__}{_format_parameters(method)}`", escape_text(" ".join(paragraphs))
 
 
 def _format_parameters(method: Callable[..., object]) -> str:

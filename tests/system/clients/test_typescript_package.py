@@ -60,6 +60,11 @@ def test_ordinary_inputs(application):
     assert "# pass 8\n" in run(application, "node", "--test-reporter=tap", "inputs.test.mjs")
 
 
+@pytest.mark.usefixtures("application")
+def test_public_calls_describe_each_parameter():
+    assert run(PACKAGE, "node", "test/undescribed.mjs") == ""
+
+
 def test_program_of_the_manual_has_types_and_runs(application):
     (program,) = re.findall(r"```ts\n(.*?)```", (ROOT / "docs/reference/typescript.md").read_text(), re.DOTALL)
     (application / "manual.ts").write_text(program)

@@ -50,15 +50,20 @@ const DEFAULT_RETRIES: Retries = {
 export interface ClientOptions {
   /** An API key or a token, or a function that returns one. It is called again when the token has expired. */
   readonly token?: string | (() => string | Promise<string>) | undefined;
+  /** The tenant to use. Default: that of the key, or else of the server. */
   readonly tenant?: string | undefined;
+  /** Further HTTP headers of each request. */
   readonly headers?: { readonly [name: string]: string } | undefined;
   /** Maximum time for a response, in milliseconds. */
   readonly timeout?: number | undefined;
+  /** How often and when a failed request is repeated. */
   readonly retries?: Partial<Retries> | undefined;
+  /** Sends the requests, in place of the global `fetch`. */
   readonly fetch?: typeof fetch | undefined;
 }
 
 export interface RequestOptions {
+  /** Ends the request or the subscription when it is aborted. */
   readonly signal?: AbortSignal | undefined;
 }
 
