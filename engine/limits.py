@@ -83,9 +83,9 @@ class Limits(BaseModel):
     `graph`: the graph store, whenever it can. `cache`: always the cache. The rows are the same."""
     small_tenant_items: int = Field(500, ge=0)
     """Up to this many records and versions of items, a tenant has no graph file until a query could use it, and no
-    vector files. They would take 20 MB, and longer to open than it takes to apply the journal again."""
+    vector files. Opening them would take more memory and time than applying the journal again."""
     graph_idle_ms: int = Field(30_000, ge=0)
-    """Time after which an unused graph store is closed. An open one takes 20 MB, and opening it again 15 ms."""
+    """Time after which an unused graph store is closed, which frees most of an idle tenant's memory."""
     apply_records: int = Field(2_000, ge=1)
     """Records that a projection applies in one step: limits its memory, and how long a step blocks the store."""
     seal_records: int = Field(20_000, ge=1)

@@ -57,11 +57,16 @@ def _find_shared_rows(commands: Sequence[TyperCommand]) -> list[tuple[str, str]]
 def _format_command(name: str, command: TyperCommand, shared_rows: Sequence[tuple[str, str]]) -> Iterator[str]:
     yield f"### {name}\n"
     yield _format_help(command.help)
-    rows = {parameter.opts[0]: _format_parameter(parameter) for parameter in _list_parameters(command)}
-    if own_rows := [row for row in rows.values() if row not in shared_rows]:
-        yield format_table(("argument or option", "description"), own_rows)
-    if shared_options := [f"`{option}`" for option, row in rows.items() if row in shared_rows]:
-        yield f"[Shared options](#shared-options): {', '.join(shared_options)}.\n"
+    rows = [_format_parameter(parameter) for parameter in _list_parameters(command)]
+    if own_rows := [row for row in rows if row not in shared_rows]:
+        yield format_table(("argument", "description"), own_rows)
+    names = {row: f"`{row[0].strip('`').split()[0]}`" for row in shared_rows}
+    present = [name for row, name in names.items() if row in rows]
+    absent = [name for name in names.values() if name not in present]
+    if len(present) > len(absent):
+        yield f"All [shared options](#shared-options){' except ' if absent else ''}{', '.join(absent)}.\n"
+    elif present:
+        yield f"[Shared options](#shared-options): {', '.join(present)}.\n"
 
 
 def _format_help(text: str | None) -> str:
@@ -88,7 +93,7 @@ def _format_parameter(parameter: Parameter) -> tuple[str, str]:
     description = escape_text(_replace_markup(parameter.help or "", "`"))
     if isinstance(parameter, TyperArgument):
         usage = value or str(parameter.name).upper()
-        usage = usage if parameter.required else f"[{usage.strip('[]')}]"
+        usage = usage if parameter.required or usage.startswith("[") else f"[{usage}]"
     else:
         usage = ", ".join([*parameter.opts, *parameter.secondary_opts])
         usage += "" if parameter.is_flag else f" {value or 'VALUE'}"

@@ -1,6 +1,7 @@
 """Write the tables of the query language: its functions, error codes and fixed limits."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from itertools import groupby
 
 from memql.error_codes import CODES
 from memql.functions import Aggregate, Function, aggregates, graphs, lists, numbers, texts, times, versions
@@ -20,9 +21,15 @@ FAMILIES: Mapping[str, Sequence[Function | Aggregate]] = {
 
 def format_functions() -> str:
     return "\n".join(
-        f"## {title}\n\n" + format_table(("function", "result"), ((f"`{f.signature()}`", f.doc) for f in functions))
+        f"## {title}\n\n" + format_table(("function", "result"), _list_rows(functions))
         for title, functions in FAMILIES.items()
     )
+
+
+def _list_rows(functions: Sequence[Function | Aggregate]) -> Iterator[tuple[str, str]]:
+    """Yield one row for consecutive functions with the same description."""
+    for description, synonyms in groupby(functions, lambda function: function.doc):
+        yield ", ".join(f"`{function.signature()}`" for function in synonyms), description
 
 
 def format_error_codes() -> str:

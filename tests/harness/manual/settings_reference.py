@@ -1,8 +1,8 @@
 """Write the reference of the settings from their declarations and docstrings."""
 
-from collections.abc import Iterator
 from pathlib import Path
 
+from annotated_types import Ge, Le, MinLen
 from platformdirs import user_data_path
 from pydantic.fields import FieldInfo
 
@@ -11,22 +11,48 @@ from server.config.settings import describe_type, setting_fields
 from tests.harness.manual.pages import escape_text, format_table
 from tests.harness.repository import ROOT
 
+MAIN_SETTINGS = (
+    "data", "host", "port", "hosts", "base_path", "processes", "log_level",
+    "tls.certificate", "tls.key", "auth.plain_http", "auth.trusted_proxies", "auth.local", "auth.public_url",
+    "auth.metrics_token_file", "backup.target", "backup.interval_minutes",
+    "embedder", "language_model", "llm.calls_per_day", "mask_stored_secrets",
+)  # fmt: skip
+"""The settings that most operators need."""
+_HEADER = ("setting", "default", "values", "description")
+
 
 def format_settings() -> str:
-    """Return a section for each table of `memql.toml`, with the default, the valid values and the purpose of each
-    setting."""
-    tables: dict[str, list[tuple[str, str, str, str]]] = {}
-    for name, declaration in setting_fields():
-        description = escape_text(setting_descriptions()[name])
-        row = (f"`{name}`", _format_default(declaration), describe_type(declaration), description)
-        tables.setdefault(name.rpartition(".")[0], []).append(row)
+    """Return the main settings, then a section with the others for each table of `memql.toml`."""
+    descriptions = {name: escape_text(text) for name, text in setting_descriptions().items()}
+    rows = {
+        name: (f"`{name}`", _format_default(declaration), _format_values(declaration), descriptions[name])
+        for name, declaration in setting_fields()
+    }
+    tables: dict[str, list[str]] = {}
+    for name in rows:
+        tables.setdefault(name.rpartition(".")[0], []).append(name)
 
-    def format_sections() -> Iterator[str]:
-        for table, rows in tables.items():
-            yield f"## {table}\n\n{escape_text(setting_descriptions()[table])}\n" if table else "## General\n"
-            yield format_table(("setting", "default", "values", "description"), rows)
+    parts = ["## Main settings\n", format_table(_HEADER, (rows[name] for name in MAIN_SETTINGS))]
+    for table, names in tables.items():
+        parts.append(f"## {table}\n\n{descriptions[table]}\n" if table else "## General\n")
+        if main_names := [f"`{name}`" for name in names if name in MAIN_SETTINGS]:
+            parts.append(f"[Above](#main-settings): {', '.join(main_names)}.\n")
+        if other_rows := [rows[name] for name in names if name not in MAIN_SETTINGS]:
+            parts.append(format_table(_HEADER, other_rows))
+    return "\n".join(parts)
 
-    return "\n".join(format_sections())
+
+def _format_values(declaration: FieldInfo) -> str:
+    """Return the valid values; of a whole number, which most settings are, only the range."""
+    match declaration.metadata:
+        case [Ge(ge=minimum)] if declaration.annotation is int:
+            return f"≥ {minimum}"
+        case [Ge(ge=minimum), Le(le=maximum)] if declaration.annotation is int:
+            return f"{minimum} to {maximum}"
+        case [MinLen(min_length=1)]:
+            return "non-empty text"
+        case _:
+            return describe_type(declaration)
 
 
 def _format_default(declaration: FieldInfo) -> str:
