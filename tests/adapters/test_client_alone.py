@@ -29,7 +29,7 @@ def test_only_the_client_is_installed():
 def test_first_program_of_the_readme(repository, tmp_path):
     program = read_blocks(repository / "README.md")[0]
     assert len(program.splitlines()) <= 10
-    assert "Ann is allergic to peanuts" in run_python(tmp_path, "-c", program)
+    assert "Outdated: In Porto [P1]." in run_python(tmp_path, "-c", program)
 
 
 def test_pytest_finds_the_fixture(repository, tmp_path):

@@ -153,8 +153,8 @@ def check_demo(user: User) -> None:
 def check_client(user: User) -> None:
     """The README's program runs beside the user's `server.py`, and leaves a sound directory."""
     program = re.search(r"```python file=(\S+)\n(.*?)```", (ROOT / "README.md").read_text(), re.DOTALL)
-    (user.folder / program[1]).write_text(program[2])
-    require("[P1] Ann is allergic to peanuts" in user.run(user.python, program[1]), "the README's program to work")
+    (user.folder / program[1]).write_text(program[2].replace("memql.open()", 'memql.open("./memory")'))
+    require("Outdated: In Porto [P1]." in user.run(user.python, program[1]), "the README's program to work")
     user.run(user.memql, "verify", "--data", "memory")
 
 
