@@ -30,7 +30,7 @@ from tests.harness.servers.trace_collector import Collector, run_collector
 from tests.harness.waiting import MAX_SECONDS, wait_until
 
 PAGES = ("guides/deploy.md", "guides/sign-in.md", "guides/monitoring.md")
-OTHER_WAYS = {"In a container", "With Compose", "With Helm", "What was run, and what was only checked"}
+OTHER_WAYS = {"In a container", "With Compose", "With Helm"}
 """The sections that need Docker or Kubernetes. `test_deployment` checks what it can of them."""
 SETTINGS_FILE = "/etc/memql/memql.toml"
 WAIT_UNTIL_READY = "curl -fsS --retry 8 --retry-connrefused http://127.0.0.1:8484/readyz"
