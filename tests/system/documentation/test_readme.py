@@ -49,7 +49,6 @@ READERS = {
         "docs/guides/evaluation.md",
         "docs/guides/typed-clients.md",
         "docs/reference/query-files.md",
-        "docs/reference/memql.md",
         "docs/reference/insights.md",
     ),
     "cluster": ("docs/guides/cluster.md",),
