@@ -15,6 +15,9 @@ from engine.model.record_format import Record
 
 WakeCallback = Callable[[], None]
 
+RECORD_END = 2**31
+"""In a cursor, the index behind all changes of a record."""
+
 
 class Feed:
     """Any thread may read. Only the committer's thread calls `publish`."""

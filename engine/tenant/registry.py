@@ -93,10 +93,11 @@ class TenantRegistry:
     def summaries(self) -> list[TenantSummary]:
         """Return all tenants with the positions of their last records and their sizes in bytes."""
         return [
-            TenantSummary(name, self._position(name) or 0, _size_on_disk(self.directory(name))) for name in self.names()
+            TenantSummary(name, self.read_position(name) or 0, _size_on_disk(self.directory(name)))
+            for name in self.names()
         ]
 
-    def _position(self, name: str) -> int | None:
+    def read_position(self, name: str) -> int | None:
         """Return the position of the last acknowledged record; None if it is unknown."""
         witness = read_witness(self.directory(name) / WITNESS_FILE).state
         return witness.position if witness else None
@@ -313,7 +314,7 @@ class TenantRegistry:
         with self.maintain(name) as refusal:
             if refusal:
                 return refusal
-            if not replace and (self.directory(name) / JOURNAL_FILE).exists() and self._position(name) != 0:
+            if not replace and (self.directory(name) / JOURNAL_FILE).exists() and self.read_position(name) != 0:
                 return refuse_replacement(name)
             if workspace.tenant.exists():
                 erased_ids = {id_ for each in (name, source) for id_ in find_erased_items(self.directory(each))}

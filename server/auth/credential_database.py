@@ -1,6 +1,7 @@
 """The SQLite file of API keys, accounts, logins and sessions in a data directory. The secret for their digests is in a
 separate file, so that neither file is of use alone."""
 
+import hmac
 import os
 import sqlite3
 import threading
@@ -86,6 +87,13 @@ class CredentialDatabase:
     def digest(self, text: str) -> bytes:
         """Return the digest under which a key or the token of a session is stored. The file must be open."""
         return api_key_format.key_digest(self._secret, text)
+
+    def derive_key(self, purpose: str) -> bytes | Refusal:
+        """Return a secret key of 32 bytes that need not be stored. It is the same on all nodes, and after a restore."""
+        if not self.is_open and (refusal := self.run(lambda _: None)):
+            return refusal
+        # No text has this first byte in UTF-8, so `digest` can't be made to return such a key.
+        return hmac.digest(self._secret, b"\xff" + purpose.encode(), "sha256")
 
     def run(self, work: Callable[[sqlite3.Connection], T]) -> T | Refusal:
         """Run `work` in one transaction. Returns a refusal if the file is unusable."""

@@ -64,11 +64,12 @@ def serve(
     from server.config.listener import local_url, open_listener
     from server.installation import find_missing_graph_engine
     from server.processes.budgets import find_process_problems
+    from server.webhooks.destinations import find_destination_problems
 
     settings = options.settings
     if problems := startup_problems(settings) + find_process_problems(settings) + find_backup_problems(settings):
         exit_with_problems(problems)
-    if problems := find_model_problems(settings):
+    if problems := find_model_problems(settings) + find_destination_problems(settings.webhook_destinations):
         exit_with_problems(problems)
     if problem := find_missing_graph_engine(settings.graph_engine):
         exit_with_problems([problem])

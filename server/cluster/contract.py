@@ -9,6 +9,7 @@ from engine.tenant.tenant_source import TenantSource
 from memql.errors import Refusal
 from server.auth.credential_database import CredentialDatabase
 from server.cluster.status import ClusterStatus, NodeAction, TenantPlacement
+from server.webhooks.store import WebhookStore
 
 
 class Administration(Protocol):
@@ -48,6 +49,11 @@ class Cluster(Protocol):
     @property
     def administration(self) -> Administration:
         """What operators use."""
+        ...
+
+    @property
+    def webhooks(self) -> WebhookStore:
+        """The webhooks of all tenants."""
         ...
 
     def refresh_owners(self) -> None:

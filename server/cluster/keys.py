@@ -16,6 +16,7 @@
 | `copy/<uid>/<node>` | name of the tenant: the node has files of it |
 | `purge/<uid>` | position of an erasure whose content may be left somewhere; `deleted` for a deleted tenant |
 | `use/<uid>/<node>` | how often searches of a copy on the node have found each item |
+| `webhook/<uid>/<name>` | the webhooks of a tenant with their progress, in a format with a number of its own |
 | `credential/<table>/<id>` | an API key, an account, a login or a session, as the nodes have them in their files |
 | `credentials` | the number of changes of credentials, and the last of them |
 | `secret` | a digest by which nodes recognize that they have the same secret for credentials |
@@ -138,6 +139,14 @@ class ClusterKeys:
 
     def purge(self, uid: bytes) -> bytes:
         return self.purges + uid.hex().encode()
+
+    @cached_property
+    def all_webhooks(self) -> bytes:
+        """The common prefix of the webhooks of all tenants."""
+        return self._key("webhook", "")
+
+    def webhooks(self, uid: bytes, name: str) -> bytes:
+        return self._key("webhook", uid.hex(), name)
 
     def trim_mark(self, uid: bytes) -> bytes:
         return self._key("trimmed", uid.hex())

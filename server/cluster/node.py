@@ -36,6 +36,7 @@ from server.cluster.operations.compatibility import describe_shared_settings, fi
 from server.cluster.secure_connections import connect_to_etcd
 from server.cluster.status import ETCD_FULL, ClusterProblem, NodeReport, find_permission_problems
 from server.cluster.tenants import ClusterTenants
+from server.cluster.webhooks import ClusterWebhooks
 from server.config.settings import Settings
 
 _POLL_SECONDS = 0.05
@@ -78,6 +79,7 @@ class ClusterNode:
         self.tenants = ClusterTenants(self._etcd, self._keys, self._membership, clock, storage, options)
         self.administration = EtcdAdministration(self.tenants, self._etcd.read_members)
         self.credentials = SharedCredentials(settings.data, clock, self._etcd, self._keys)
+        self.webhooks = ClusterWebhooks(self.tenants)
         self._registry: TenantRegistry | None = None
         self._copies: OpenCopies | None = None
         self._is_disk_full = False

@@ -170,7 +170,7 @@ class ClusterTenants:
                     Condition(mark_key, marks[0].changed, "changed"),
                     Condition(self.keys.log(pair.value) + encode_number(1), 0),
                 ]
-                operations = [Delete(mark_key), Put(self.keys.purge(pair.value), DELETED)]
+                operations = self._list_deletions(pair.value, name)
             mark = self._archive_journal(uid, name, directory)
             return None if self._register(key, uid, mark, conditions, *operations) else _tenant_exists(name)
         except EtcdError:
@@ -209,13 +209,18 @@ class ClusterTenants:
             if not pairs:
                 return not_found("tenant", name, "tenant")
             uid = pairs[0].value
-            operations = Delete(key), Delete(self.keys.trim_mark(uid)), Put(self.keys.purge(uid), DELETED)
+            operations = Delete(key), *self._list_deletions(uid, name)
             self.etcd.transact((Condition(key, pairs[0].changed, "changed"),), operations)
             self._uids.pop(name, None)
             self._wait_for_deletion(uid)
         except EtcdError:
             return ETCD_UNAVAILABLE
         return None
+
+    def _list_deletions(self, uid: bytes, name: str) -> list[Operation]:
+        """Return the operations that end a tenant, apart from its name."""
+        keys = self.keys
+        return [Delete(keys.trim_mark(uid)), Delete(keys.webhooks(uid, name)), Put(keys.purge(uid), DELETED)]
 
     def _wait_for_deletion(self, uid: bytes) -> None:
         copies, nodes = self.keys.copies(uid), self.keys.nodes

@@ -163,6 +163,9 @@ class Settings(BaseSettings):
     mask_stored_secrets: bool = False
     """Whether keys, tokens and passwords are masked in events and answers before they are stored, which can't be
     undone. They are always masked in what is derived from them, in contexts, and in what goes to a model's API."""
+    webhook_destinations: str = ""
+    """URLs at or below which administrators of tenants may create webhooks, separated by commas, such as
+    https://app.example.org/hooks. Empty: the server sends none."""
     log_format: Literal["auto", "console", "json"] = "auto"
     """Format of log lines; auto is console on a terminal and JSON otherwise."""
     log_level: Literal["debug", "info", "warning", "error"] = "info"

@@ -16,6 +16,7 @@ from server.config.trace_export import find_propagator_problem, find_tracing_pro
 from server.diagnosis.finding import Finding, describe_problem
 from server.installation import find_missing_graph_engine
 from server.processes.budgets import find_process_problems
+from server.webhooks.destinations import find_destination_problems
 
 _TIMEOUT_SECONDS = 10
 _WEBSOCKET_HEADERS = {
@@ -26,6 +27,7 @@ _WEBSOCKET_HEADERS = {
 
 def check_settings(settings: Settings) -> Iterator[Finding]:
     problems = [*startup_problems(settings), *find_process_problems(settings), *find_backup_problems(settings)]
+    problems += find_destination_problems(settings.webhook_destinations)
     problems += filter(None, [find_missing_graph_engine(settings.graph_engine), find_tracing_problem()])
     if refusal := check_tenant_name(settings.tenant):
         problems += refusal.problems

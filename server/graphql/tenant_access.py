@@ -17,6 +17,7 @@ from server.cluster.contract import Cluster
 from server.config.import_limits import ImportLimits
 from server.config.settings import LoadedSettings, Settings
 from server.processes.server_process import ProcessEndedError, ServerProcess
+from server.webhooks.dispatcher import WebhookDispatcher
 
 T = TypeVar("T")
 
@@ -45,6 +46,7 @@ class TenantAccess:
         self.keys = keys
         self.accounts: AccountStore | None = None
         """The accounts, which are stored with the keys."""
+        self.webhooks: WebhookDispatcher | None = None
         self.open_failures: dict[str, Refusal] = {}
         self.settings = LoadedSettings(Settings(), {})
         """The settings of the process."""

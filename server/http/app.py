@@ -41,6 +41,7 @@ from server.config.fact_extractor_choice import MISSING_PARSER_NOTICE, choose_fa
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
 from server.graphql.schema import INTERNAL_ERROR, Schema
+from server.graphql.subscriptions.webhook_batches import read_webhook_batch
 from server.graphql.tenant_access import TenantAccess
 from server.http.console import PAGE, Console
 from server.http.forwarding import STALENESS_HEADER, TENANT_HEADER
@@ -53,6 +54,9 @@ from server.http.resource_metadata import create_metadata_routes
 from server.http.responses import error_response
 from server.http.sign_in import create_sign_in_routes
 from server.processes.server_process import ServerProcess
+from server.webhooks.dispatcher import WebhookDispatcher
+from server.webhooks.outbox import Outbox
+from server.webhooks.store import WebhookFiles
 
 log = structlog.get_logger("memql")
 
@@ -88,6 +92,9 @@ def make_app(
     )
     tenants.cluster, tenants.process = cluster, process
     tenants.settings = LoadedSettings(settings, {})
+    webhook_store = cluster.webhooks if cluster else WebhookFiles()
+    outbox = Outbox(webhook_store, keys.database, settings.webhook_destinations, read_webhook_batch)
+    tenants.webhooks = webhooks = WebhookDispatcher(outbox, registry)
     key_requirement = find_key_requirement(settings, in_process=in_process)
     authenticator = Authenticator(settings.auth, keys, clock, key_requirement=key_requirement)
     endpoint = Endpoint(tenants, authenticator, settings.tenant, settings.requests, schema)
@@ -112,9 +119,12 @@ def make_app(
         # Reads that wait for a position occupy a thread each, more than Python's default pool has.
         executor = ThreadPoolExecutor(settings.requests.threads, thread_name_prefix="read")
         asyncio.get_running_loop().set_default_executor(executor)
+        if settings.webhook_destinations and not in_process:
+            webhooks.start()
         try:
             yield
         finally:
+            await webhooks.close()
             await endpoint.streams.close(0)
             await endpoint.forwarder.close()
             end_requests(registry.embedder, registry.extractor)

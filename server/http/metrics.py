@@ -79,6 +79,7 @@ class MetricsEndpoint:
         yield from self._collect_requests()
         yield from self._collect_tenants()
         yield from self._collect_storage()
+        yield from self._collect_webhooks()
         yield from self._collect_cluster()
 
     def _collect_requests(self) -> "Iterator[Metric]":
@@ -140,6 +141,15 @@ class MetricsEndpoint:
         interval = 60 * backup.interval_minutes * bool(backup.target)
         yield GaugeMetricFamily("memql_backup_age_seconds", "Time since the last backup of all tenants.", age)
         yield GaugeMetricFamily("memql_backup_interval_seconds", "Time between two backups; 0 without any.", interval)
+
+    def _collect_webhooks(self) -> "Iterator[Metric]":
+        from prometheus_client.core import GaugeMetricFamily
+
+        labels, webhooks = ["tenant", "webhook"], self._tenants.webhooks
+        failures = GaugeMetricFamily("memql_webhook_failures", "Attempts that have failed in a row.", labels=labels)
+        for names, status in webhooks.statuses.copy().items() if webhooks else ():
+            failures.add_metric(names, status.failures)
+        yield failures
 
     def _collect_cluster(self) -> "Iterator[Metric]":
         from prometheus_client.core import GaugeMetricFamily

@@ -4,9 +4,10 @@ from typing import Any
 
 import pytest
 
+from engine.journal.feed import RECORD_END
 from engine.live.delivery_queue import Cursor as LiveCursor
 from memql.errors import Refusal
-from server.graphql.connections.cursors import RECORD_END, ChangeCursor, PageCursor, format_cursor, parse_cursor
+from server.graphql.connections.cursors import ChangeCursor, PageCursor, format_cursor, parse_cursor
 
 CURSORS = [
     PageCursor(12, 7), PageCursor(12, 7, 3, 2**32 - 1), ChangeCursor(12), ChangeCursor(12, 0),

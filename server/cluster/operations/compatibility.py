@@ -9,7 +9,10 @@ from server.cluster.member_file import Member
 from server.cluster.status import NodeStatus
 from server.config.settings import Settings, setting_fields, setting_value
 
-_SHARED_SETTINGS = ("tenant", "create_tenants", "fact_extractor", "llm.model", "auth.jwt.", "limits.", "requests.")
+_SHARED_SETTINGS = (
+    "tenant", "create_tenants", "fact_extractor", "llm.model", "webhook_destinations", "auth.jwt.", "limits.",
+    "requests.",
+)  # fmt: skip
 """Names and prefixes of the settings that responses depend on. None of them is a secret."""
 _MACHINE_SETTINGS = frozenset({
     "auth.jwt.keys", "limits.graph_buffer", "limits.graph_size", "limits.graph_versions", "limits.item_memory",

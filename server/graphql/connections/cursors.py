@@ -8,6 +8,7 @@ access: what follows is read with the permissions of whoever sends the cursor.
 from collections.abc import Sequence
 from typing import NamedTuple, TypeVar
 
+from engine.journal.feed import RECORD_END
 from engine.live.delivery_queue import Cursor as LiveCursor
 from memql.errors import Refusal, invalid
 
@@ -23,10 +24,6 @@ class PageCursor(NamedTuple):
     row: int
     rank: int = 0
     query_checksum: int = 0
-
-
-RECORD_END = 2**31
-"""The index behind all changes of a record."""
 
 
 class ChangeCursor(NamedTuple):
@@ -67,6 +64,12 @@ def parse_cursor(kind: type[Cursor], text: str, argument: str = "after") -> Curs
     if is_valid and all(each.isascii() and each.isdigit() and len(each) <= _MAX_DIGITS for each in numbers):
         return kind(*map(int, numbers))
     return invalid_cursor(argument) if kind in (PageCursor, ExportCursor) else _INVALID_SUBSCRIPTION_CURSOR
+
+
+def parse_offset(after: str) -> ChangeCursor | Refusal:
+    """Parse the cursor of a change, or a journal position, which stands for the end of its record."""
+    is_position = after.isascii() and after.isdigit() and len(after) <= _MAX_DIGITS
+    return ChangeCursor(int(after)) if is_position else parse_cursor(ChangeCursor, after)
 
 
 def invalid_cursor(argument: str = "after") -> Refusal:

@@ -15,6 +15,7 @@ from server.graphql.mutations.keys import KEY_MUTATIONS
 from server.graphql.mutations.retention import APPLY_RETENTION_RULES
 from server.graphql.mutations.statement import MEMQL_WRITE
 from server.graphql.mutations.tenants import TENANT_MUTATIONS
+from server.graphql.mutations.webhooks import WEBHOOK_MUTATIONS
 
 Mutation = create_type(
     "Mutation",
@@ -27,6 +28,7 @@ Mutation = create_type(
         MEMQL_WRITE,
         *KEY_MUTATIONS,
         *ACCOUNT_MUTATIONS,
+        *WEBHOOK_MUTATIONS,
         *TENANT_MUTATIONS,
         *CLUSTER_MUTATIONS,
         CONSOLIDATE,

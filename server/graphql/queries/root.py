@@ -58,6 +58,7 @@ from server.graphql.queries.search.context_types import PromptContext
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import read_prompt_context
+from server.graphql.queries.webhooks import WEBHOOKS, Webhook
 from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
 from server.graphql.types.documents import DocumentPage
@@ -421,4 +422,5 @@ class Query:
     me: principals.Me = principals.ME
     keys: list[principals.ApiKey] = principals.KEYS
     accounts: list[Account] = ACCOUNTS
+    webhooks: list[Webhook] = WEBHOOKS
     tenants: list[TenantSummary] = TENANTS

@@ -14,12 +14,13 @@ from typing import Any, Protocol
 from graphql import GraphQLResolveInfo
 
 from engine.cancellation import run_in_thread
+from engine.journal.feed import RECORD_END
 from engine.journal.record_log import NOT_OWNER
 from engine.model.record_format import Record
 from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal, invalid
-from server.graphql.connections.cursors import RECORD_END, ChangeCursor, format_cursor, parse_cursor
+from server.graphql.connections.cursors import ChangeCursor, format_cursor, parse_offset
 from server.graphql.execution.selection import selects_fields_of
 from server.graphql.subscriptions.channels import END_OFFSET, Offset
 from server.graphql.subscriptions.messages import SubscriptionStarted
@@ -30,13 +31,6 @@ _BATCH_SECONDS = 0.005
 """Seconds to wait for further records before reading them, since each read takes a thread."""
 _BATCH_MESSAGES = 256
 """Messages that are read before the first of them is sent. More would take memory while a client is slow."""
-_MAX_POSITION_DIGITS = 18
-
-
-def parse_offset(after: str) -> Offset | Refusal:
-    """Parse the cursor of a message, or a journal position, which stands for the end of its record."""
-    is_position = after.isascii() and after.isdigit() and len(after) <= _MAX_POSITION_DIGITS
-    return ChangeCursor(int(after)) if is_position else parse_cursor(ChangeCursor, after)
 
 
 def _cursor_text(offset: Offset) -> str:

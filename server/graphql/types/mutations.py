@@ -355,6 +355,10 @@ MUTATIONS: Sequence[MutationEntry] = (
         "deleteAccount", None, "Deletes an account and ends its sessions. The items of its principal stay.",
         scope=Scope.ADMIN,
     ),
+    MutationEntry(
+        "createWebhook", None, "Sends the changes of all principals in this tenant to a URL.", scope=Scope.ADMIN
+    ),
+    MutationEntry("deleteWebhook", None, "Deletes a webhook. It sends no further request.", scope=Scope.ADMIN),
     MutationEntry("createTenant", None, "Creates an empty tenant.", scope=Scope.ADMIN),
     MutationEntry(
         "deleteTenant", None, "Permanently deletes a tenant with its data, API keys and accounts.", scope=Scope.ADMIN

@@ -9,6 +9,7 @@ import subprocess
 from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager, suppress
 from pathlib import Path
+from socket import create_server
 from typing import Any
 
 import httpx
@@ -17,9 +18,10 @@ from websockets.asyncio.client import ClientConnection, connect
 from websockets.exceptions import ConnectionClosed
 from websockets.typing import Subprotocol
 
+from engine.journal.directory_lock import DirectoryLock
 from tests.harness.servers.forked_process import ForkedProcess, shared_fork_server
 from tests.harness.servers.free_ports import find_free_ports
-from tests.harness.waiting import MAX_SECONDS
+from tests.harness.waiting import MAX_SECONDS, wait_until
 
 PROTOCOL = Subprotocol("graphql-transport-ws")
 
@@ -44,6 +46,27 @@ class ServerProcess:
         assert f":{self.port}/graphql" in self._process.stdout.readline(), "the server did not print its URL"
         # Nobody reads further output; without this it could fill the pipe and block the server.
         self._process.stdout.close()
+
+    def restart(self) -> None:
+        """Start after a kill. Other processes of the server have the port and the lock a moment longer."""
+
+        def is_free() -> bool:
+            lock = DirectoryLock.acquire(self.data, "test")
+            if isinstance(lock, DirectoryLock):
+                lock.close()
+                with suppress(OSError), create_server(("127.0.0.1", self.port)):
+                    return True
+            return False
+
+        wait_until(is_free)
+        self.start()
+
+    def execute(self, query: str, tenant: str = "default", /, **variables: Any) -> dict[str, Any]:
+        """Run an operation that must succeed, and return its data."""
+        request, headers = {"query": query, "variables": variables}, {"x-memql-tenant": tenant}
+        body = httpx.post(self.url, json=request, headers=headers, timeout=MAX_SECONDS).json()
+        assert "errors" not in body, body
+        return dict(body["data"])
 
     def _start_module(self, *arguments: str) -> ForkedProcess | subprocess.Popen[str]:
         """Start the program, with a pipe for its output."""

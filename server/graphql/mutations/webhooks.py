@@ -1,0 +1,107 @@
+"""The mutations that create and delete webhooks."""
+
+from typing import Any
+
+import strawberry
+import structlog
+
+from engine.clock import create_ulid
+from engine.tenant.tenant import Tenant
+from memql.errors import Refusal, invalid
+from server.graphql.connections.cursors import ChangeCursor, parse_offset
+from server.graphql.connections.filter_compiler import check_names
+from server.graphql.context import ResolverInfo
+from server.graphql.mutations.field import create_mutation
+from server.graphql.queries.webhooks import Webhook, get_dispatcher, to_webhook
+from server.graphql.types.fields import field, optional_field
+from server.webhooks import webhook as stored
+
+log = structlog.get_logger("memql")
+
+MAX_KIND_CHARACTERS = 1_000
+"""Total length of the kinds of a webhook. An open catalog accepts any name."""
+
+
+@strawberry.input(description="A webhook to create.")
+class CreateWebhookInput:
+    url: str = field("URL of the receiver. The server's setting `webhook_destinations` must allow it.")
+    kinds: list[str] | None = optional_field("Only changes of items and relations of these kinds. Default: all.")
+    include_texts: bool = strawberry.field(
+        description="Also sends the text of each new version of an item, whoever owns it.", default=False
+    )
+    after: str | None = optional_field(
+        "Begins after this cursor of a change, or this journal position; `0` for the whole history. Default: now."
+    )
+
+
+@strawberry.type(description="A webhook that was created.")
+class CreateWebhookPayload:
+    webhook: Webhook = field("The webhook.")
+    secret: str = field("The secret with which the receiver verifies the requests. It is shown only this once.")
+
+
+@strawberry.input(description="A webhook to delete.")
+class DeleteWebhookInput:
+    id: strawberry.ID = field("ID of the webhook.")
+
+
+@strawberry.type(description="A webhook that was deleted.")
+class DeleteWebhookPayload:
+    webhook: Webhook = field("The webhook. Another one can continue after its `cursor`.")
+
+
+async def _create_webhook(info: ResolverInfo, input_: CreateWebhookInput) -> Any:
+    context, kinds = info.context, tuple(dict.fromkeys(input_.kinds or ()))
+    if sum(map(len, kinds)) > MAX_KIND_CHARACTERS:
+        message = f"the kinds have more than {MAX_KIND_CHARACTERS:,} characters"
+        return invalid("INVALID_VALUE", message, "kinds", "leave them out to get all")
+
+    def work(tenant: Tenant) -> CreateWebhookPayload | Refusal:
+        catalog = tenant.catalog_for(context.principal)
+        if refusal := check_names("kind", kinds, [*catalog.kind_names, *catalog.relation_names], catalog.open):
+            return refusal
+        start = _find_start(tenant, input_.after)
+        if isinstance(start, Refusal):
+            return start
+        webhook = stored.Webhook(
+            f"whk_{create_ulid(tenant.clock)}", input_.url, kinds, input_.include_texts, context.principal.id,
+            tenant.clock.now(), (start.position, start.change),
+        )  # fmt: skip
+        secret = get_dispatcher(context).outbox.add(tenant, webhook)
+        return CreateWebhookPayload(webhook=to_webhook(context, webhook), secret=secret)
+
+    payload = await context.run_on_tenant(work, for_write=True)
+    if not isinstance(payload, Refusal):
+        get_dispatcher(context).start_delivery(context.tenant_name, payload.webhook.id)
+        log.info("a webhook was created", webhook=payload.webhook.id, by=context.principal.id)
+    return payload
+
+
+def _find_start(tenant: Tenant, after: str | None) -> ChangeCursor | Refusal:
+    position = tenant.record_feed.position
+    start = ChangeCursor(position) if after is None else parse_offset(after)
+    if isinstance(start, Refusal):
+        return start
+    if start.position > position:
+        return invalid("BAD_CURSOR", "this cursor is ahead of the tenant", "after", "leave it out to begin now")
+    return max(start, ChangeCursor(0))
+
+
+async def _delete_webhook(info: ResolverInfo, input_: DeleteWebhookInput) -> Any:
+    context = info.context
+
+    def work(tenant: Tenant) -> Webhook | Refusal:
+        return to_webhook(context, get_dispatcher(context).outbox.remove(tenant, input_.id))
+
+    webhook = await context.run_on_tenant(work, for_write=True)
+    if isinstance(webhook, Refusal):
+        return webhook
+    get_dispatcher(context).cancel_delivery(webhook.id)
+    log.info("a webhook was deleted", webhook=webhook.id, by=context.principal.id)
+    return DeleteWebhookPayload(webhook=webhook)
+
+
+WEBHOOK_MUTATIONS = [
+    create_mutation("createWebhook", CreateWebhookInput, CreateWebhookPayload, _create_webhook),
+    create_mutation("deleteWebhook", DeleteWebhookInput, DeleteWebhookPayload, _delete_webhook),
+]

@@ -1,0 +1,64 @@
+"""The field `webhooks`: the webhooks of a tenant, and how far each has come."""
+
+import strawberry
+
+from engine.refusals import RefusedError
+from engine.tenant.tenant import Tenant
+from memql.errors import Refusal, unavailable
+from server.graphql.connections.cursors import ChangeCursor, format_cursor
+from server.graphql.context import Context, ResolverInfo
+from server.graphql.types.errors import RefusalError
+from server.graphql.types.fields import field
+from server.graphql.types.scalars import Position, Timestamp
+from server.webhooks import webhook as stored
+from server.webhooks.destinations import check_destination
+from server.webhooks.dispatcher import DeliveryStatus, WebhookDispatcher
+
+
+@strawberry.type(description="A URL to which the server sends the changes of the tenant, in order and at least once.")
+class Webhook:
+    id: strawberry.ID = field("ID of the webhook.")
+    url: str = field("URL of the receiver, without its query, which may hold a token.")
+    kinds: list[str] = field("Kinds of the items and relations whose changes are sent; empty for all.")
+    include_texts: bool = field("Whether the changes have the texts of the items.")
+    created_by: strawberry.ID = field("The principal that created it.")
+    created_at: Timestamp = field("When it was created.")
+    cursor: str = field("The receiver has accepted all changes up to this cursor.")
+    position: Position = field("Position of the last record that was delivered completely.")
+    failures: int = field("Attempts that have failed in a row since this server began to deliver it.")
+    problem: str | None = field("Why the last attempt failed, or why none is made; null if it works.")
+
+
+def get_dispatcher(context: Context) -> WebhookDispatcher:
+    """Return the dispatcher of this process. Raises `RefusedError` if it has none."""
+    if context.tenants.webhooks is None:
+        raise RefusedError(unavailable("WEBHOOKS_UNUSABLE", "this server sends no webhooks", "use a subscription"))
+    return context.tenants.webhooks
+
+
+def to_webhook(context: Context, webhook: stored.Webhook) -> Webhook:
+    """Return the GraphQL object of a webhook."""
+    dispatcher = get_dispatcher(context)
+    refusal = check_destination(webhook.url, dispatcher.outbox.destinations)
+    status = dispatcher.statuses.get((context.tenant_name, webhook.id), DeliveryStatus())
+    return Webhook(
+        id=strawberry.ID(webhook.id), url=webhook.url.partition("?")[0], kinds=list(webhook.kinds),
+        include_texts=webhook.includes_texts, created_by=strawberry.ID(webhook.created_by),
+        created_at=Timestamp(webhook.created_at), cursor=format_cursor(ChangeCursor(*webhook.offset)),
+        position=Position(webhook.position), failures=status.failures,
+        problem=str(refusal) if refusal else status.problem,
+    )  # fmt: skip
+
+
+async def _list_webhooks(info: ResolverInfo) -> list[Webhook]:
+    def work(tenant: Tenant) -> list[Webhook] | Refusal:
+        webhooks = get_dispatcher(info.context).outbox.store.read(tenant)
+        return [to_webhook(info.context, each) for each in webhooks.values()]
+
+    result = await info.context.run_on_tenant(work)
+    if isinstance(result, Refusal):
+        raise RefusalError(result)
+    return result
+
+
+WEBHOOKS = strawberry.field(resolver=_list_webhooks, description="The webhooks of the tenant, the oldest first.")

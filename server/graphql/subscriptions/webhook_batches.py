@@ -1,0 +1,93 @@
+"""The body of a webhook's request: changes with the actions and cursors that subscriptions have."""
+
+from collections.abc import Iterator
+from typing import Any, NamedTuple
+
+import orjson
+
+from engine.journal.feed import RECORD_END
+from engine.model.commands import Principal
+from engine.model.events import ItemRecorded, RelationRecorded
+from engine.model.record_format import Record
+from engine.model.state import ItemState, RelationState
+from engine.read.read_view import ReadView
+from engine.tenant.tenant import Tenant
+from memql.text.cleaning import clean_text
+from memql.types.values import iso
+from server.graphql.connections.cursors import ChangeCursor, format_cursor
+from server.graphql.subscriptions.items import item_changes
+from server.graphql.subscriptions.relations import relation_changes
+from server.graphql.types.scalars import ChangeAction
+from server.webhooks.webhook import Offset, Webhook
+
+BATCH_BYTES = 90_000
+"""Size of the changes in a request, unless a single one is larger. Express accepts 100 kB by default."""
+_READER = Principal("webhook", admin=True)
+
+
+class _Change(NamedTuple):
+    action: ChangeAction
+    node: ItemRecorded | ItemState | RelationRecorded | RelationState
+
+
+def read_webhook_batch(tenant: Tenant, webhook: Webhook) -> tuple[bytes | None, Offset]:
+    """Return the body of the next request, or None if the next records have nothing for it, and where they end."""
+    changes, size, end = list[orjson.Fragment](), 0, webhook.offset
+    timestamp = None
+    with tenant.read_view(_READER) as view:
+        for offset, change in _read_changes(tenant, view, webhook):
+            content = orjson.dumps(change) if change else b""
+            size += len(content)
+            is_full = bool(change and changes) and size > BATCH_BYTES
+            is_beyond_end = offset > webhook.batch_end if webhook.batch_end else is_full
+            if is_beyond_end:
+                break
+            if change:
+                changes.append(orjson.Fragment(content))
+                timestamp = change["recordedAt"]
+            end = offset
+    data = {"tenant": tenant.name, "webhook": webhook.id, "changes": changes}
+    return orjson.dumps({"type": "memql.changes", "timestamp": timestamp, "data": data}) if changes else None, end
+
+
+def _read_changes(tenant: Tenant, view: ReadView, webhook: Webhook) -> Iterator[tuple[Offset, dict[str, Any] | None]]:
+    """Yield the changes of the next records with their offsets, and None for the end of each record."""
+    position = webhook.position
+    while records := tenant.record_feed.read_records(position):
+        for record in records:
+            position, recorded_at = record.position, iso(record.recorded_at)
+            changes = (it for it in _list_changes(view, record) if not webhook.kinds or it.node.kind in webhook.kinds)
+            for index, change in enumerate(changes):
+                if (offset := ChangeCursor(position, index)) > webhook.offset:
+                    place = {"cursor": format_cursor(offset), "position": position, "recordedAt": recorded_at}
+                    yield (position, index), place | _describe(view, change, includes_text=webhook.includes_texts)
+            yield (position, RECORD_END), None
+        # A repetition can need several reads of the journal for what the first attempt found in memory.
+        if webhook.batch_end is None or position >= webhook.batch_end[0]:
+            return
+
+
+def _list_changes(view: ReadView, record: Record) -> Iterator[_Change]:
+    """Yield the changes of items, then those of relations. Only what the record ends has to be looked up."""
+    if changes := item_changes(record):
+        items = {event.root: event for event in record.events if isinstance(event, ItemRecorded)}
+        ended = {each.root: view.index.newest_version(each.root) for each in changes if each.root not in items}
+        ended_items = view.index.items(ended.values()) if ended else {}
+        yield from (_Change(each.action, items.get(each.root) or ended_items[ended[each.root]]) for each in changes)
+    if changes := [each.change for each in relation_changes(record)]:
+        relations = {event.root: event for event in record.events if isinstance(event, RelationRecorded)}
+        roots = [each.root for each in changes if each.root not in relations]
+        ended_relations = view.index.relations(roots) if roots else {}
+        yield from (_Change(each.action, relations.get(each.root) or ended_relations[each.root]) for each in changes)
+
+
+def _describe(view: ReadView, change: _Change, *, includes_text: bool) -> dict[str, Any]:
+    node = change.node
+    fields = {"action": change.action.name, "id": node.id, "kind": node.kind}
+    if isinstance(node, ItemRecorded | ItemState):
+        fields["owner"] = node.owner
+    if includes_text and isinstance(node, ItemRecorded):
+        kind = view.catalog.kinds.get(node.kind)
+        if isinstance(text := node.properties.get(kind.text_property if kind else "text"), str):
+            fields["text"] = clean_text(text).text
+    return fields
