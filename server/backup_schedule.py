@@ -1,7 +1,7 @@
 """Back up the data directory of a running server at intervals, and tell how old its last backup is.
 
 Each backup is a run of `memql backup` in a process of its own. In this one it would slow requests down, and closing a
-journal's file would release the locks that SQLite holds on it.
+journal's file would release the locks that SQLite holds on it. For a continuous backup, that process keeps running.
 """
 
 import os
@@ -26,11 +26,18 @@ log = structlog.get_logger("memql")
 _RETRY_SECONDS = 300
 """Longest wait after a backup has failed."""
 _MAX_PROBLEM_CHARACTERS = 1_000
+_RESTART_SECONDS = 5
+"""Wait after the process of a continuous backup has ended."""
+_LAST_ROUND_SECONDS = 10
+"""Time that a continuous backup has for the last records when the server stops."""
 
 
 def find_backup_problems(settings: Settings) -> list[Problem]:
     """Return why a server with these settings could not make its backups."""
     target = settings.backup.target
+    if not target and settings.backup.continuous_seconds:
+        hint = "set it to a bucket, or remove `backup.continuous_seconds`"
+        return [Problem("SETTING_INVALID", "a continuous backup needs a target", "backup.target", hint)]
     if not target:
         return []
     if settings.cluster.etcd:
@@ -73,19 +80,24 @@ class BackupSchedule:
 
     def __init__(self, settings: Settings, clock: Clock) -> None:
         self._data, self._target, self._clock = settings.data, settings.backup.target, clock
-        self._interval = settings.backup.interval_minutes * 60
+        self._interval = settings.backup.interval_seconds
+        self._settings = settings.backup
         self._is_closing = threading.Event()
         self._lock = threading.Lock()
         self._process: subprocess.Popen[str] | None = None
-        self._thread = threading.Thread(target=self._run, name="backup", daemon=True)
+        run = self._run_continuously if settings.backup.continuous_seconds else self._run
+        self._thread = threading.Thread(target=run, name="backup", daemon=True)
         self._thread.start()
 
     def close(self) -> None:
-        """End a running backup. The target then has the previous one, and the next continues."""
+        """End a running backup. The target then has the previous one, and the next continues. A continuous one
+        first copies the last records."""
         with self._lock:
             self._is_closing.set()
-            if self._process:
-                self._process.kill()
+        if self._process:
+            self._process.terminate()
+            self._thread.join(_LAST_ROUND_SECONDS if self._settings.continuous_seconds else 0)
+            self._process.kill()
         self._thread.join()
 
     def _run(self) -> None:
@@ -95,21 +107,38 @@ class BackupSchedule:
             is_done = has_tenants(self._data) and self._back_up()
             delay = self._interval if is_done else min(self._interval, _RETRY_SECONDS)
 
-    def _back_up(self) -> bool:
-        """Run one backup, and return whether it has all tenants."""
-        command = [*PROGRAM, "backup", "--data", str(self._data), "--", self._target]
+    def _run_continuously(self) -> None:
+        check_interval = f"backup.interval_minutes={self._settings.interval_minutes}"
+        while not self._is_closing.is_set():
+            if process := self._start_process("--every", str(self._interval), "--set", check_interval):
+                with process:
+                    for line in process.stderr or ():
+                        log.error("backup failed", problem=line.strip()[:_MAX_PROBLEM_CHARACTERS])
+                if not self._is_closing.is_set():
+                    log.error("backup failed", problem="its process has ended", code=process.returncode)
+            self._is_closing.wait(_RESTART_SECONDS)
+
+    def _start_process(self, *options: str) -> subprocess.Popen[str] | None:
+        """Start `memql backup`. Return None if that fails, or if the server stops."""
+        command = [*PROGRAM, "backup", "--data", str(self._data), *options, "--", self._target]
         tied_command = [sys.executable, "-P", tied_process.__file__, str(os.getpid()), *command]
-        started_at = self._clock.monotonic()
         try:
             with self._lock:
                 if self._is_closing.is_set():
-                    return False
-                self._process = process = subprocess.Popen(
+                    return None
+                self._process = subprocess.Popen(
                     tied_command, stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
                     text=True, start_new_session=True,
                 )  # fmt: skip
         except OSError as error:
             log.error("backup failed", problem=str(error))
+            return None
+        return self._process
+
+    def _back_up(self) -> bool:
+        """Run one backup, and return whether it has all tenants."""
+        started_at = self._clock.monotonic()
+        if (process := self._start_process()) is None:
             return False
         _, errors = process.communicate()
         if process.returncode == 0:

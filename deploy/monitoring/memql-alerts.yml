@@ -81,9 +81,10 @@ groups:
           summary: Less than 500 MB of the disk of {{ $labels.instance }} is free.
           action: Enlarge the disk or free some space now, before writes fail. Delete no files of tenants by hand.
 
-      # The interval is 0 without `backup.target`, as on the nodes of a cluster.
+      # The interval is 0 without `backup.target`, as on the nodes of a cluster. That of a continuous backup counts as
+      # a minute, since a round can take longer than a few seconds.
       - alert: MemqlBackupOld
-        expr: max without (process) (memql_backup_age_seconds > 3 * (memql_backup_interval_seconds > 0))
+        expr: max without (process) (memql_backup_age_seconds > 3 * clamp_min(memql_backup_interval_seconds > 0, 60))
         for: 10m
         labels: { severity: critical }
         annotations:

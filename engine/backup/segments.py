@@ -3,7 +3,7 @@
 import hashlib
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
-from engine.backup.manifest import Manifest, Segment, refuse_newer_backup
+from engine.backup.manifest import Manifest, Segment, read_manifest, refuse_newer_backup
 from engine.backup.storage import BackupStorage
 from engine.journal.salvage import check_records
 from engine.model.record_format import GENESIS, Record, RecordDamage, StoredRecord
@@ -87,10 +87,13 @@ def read_segment(storage: BackupStorage, segments: Sequence[Segment], index: int
         return unpack_records(stream.read(), previous_hash)
 
 
-def read_segments(storage: BackupStorage, manifest: Manifest) -> Iterator[list[tuple[StoredRecord, Record]]]:
-    """Yield the records of a backup, one segment at a time. The hash chain is checked."""
-    after, previous_hash = 0, GENESIS
-    for index, segment in enumerate(manifest.segments):
+def read_segments(
+    storage: BackupStorage, manifest: Manifest, first: int = 0
+) -> Iterator[list[tuple[StoredRecord, Record]]]:
+    """Yield the records of a backup, one segment at a time from the index `first` on. The hash chain is checked."""
+    skipped = Manifest(segments=manifest.segments[:first])
+    after, previous_hash = skipped.position, skipped.hash
+    for index, segment in enumerate(manifest.segments[first:], first):
         records: list[tuple[StoredRecord, Record]] = []
         for entry in check_records(read_segment(storage, manifest.segments, index), after, previous_hash):
             if isinstance(entry, RecordDamage):
@@ -102,6 +105,31 @@ def read_segments(storage: BackupStorage, manifest: Manifest) -> Iterator[list[t
         if records[-1][0].hash != previous_hash:
             raise _damaged(storage, segment, "its last record is missing")
         yield records
+
+
+def read_changing_segments(
+    storage: BackupStorage, tenant: str, manifest: Manifest
+) -> Iterator[list[tuple[StoredRecord, Record]]]:
+    """Yield the records of a manifest like `read_segments`, also while a continuous backup replaces its files: the
+    files of a later manifest have the same records."""
+    current, after = manifest, 0
+    while after < manifest.position:
+        try:
+            for entries in read_segments(storage, current, sum(each.position <= after for each in current.segments)):
+                records = [entry for entry in entries if after < entry[0].position <= manifest.position]
+                after = entries[-1][0].position
+                if after >= manifest.position and not (records and records[-1][0].hash == manifest.hash):
+                    raise _damaged(storage, manifest.segments[-1], "it was replaced by other records")
+                yield records
+                if after >= manifest.position:
+                    return
+        except RefusedError:
+            later = read_manifest(storage, tenant)
+            if later is None or not after < manifest.position <= later.position:
+                raise
+            if next(each for each in current.segments if each.position > after) in later.segments:
+                raise  # The file was not replaced, so it is damaged.
+            current = later
 
 
 def _damaged(storage: BackupStorage, segment: Segment, problem: str) -> RefusedError:

@@ -15,7 +15,7 @@ from pathlib import Path
 import orjson
 
 from engine.backup.manifest import read_manifest
-from engine.backup.segments import read_segments
+from engine.backup.segments import read_changing_segments
 from engine.backup.storage import BackupStorage
 from engine.clock import Clock
 from engine.journal.item_index import ItemIndex
@@ -64,7 +64,7 @@ def restore_journal(
     missing_content = MissingContent()
     with closing(create_journal(directory / JOURNAL_FILE, clock.entropy(16))) as db:
         index = ItemIndex(db)
-        for entries in read_segments(storage, manifest):
+        for entries in read_changing_segments(storage, source.tenant, manifest):
             selected_entries = [entry for entry in entries if source.includes(entry[0])]
             _insert(db, index, selected_entries)
             for stored_record, record in selected_entries:

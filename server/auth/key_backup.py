@@ -6,14 +6,32 @@ another. Sessions, logins and invitations are not copied either: a restore must 
 
 import base64
 import sqlite3
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 
+from engine.backup.manifest import read_document, write_document
+from engine.backup.storage import BackupStorage
 from engine.durable_files import create_data_directory
 from engine.refusals import RefusedError
-from memql.errors import unavailable
+from memql.errors import conflict, unavailable
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE, check_keys_format, create_private_file
+
+SERVER_FOLDER = "server"
+"""The folder of a backup with what belongs to no single tenant: the names of the tenants, and the API keys."""
+
+
+def back_up_server(data: Path, tenants: Sequence[str], storage: BackupStorage) -> None:
+    """Back up the names of the tenants and the API keys. Raises `RefusedError` if the place has those of another data
+    directory: a backup keeps only their last version, which may be all that is left after the loss of a disk."""
+    keys = read_key_files(data)
+    previous = read_document(storage, SERVER_FOLDER)
+    if previous and previous[1]["keys"].get(SECRET_FILE) not in (None, keys.get(SECRET_FILE)):
+        message = f"{storage} has the API keys and accounts of another data directory, so these were not backed up"
+        hint = f"restore it to an empty data directory, use another place, or delete its folder `{SERVER_FOLDER}`"
+        raise RefusedError(conflict("BACKUP_DIFFERS", message, "", hint))
+    body = {"tenants": list(tenants), "keys": keys}
+    write_document(storage, SERVER_FOLDER, previous[0] + 1 if previous else 1, body)
 
 
 def read_key_files(data: Path) -> dict[str, str]:

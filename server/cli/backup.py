@@ -1,6 +1,9 @@
 """The command `memql backup`: copy the journals of tenants to another place."""
 
-from typing import TYPE_CHECKING, Annotated
+import signal
+from contextlib import closing, suppress
+from queue import Empty, SimpleQueue
+from typing import TYPE_CHECKING, Annotated, NoReturn
 
 import typer
 
@@ -19,12 +22,18 @@ Place = Annotated[
         help="A directory, or a bucket such as s3://bucket/folder, gs:// or az://. Default: the setting backup.target.",
     ),
 ]
-SERVER_FOLDER = "server"
-"""The folder of a backup with what belongs to no single tenant: the names of the tenants, and the API keys."""
+Every = Annotated[
+    float | None,
+    typer.Option(metavar="SECONDS", min=0.1, max=3_600, help="Keep running, and add what is new this often."),
+]
 
 
 def backup(
-    options: DataOptions, place: Place = None, tenant: TenantFilter = None, output_format: FormatOption = "table"
+    options: DataOptions,
+    place: Place = None,
+    tenant: TenantFilter = None,
+    every: Every = None,
+    output_format: FormatOption = "table",
 ) -> None:
     """Back up all tenants, the API keys and the accounts. A server may be running.
 
@@ -44,10 +53,16 @@ def backup(
     from engine.clock import SystemClock
     from engine.refusals import RefusedError
     from memql.errors import Refusal
+    from server.auth.key_backup import back_up_server
 
-    directories, clock, rows = find_tenants(options.settings, tenant), SystemClock(), []
+    if every and tenant:
+        raise typer.BadParameter("it backs up all tenants, so leave out --tenant", param_hint="--every")
+    directories = {} if every and options.settings.data.is_dir() else find_tenants(options.settings, tenant)
+    clock, rows = SystemClock(), []
     try:
         storage, started_at = open_storage(choose_place(place, options.settings)), clock.now()
+        if every:
+            _back_up_continuously(options.settings, storage, every)
         with storage.lock():
             for name, directory in directories.items():
                 with show_progress(f"backing up {name}") as on_progress:
@@ -57,7 +72,7 @@ def backup(
                 else:
                     log_backup(directory, BackupEntry(str(storage), result.position, clock.now()))
                     rows.append({"tenant": name, "position": result.position, "new bytes": result.stored_bytes})
-            _back_up_server(options.settings, storage)
+            back_up_server(options.settings.data, list(find_tenants(options.settings)), storage)
     except RefusedError as error:
         exit_with_problems(error.refusal.problems)
     print_rows(rows, output_format)
@@ -74,20 +89,22 @@ def choose_place(place: str | None, settings: "Settings") -> str:
     return place or settings.backup.target
 
 
-def _back_up_server(settings: "Settings", storage: "BackupStorage") -> None:
-    """Back up the names of the tenants and the API keys. Raises `RefusedError` if the place has those of another data
-    directory: a backup keeps only their last version, which may be all that is left after the loss of a disk."""
-    from engine.backup.manifest import read_document, write_document
-    from engine.refusals import RefusedError
-    from memql.errors import conflict
-    from server.auth.credential_database import SECRET_FILE
-    from server.auth.key_backup import read_key_files
+def _back_up_continuously(settings: "Settings", storage: "BackupStorage", seconds: float) -> NoReturn:
+    """Begin a round every so many seconds, and a last one after SIGTERM. A failure is printed when it begins."""
+    from engine.clock import SystemClock
+    from server.continuous_backup import ContinuousBackup
 
-    keys = read_key_files(settings.data)
-    previous = read_document(storage, SERVER_FOLDER)
-    if previous and previous[1]["keys"].get(SECRET_FILE) not in (None, keys.get(SECRET_FILE)):
-        message = f"{storage} has the API keys and accounts of another data directory, so these were not backed up"
-        hint = f"restore it to an empty data directory, use another place, or delete its folder `{SERVER_FOLDER}`"
-        raise RefusedError(conflict("BACKUP_DIFFERS", message, "", hint))
-    body = {"tenants": list(find_tenants(settings)), "keys": keys}
-    write_document(storage, SERVER_FOLDER, previous[0] + 1 if previous else 1, body)
+    clock, printed, signals = SystemClock(), set[str](), SimpleQueue[int]()
+    signal.signal(signal.SIGTERM, lambda number, frame: signals.put(number))
+    with closing(ContinuousBackup(settings.data, storage, clock, 60 * settings.backup.interval_minutes)) as rounds:
+        is_last = False
+        while True:
+            next_round = clock.monotonic() + seconds
+            failures = set(map(str, rounds.run_round()))
+            for failure in sorted(failures - printed):
+                typer.echo(f"memql: {failure}", err=True)
+            printed = failures
+            if is_last:
+                raise typer.Exit(ExitCode.FAILED if failures else ExitCode.OK)
+            with suppress(Empty):
+                is_last = bool(signals.get(timeout=max(next_round - clock.monotonic(), 0)))

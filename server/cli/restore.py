@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from server.cli.backup import SERVER_FOLDER, Place, choose_place
+from server.cli.backup import Place, choose_place
 from server.cli.data_directory import show_progress
 from server.cli.options import DataOptions, ExitCode, exit_with_problems, parse_as_of, run_client
 from server.cli.output import FormatOption, print_note, print_rows
@@ -64,6 +64,7 @@ def restore(
     from engine.tenant.registry import refuse_replacement
     from engine.tenant.tenant_source import check_tenant_name
     from memql.errors import Refusal
+    from server.auth.key_backup import SERVER_FOLDER
 
     if to and not tenant:
         raise typer.BadParameter("name the tenant to restore with --tenant", param_hint="--to")

@@ -138,7 +138,7 @@ class MetricsEndpoint:
         yield GaugeMetricFamily("memql_disk_free_bytes", "Free space on the disk of the data directory.", free)
         yield GaugeMetricFamily("memql_disk_total_bytes", "Size of that disk.", total)
         age = find_unprotected_seconds(data, backup.target, registry.clock)
-        interval = 60 * backup.interval_minutes * bool(backup.target)
+        interval = backup.interval_seconds
         yield GaugeMetricFamily("memql_backup_age_seconds", "Time since the last backup of all tenants.", age)
         yield GaugeMetricFamily("memql_backup_interval_seconds", "Time between two backups; 0 without any.", interval)
 

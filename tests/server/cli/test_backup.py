@@ -15,7 +15,7 @@ from engine.backup.manifest import read_document
 from engine.backup.storage import open_storage
 from engine.clock import SystemClock
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE, CredentialDatabase
-from server.cli.backup import SERVER_FOLDER
+from server.auth.key_backup import SERVER_FOLDER
 from server.cli.main import app
 from server.cli.options import ExitCode
 from tests.harness.servers.serve_command import run_server
