@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
@@ -43,6 +44,8 @@ ERASE_MUTATION = f"""
         }}
     }}
 """
+SIGNED_ERASE_MUTATION = ERASE_MUTATION.replace("unpurgedPlaces", "unpurgedPlaces signedReceipt")
+"""Servers before 0.3.0 don't have that field."""
 
 EFFECT_COLUMNS = ("outcome", "reason", "kind", "id", "who", "text", "origin", "loses")
 COUNT_COLUMNS = ("outcome", "kind", "items")
@@ -74,6 +77,9 @@ def erase(
         bool, typer.Option("--derived-from-erased", help="Erase what earlier erasures left because they could not.")
     ] = False,
     reason: Annotated[str | None, typer.Option(metavar="TEXT", help="Reason; recorded with the erasure.")] = None,
+    receipt: Annotated[
+        Path | None, typer.Option(metavar="FILE", help="Add a signed receipt of the erasure to this file.")
+    ] = None,
     dry_run: Annotated[
         bool, typer.Option("--dry-run", help="List what would be erased, and why, but erase nothing.")
     ] = False,
@@ -106,6 +112,8 @@ def erase(
             ["this permanently removes content; see the effects with --dry-run, then confirm with --yes"],
             ExitCode.USAGE,
         )
+    if receipt and not dry_run:
+        _append_text(receipt, "")  # Find out before anything is erased whether the file can be written.
 
     async def run(client: "Client") -> "_Erasure | Refusal":
         from memql.errors import Refusal, invalid
@@ -126,7 +134,7 @@ def erase(
         if isinstance(response, Refusal):
             return response
         erasure = _Erasure(response["erasurePreview"])
-        return erasure if dry_run else await _erase_all(client, {**arguments, "reason": reason}, erasure)
+        return erasure if dry_run else await _erase_all(client, {**arguments, "reason": reason}, erasure, receipt)
 
     erasure = connection.run("erase", run)
     if dry_run:
@@ -160,22 +168,34 @@ async def _find_imported_items(client: "Client", files: list[str], options: "Rea
     return await find_imported_items(client, inputs.read_valid_lines(), options.owner, has_time_zone=bool(options.zone))
 
 
-async def _erase_all(client: "Client", input_: Mapping[str, Any], erasure: _Erasure) -> "_Erasure | Refusal":
+async def _erase_all(
+    client: "Client", input_: Mapping[str, Any], erasure: _Erasure, receipt: Path | None
+) -> "_Erasure | Refusal":
     """Repeat the request until nothing of the selection is left, since the server erases a limited number at once."""
     from memql.errors import Refusal
     from server.graphql_calls import parse_refusal
 
     while True:
-        response = await client.execute(ERASE_MUTATION, input=input_)
+        response = await client.execute(SIGNED_ERASE_MUTATION if receipt else ERASE_MUTATION, input=input_)
         if isinstance(response, Refusal):
             return response
         payload = response["answer"]
         if refusal := parse_refusal(payload):
             return refusal
+        if receipt:
+            _append_text(receipt, f"{payload['signedReceipt']}\n")
         erasure.position, erasure.remaining = payload["position"], payload["remaining"]
         erasure.unpurged_places = payload["unpurgedPlaces"]
         if erasure.remaining["isEmpty"] or not payload["ids"]:
             return erasure
+
+
+def _append_text(path: Path, text: str) -> None:
+    try:
+        with path.open("a", encoding="ascii") as file:
+            file.write(text)
+    except OSError as error:
+        exit_with_problems([f"{path} can't be written ({error.strerror}); choose another file with --receipt"])
 
 
 def _to_row(effect: Mapping[str, Any]) -> dict[str, Any]:

@@ -35,6 +35,8 @@ COMMANDS: tuple[tuple[str, str, str], ...] = (
     (MEMORY, "consolidate", "consolidate.consolidate"),
     (MEMORY, "undo", "undo.undo"),
     (MEMORY, "erase", "erase.erase"),
+    (MEMORY, "receipts key", "receipts.print_key"),
+    (MEMORY, "receipts verify", "receipts.verify_receipts"),
     (MEMORY, "insights update", "insights.update_insights"),
     (MEMORY, "retention templates", "retention.list_templates"),
     (MEMORY, "retention preview", "retention.preview_rule"),
@@ -92,6 +94,7 @@ COMMANDS: tuple[tuple[str, str, str], ...] = (
 function is named with its module in this package, which is imported only if the command may run."""
 
 GROUPS = {
+    "receipts": "Check the signed receipts of erasures.",
     "insights": "Find the themes of the memories.",
     "retention": "Say what the memory forgets by itself.",
     "keys": "Create, list, rotate and revoke API keys.",

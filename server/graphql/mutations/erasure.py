@@ -1,29 +1,36 @@
 """The mutation `erase`: permanently remove items, and what was derived from them alone."""
 
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
 import strawberry
 
+from engine.model import record_format
 from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
-from server.graphql.context import ResolverInfo
+from memql.types.values import iso
+from server.graphql.context import Context, ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
 from server.graphql.mutations.commands import load_items
 from server.graphql.mutations.field import create_mutation
 from server.graphql.queries.previews.erasure import (
     DEFAULT_EFFECTS,
     KEEP_MENTIONED_ENTITIES,
+    ErasureOutcome,
     ErasurePreview,
     ErasureSelection,
     locate_in_selection,
     preview,
     to_command,
 )
+from server.graphql.queries.receipt_key import load_receipt_key
 from server.graphql.types.command_inputs import KEY_DESCRIPTION
 from server.graphql.types.fields import field, optional_field
 from server.graphql.types.nodes import Item
 from server.graphql.types.receipts import Receipt, receipt_fields
+
+if TYPE_CHECKING:
+    from server.auth.erasure_receipts import ErasureClaims
 
 MAX_ITEMS = 100
 """Erased items that a payload has."""
@@ -58,6 +65,10 @@ class ErasePayload(Receipt):
         "What the same request would do now. One request erases at most `limits.erased_items` selected items: repeat "
         "it until this is empty. It also lists items that stay although they may repeat what was erased."
     )
+    signed_receipt: str = field(
+        "States what was erased and whether it was purged, without any content: a JSON Web Token that `receiptKey` "
+        "verifies. It is signed only if you select this field, and is not stored."
+    )
 
 
 async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
@@ -65,6 +76,10 @@ async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
     command = to_command(input_.selection, keep_mentioned_entities=input_.keep_mentioned_entities, reason=input_.reason)
     if isinstance(command, Refusal):
         return command
+    # The key comes first: an erasure can't be taken back if its receipt fails.
+    key = await load_receipt_key(context) if any(each.name == "signedReceipt" for each in fields) else None
+    if isinstance(key, Refusal):
+        return key
     receipt = await context.write(command, input_.idempotency_key)
     if isinstance(receipt, Refusal):
         return locate_in_selection(receipt)
@@ -74,18 +89,43 @@ async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
     if isinstance(places, Refusal):
         places = ("files",)
     remaining: Any = None
-    if remaining_fields := [requested for requested in fields if requested.name == "remaining"]:
+    remaining_fields = [requested for requested in fields if requested.name == "remaining"]
+    if remaining_fields or key:
         remaining = await preview(context, command, nested_fields(remaining_fields, "remaining"), DEFAULT_EFFECTS)
         if isinstance(remaining, Refusal):
             return remaining
+    known_places = places if input_.wait_until_purged else None
+    signed_receipt = key.sign(_create_claims(context, input_, receipt, remaining, known_places)) if key else ""
     return ErasePayload(
         **receipt_fields(receipt), purged=input_.wait_until_purged and not places, unpurged_places=list(places),
-        remaining=remaining,
+        remaining=remaining, signed_receipt=signed_receipt,
         items=await context.read(
             lambda builder: load_items(builder, receipt.ids[:MAX_ITEMS], nested_fields(fields, "items")),
             ReadOptions(as_of=receipt.position, valid_at=None),
         ),
     )  # fmt: skip
+
+
+def _create_claims(
+    context: Context, input_: EraseInput, receipt: record_format.Receipt, remaining: ErasurePreview,
+    unpurged_places: tuple[str, ...] | None,
+) -> "ErasureClaims":  # fmt: skip
+    """Return what the receipt states. `unpurged_places` is None if the request has not waited for the purge."""
+    from server.auth.erasure_receipts import ErasureClaims
+
+    return ErasureClaims(
+        tenant=context.tenant_name,
+        position=receipt.position,
+        signed_at=iso(context.tenants.registry.clock.now()),
+        actor=context.principal.id,
+        by_administrator=context.principal.admin,
+        owner=input_.selection.owner or None,
+        ids=receipt.ids,
+        complete=remaining.is_empty,
+        retained_items=sum(each.count for each in remaining.counts if each.outcome is ErasureOutcome.RETAINED),
+        purged=unpurged_places == (),
+        unpurged_places=unpurged_places,
+    )
 
 
 ERASE = create_mutation("erase", EraseInput, ErasePayload, _erase)

@@ -54,6 +54,7 @@ from server.graphql.queries.previews.erasure import DEFAULT_EFFECTS, ErasurePrev
 from server.graphql.queries.previews.undo import UndoPreview, read_undo_preview
 from server.graphql.queries.previews.writes import WritePreview, read_write_preview
 from server.graphql.queries.profile import resolve_own_profile
+from server.graphql.queries.receipt_key import RECEIPT_KEY
 from server.graphql.queries.search.context_types import PromptContext
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
@@ -423,4 +424,5 @@ class Query:
     keys: list[principals.ApiKey] = principals.KEYS
     accounts: list[Account] = ACCOUNTS
     webhooks: list[Webhook] = WEBHOOKS
+    receipt_key: str = RECEIPT_KEY
     tenants: list[TenantSummary] = TENANTS

@@ -1,8 +1,11 @@
 """The command `memql erase`."""
 
 import json
+import shutil
+import subprocess
 
 from server.cli.options import ExitCode
+from server.installation import PROGRAM
 from tests.harness.files import find_in_files
 from tests.server.cli.test_import import CommandLine, memql
 
@@ -29,6 +32,32 @@ def test_import_is_erased_by_its_file(memql: CommandLine, monkeypatch) -> None:
     assert result.exit_code == ExitCode.OK, result.output
     assert [event["content"] for event in memql.events("tea") if event] == [PUMP["content"]]
     assert find_in_files(memql.data, "frobnicate") == []
+
+
+def test_receipts_are_verified_without_the_server(memql: CommandLine, monkeypatch, tmp_path) -> None:
+    """Each request has one. They have no text, author or reason, and a changed one is refused."""
+    monkeypatch.setenv("MEMQL_LIMITS__ERASED_ITEMS", "1")
+    memql.run("import", memql.write_file("talk.jsonl", *({**each, "author": "Zuzzle"} for each in (LANE, PUMP))))
+    file, key = tmp_path / "receipt", tmp_path / "key.pem"
+    erase = ("erase", "--author", "Zuzzle", "--reason", "Zuzzle asked", "--yes", "--receipt")
+    assert memql.run(*erase, str(tmp_path / "missing" / "receipt")).exit_code == ExitCode.FAILED
+    assert memql.run(*erase, str(file)).exit_code == ExitCode.OK
+    key.write_text(memql.run("receipts", "key").stdout, "utf-16", newline="\r\n")  # as PowerShell saves it
+    shutil.rmtree(memql.data)
+    receipts = file.read_text().split()
+
+    def verify(*lines: str):
+        file.write_text("\n".join(lines))
+        command = [*PROGRAM, "receipts", "verify", file, "--public-key", key]
+        return subprocess.run(command, capture_output=True, text=True, check=False)
+
+    result = verify(*receipts)
+    assert result.returncode == ExitCode.OK, result.stderr
+    assert sum(id_.startswith("evt_") for claims in json.loads(result.stdout) for id_ in claims["ids"]) == 2
+    assert not any(word in result.stdout for word in ("Zuzzle", "Quibble", "pump"))
+    assert verify(receipts[0]).returncode == ExitCode.PARTLY
+    forged = verify(f"{receipts[-1].rpartition('.')[0]}.{receipts[0].rpartition('.')[2]}")
+    assert (forged.returncode, "was changed" in forged.stderr) == (ExitCode.FAILED, True)
 
 
 def test_erasure_must_be_confirmed(memql: CommandLine) -> None:
