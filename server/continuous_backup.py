@@ -7,6 +7,7 @@ archiver of a cluster does, and the result is an ordinary backup. A round in whi
 import sqlite3
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from pathlib import Path
 
 from engine.backup.backup_log import BackupEntry, log_backup
@@ -68,7 +69,13 @@ class ContinuousBackup:
 
     def _copy_tenant(self, name: str, witness: WitnessFile) -> Refusal | None:
         directory = self._data / "tenants" / name
-        result = back_up_tenant(directory, self._storage, name, self._clock, lambda position, end: None)
+        # An inspection of the journal's files costs more than copying the records of some seconds.
+        before, now = self._witnesses.get(name, WitnessFile(None, 0)).state, witness.state
+        is_continued = bool(before and now and before.uid == now.uid)
+        copy = partial(back_up_tenant, directory, self._storage, name, self._clock, lambda position, end: None)
+        result = copy(is_inspected=is_continued)
+        if now and not isinstance(result, Refusal) and result.position < now.position:
+            result = copy()  # Acknowledged records are missing, which the inspection reports.
         if isinstance(result, Refusal):
             return result if directory.exists() else None  # else it was deleted meanwhile
         log_backup(directory, BackupEntry(str(self._storage), result.position, self._clock.now()))

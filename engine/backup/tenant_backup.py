@@ -32,11 +32,20 @@ class TenantBackup:
 
 
 def back_up_tenant(
-    directory: Path, storage: BackupStorage, tenant: str, clock: Clock, progress: ProgressCallback
+    directory: Path,
+    storage: BackupStorage,
+    tenant: str,
+    clock: Clock,
+    progress: ProgressCallback,
+    *,
+    is_inspected: bool = False,
 ) -> TenantBackup | Refusal:
-    """Add the records of the journal in `directory` that the backup does not have yet. Raises `StorageError`."""
+    """Add the records of the journal in `directory` that the backup does not have yet. Raises `StorageError`.
+
+    With `is_inspected`, a recent backup has found the journal intact, and only the copied records are checked.
+    """
     try:
-        inspection = inspect_journal(directory)
+        inspection = is_inspected or inspect_journal(directory)
         if isinstance(inspection, JournalDamage):
             return inspection.to_refusal(tenant) if inspection.is_newer else _damaged(tenant, str(inspection))
         manifest = read_manifest(storage, tenant) or Manifest()
@@ -113,14 +122,14 @@ class _Writer:
         after, previous_hash = (segments[-1].position, bytes.fromhex(segments[-1].hash)) if segments else (0, GENESIS)
         entries: list[tuple[StoredRecord, Record]] = []
         size = 0
-        with closing(walk_batches(self._db, after, previous_hash)) as batches:
+        with closing(walk_batches(self._db, after, previous_hash, end)) as batches:
             for entry in chain.from_iterable(batches):
                 if isinstance(entry, RecordDamage):
                     if entry.is_newer:
                         raise RefusedError(describe_newer_record(entry).to_refusal(self._tenant))
                     message = f"the record at position {entry.position:,} is damaged: {entry.problem}"
                     raise RefusedError(_damaged(self._tenant, message))
-                if entry[0].position > end or size >= SEGMENT_BYTES:
+                if size >= SEGMENT_BYTES:
                     break
                 entries.append(entry)
                 size += size_of([entry[0]])

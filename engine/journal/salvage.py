@@ -37,6 +37,7 @@ from engine.model.record_format import (
     mark_missing_content,
 )
 from engine.model.state import NEVER, ItemState, RelationState
+from memql.types.values import FOREVER
 
 JOURNAL_FILE, WITNESS_FILE = "journal.db", "journal.head"
 _BATCH_BYTES = 2_000_000
@@ -71,11 +72,12 @@ def connect_read_only(path: Path) -> sqlite3.Connection:
 
 
 def walk_records(
-    db: sqlite3.Connection, after: int, previous_hash: bytes
+    db: sqlite3.Connection, after: int, previous_hash: bytes, end: int = FOREVER
 ) -> Iterator[tuple[StoredRecord, Record] | RecordDamage]:
-    """Yield the records after a position, each checked against the one before it. Ends at the first damage."""
+    """Yield the records after a position up to `end`, each checked against the one before. Ends at the first damage."""
     rows = db.execute(
-        "SELECT position, at, header, frames, hash FROM records WHERE position > ? ORDER BY position", (after,)
+        "SELECT position, at, header, frames, hash FROM records WHERE position > ? AND position <= ? ORDER BY position",
+        (after, end),
     )
     return check_records((StoredRecord(*row) for row in rows), after, previous_hash)
 
@@ -104,7 +106,7 @@ def check_records(
 
 
 def walk_batches(
-    db: sqlite3.Connection, after: int = 0, previous_hash: bytes = GENESIS
+    db: sqlite3.Connection, after: int = 0, previous_hash: bytes = GENESIS, end: int = FOREVER
 ) -> Generator[list[tuple[StoredRecord, Record] | RecordDamage], None, None]:
     """Yield the records after a position like `walk_records`, in batches of about 2 MB.
 
@@ -116,7 +118,7 @@ def walk_batches(
         try:
             batch: list[tuple[StoredRecord, Record] | RecordDamage] = []
             size = 0
-            for entry in walk_records(db, after, previous_hash):
+            for entry in walk_records(db, after, previous_hash, end):
                 batch.append(entry)
                 if isinstance(entry, RecordDamage):
                     break

@@ -27,7 +27,7 @@ T = TypeVar("T")
 log = structlog.get_logger("memql")
 
 _SCAN_SECONDS = 2.0
-_BATCH_SECONDS = 0.5
+_BATCH_SECONDS = 1.0
 """Pause after a webhook has caught up, so that a busy tenant sends few requests with many changes."""
 _RETRY_SECONDS = (1, 2, 4, 8, 15, 30, 60, 120, 300)
 """Longest pauses after consecutive failures. The last one repeats for ever."""
