@@ -134,7 +134,8 @@ def check_backups(settings: Settings) -> Iterator[Finding]:
         )
     else:
         message = f"the last backup was {age / 3600:,.1f} hours ago"
-        if backup.target and age > 3 * max(backup.interval_seconds, 60):
+        # A round of a continuous backup can take longer than its few seconds.
+        if backup.target and age > 3 * max(backup.interval_seconds, 60 if backup.continuous_seconds else 0):
             yield Finding("problem", message, "run `memql backup`, which says why it fails")
         elif not backup.target and age > _MAX_MANUAL_BACKUP_HOURS * 3600:
             yield Finding("warning", message, "set `backup.target`, so that the server makes them")

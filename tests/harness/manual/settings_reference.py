@@ -14,7 +14,8 @@ from tests.harness.repository import ROOT
 MAIN_SETTINGS = (
     "data", "host", "port", "hosts", "base_path", "processes", "log_level",
     "tls.certificate", "tls.key", "auth.plain_http", "auth.trusted_proxies", "auth.local", "auth.public_url",
-    "auth.metrics_token_file", "backup.target", "backup.interval_minutes",
+    "auth.metrics_token_file", "backup.target", "backup.interval_minutes", "backup.continuous_seconds",
+    "webhook_destinations",
     "embedder", "language_model", "llm.calls_per_day", "mask_stored_secrets",
 )  # fmt: skip
 """The settings that most operators need."""

@@ -47,6 +47,7 @@ async def test_every_metric_is_documented(caller: Any) -> None:
     page = (ROOT / "docs/reference/metrics.md").read_text("utf-8")
     suffixes = re.compile("_(bucket|count|sum|created)$")
     documented = {name for name in DOCUMENTED.findall(page) if not name.startswith("memql_cluster_")}
+    documented.remove("memql_webhook_failures")  # It has samples only with a webhook, whose tests read it.
     assert {suffixes.sub("", name) for name in names} == documented
 
 
