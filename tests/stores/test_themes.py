@@ -13,7 +13,8 @@ from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.lifecycle.insights.reconciliation import InsightChange
 from engine.lifecycle.insights.updater import InsightUpdater
-from engine.lifecycle.themes.theme_text import informative_words
+from engine.lifecycle.themes.theme_text import find_quotes, informative_words
+from engine.lifecycle.themes.theme_title import select_title_phrases
 from engine.limits import Limits
 from engine.model.commands import (
     Command,
@@ -177,6 +178,15 @@ def test_title_has_a_few_words_of_the_quotations(world: World) -> None:
         assert subjects([theme])[0] in title.casefold()
         assert len(title.split()) <= 5
         assert all(phrase in " ".join(quotes(theme)).casefold() for phrase in title.casefold().split(" & "))
+
+
+@pytest.mark.parametrize("habit", ["Btw, {}.", "{} btw.", "Tbh, {}.", "{}, fwiw.", "{} for now."])
+def test_a_habit_of_speech_is_no_title(habit: str) -> None:
+    clauses = ["we printed the menu", "soup is on the menu", "guests came very late", "it rained all day"]
+    texts = dict(enumerate(habit.format(clause) for clause in clauses))
+    candidates = [quote for memory, text in texts.items() for quote in find_quotes(memory, text, True)]
+    keywords = dict.fromkeys(("btw", "tbh", "fwiw", "now"), 2.0) | {"menu": 1.0}
+    assert select_title_phrases(texts, texts, candidates, keywords) == ["menu"]
 
 
 def test_theme_of_a_chat_quotes_the_user_and_no_code(open_world: Callable[..., World]) -> None:

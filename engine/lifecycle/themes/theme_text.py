@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from engine.text.analyzer import separate_words
+from engine.text.english import read_words
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 
 _GENERAL_WORDS = frozenset(
@@ -27,7 +28,9 @@ _GENERAL_WORDS = frozenset(
     "words work working works world worth year years yesterday".split()
 )
 """Words that can be said about any subject."""
-_IGNORED_WORDS = UNINFORMATIVE_WORDS | _GENERAL_WORDS
+_FILLER_WORDS = read_words("words.rules.links") | read_words("words.objects.trailing")
+"""Words around a clause, such as "btw" and "now". They show how somebody writes, and not about what."""
+_IGNORED_WORDS = UNINFORMATIVE_WORDS | _GENERAL_WORDS | _FILLER_WORDS
 _SPEAKER_WORDS = frozenset("i my me mine we our us i'm i've we're we've i'll".split())
 _ADDRESSEE_WORDS = frozenset("you your yours you're you've u".split())
 _REPLY_WEIGHT = 0.4

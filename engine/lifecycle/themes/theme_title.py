@@ -34,11 +34,13 @@ _SECOND_PHRASE_SHARE = 0.5
 
 @dataclass(slots=True)
 class _Phrase:
-    """The uses of a phrase: in which memories, in which of them like a noun, and the quotable spellings."""
+    """The uses of a phrase: in which memories, in which of them like a noun, and the quotable spellings. A name
+    has a capital letter within a sentence."""
 
     memories: set[int] = field(default_factory=set)
     as_noun: set[int] = field(default_factory=set)
     spellings: Counter[str] = field(default_factory=Counter)
+    is_name: bool = False
 
 
 def select_title_phrases(
@@ -61,8 +63,11 @@ def select_title_phrases(
         return float((uses * weight) ** 0.5 * _FURTHER_WORD_FACTOR ** (len(words) - 1))
 
     scores = {words: score(words) for words, phrase in phrases.items() if len(phrase.memories) > 1 and phrase.spellings}
+    candidates = sorted((words for words in scores if scores[words]), key=lambda words: (-scores[words], words))
+    # A habit of speech can be more frequent than the subject. Other languages have no known nouns, and keep all.
+    subjects = [words for words in candidates if phrases[words].as_noun or phrases[words].is_name]
     selected: list[tuple[str, ...]] = []
-    for words in sorted((words for words in scores if scores[words]), key=lambda words: (-scores[words], words)):
+    for words in subjects or candidates:
         used_words = [word for each in selected for word in each]
         if len(selected) == _MAX_PHRASES or (
             len(used_words) > 1 and scores[words] < _SECOND_PHRASE_SHARE * scores[selected[0]]
@@ -92,6 +97,7 @@ def _collect_phrases(texts: Mapping[int, str], quotes: Sequence[Quote]) -> Mappi
             for words, spelling, is_noun in _find_phrases(sentence, fold_word):
                 phrase = phrases[words]
                 phrase.memories.add(memory)
+                phrase.is_name |= spelling.istitle() and not sentence.startswith(spelling)
                 if is_noun:
                     phrase.as_noun.add(memory)
                 if sentence in quotable_sentences:
