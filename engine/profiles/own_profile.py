@@ -58,7 +58,7 @@ def _find_named_entities(view: ReadView, name: str) -> list[ItemState]:
 def _find_only_author(view: ReadView, events: Numbers) -> list[ItemState]:
     """Return the entities of the person who wrote the principal's events; none if several people did."""
     people: list[ItemState] = []
-    for author in _find_human_authors(view, events):
+    for author in find_human_authors(view, events):
         entities = _find_named_entities(view, author)
         if not entities or (people and entities[0].root != people[0].root):
             return []
@@ -66,7 +66,7 @@ def _find_only_author(view: ReadView, events: Numbers) -> list[ItemState]:
     return people
 
 
-def _find_human_authors(view: ReadView, newest_first: Numbers) -> list[str]:
+def find_human_authors(view: ReadView, newest_first: Numbers) -> list[str]:
     """Return the authors of the principal's events whose last event has a person's role; none if there are more than
     `limits.profile_authors`. One event is read for each author."""
     _, indexes = np.unique(view.scope.columns.column("author")[newest_first], return_index=True)

@@ -91,6 +91,7 @@ def find_positions(
     command: str | None = None,
     since: int | None = None,
     until: int | None = None,
+    except_commands: Iterable[str] = (),
 ) -> Numbers | Refusal:
     """Return the positions of the matching records that changed something visible to the principal, oldest first.
     `since` and `until` (exclusive) are times in microseconds."""
@@ -117,6 +118,11 @@ def find_positions(
             if isinstance(filtered_positions, Refusal):
                 return filtered_positions
             matches = filtered_positions
+    for name in except_commands:
+        excluded = _filter_by_header(view, matches, b'"command":' + orjson.dumps(name))
+        if isinstance(excluded, Refusal):
+            return excluded
+        matches = np.setdiff1d(matches, excluded, assume_unique=True)
     return matches
 
 

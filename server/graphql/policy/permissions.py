@@ -38,7 +38,7 @@ REQUIRED_SCOPES: Mapping[str, Mapping[str, Scope]] = {
             "proposals", "itemDiff", "search", "memql", "memqlDiff", "memqlCheck", "memqlComplete", "memqlDescribe",
             "memqlExplain", "memqlFormat", "memqlWord", "graph", "shortestPaths", "catalog", "consolidation",
             "position", "export", "me", "promptContext", "expectedHits", "profile", "answers", "grants", "documents",
-            "blockedSharers",
+            "blockedSharers", "users",
         ),
         _READ,
     )

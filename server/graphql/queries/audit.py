@@ -95,13 +95,17 @@ Actor = Annotated[str | None, strawberry.argument(description="Only commands tha
 CommandName = Annotated[
     str | None, strawberry.argument(name="command", description="Only records of this mutation, such as `remember`.")
 ]
+ExceptCommands = Annotated[
+    list[str] | None,
+    strawberry.argument(description="Leaves out the records with these values of `command`, such as `foldState`."),
+]
 Since = Annotated[Timestamp | None, strawberry.argument(description="Only records written at or after this time.")]
 Until = Annotated[Timestamp | None, strawberry.argument(description="Only records written before this time.")]
 
 
 async def audit(
     info: ResolverInfo, target: Target = None, actor: Actor = None, command: CommandName = None,
-    since: Since = None, until: Until = None,
+    since: Since = None, until: Until = None, except_commands: ExceptCommands = None,
     first: First = None, after: After = None, last: Last = None, before: Before = None,
     as_of: AsOfArgument = None, at_least: AtLeast = None,
 ) -> Any:  # fmt: skip
@@ -114,9 +118,9 @@ async def audit(
         if builder.refusal:
             return _build_connection(builder, paging.select(_NO_ROWS, default_size), 0, fields)
         command_name = journal_command_name(command) if command else command
-        positions = builder.unwrap(audit_log.find_positions(view, target, actor, command_name, since, until), _NO_ROWS)[
-            ::-1
-        ]
+        excluded = {journal_command_name(name) for name in except_commands or ()}
+        matches = audit_log.find_positions(view, target, actor, command_name, since, until, excluded)
+        positions = builder.unwrap(matches, _NO_ROWS)[::-1]
         return _build_connection(builder, paging.select(positions, default_size), len(positions), fields)
 
     # Valid time doesn't apply to the audit log.

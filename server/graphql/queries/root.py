@@ -59,6 +59,7 @@ from server.graphql.queries.search.context_types import PromptContext
 from server.graphql.queries.search.expected_hits import ExpectedHit, read_expected_hits
 from server.graphql.queries.search.hits import SearchConnection, search_items
 from server.graphql.queries.search.prompt_context import read_prompt_context
+from server.graphql.queries.users import UserList, read_users
 from server.graphql.queries.webhooks import WEBHOOKS, Webhook
 from server.graphql.types.answers import AgentAnswer
 from server.graphql.types.connection import Connection, ItemConnection
@@ -321,6 +322,11 @@ class Query:
         description="Your own profile, from your own facts. Null if no entity is known to stand for you: your entity "
         "`the user`, the only person who wrote your events, or one with the name of your principal.",
         directives=[PROFILE_COST],
+    )
+    users: UserList = strawberry.field(
+        resolver=read_users,
+        description="The users whose private items you see: yourself and your `owners`, or as an administrator all.",
+        directives=[Cost(weight=20, multipliers=["first"], assumed_size=20)],
     )
     memql: Any = strawberry.field(
         resolver=run_query,

@@ -407,6 +407,9 @@ QUERIES: Mapping[str, Sequence[str]] = {
     ],
     "catalog": ["{ catalog { version open labels kinds { name properties { name type } } relations { name } } }"],
     "position": ["{ position }"],
+    "users": [
+        f'{{ users(search: "{text}") {{ totalCount nodes {{ id name eventCount factCount }} }} }}' for text in ("", "a")
+    ],
     "analytics": [
         f"{{ analytics({arguments}) {{ {ANALYTICS} }} }}"
         for arguments in ("interval: MONTH, first: 50", "interval: MONTH, by: RECORDED_AT, first: 1")

@@ -89,6 +89,10 @@ Expected = Annotated[
         description="Items of which `expected` says why they have no line; at most `limits.read_rows`."
     ),
 ]
+IsPreview = Annotated[
+    bool,
+    strawberry.argument(description="Whether it is only looked at, and so counts neither as use nor as a search."),
+]
 
 
 @dataclass(frozen=True, slots=True)
@@ -101,13 +105,15 @@ class ContextOptions:
     now: int | None = None
     recent_turns: Sequence[str] = ()
     expected: Sequence[ItemReferenceInput] = ()
+    is_preview: bool = False
 
 
 async def read_prompt_context(
     info: ResolverInfo, input_: Search, max_tokens: MaxTokens = DEFAULT_TOKENS, profile: HasProfile = False,
     profile_of: ProfileOf = None, now: Now = None, recent_turns: RecentTurns = None, expected: Expected = None,
+    preview: IsPreview = False,
 ) -> Any:  # fmt: skip
-    options = ContextOptions(max_tokens, profile, profile_of, now, recent_turns or (), expected or ())
+    options = ContextOptions(max_tokens, profile, profile_of, now, recent_turns or (), expected or (), preview)
     return await create_prompt_context(info.context, input_, options, requested_fields(info._raw_info))
 
 
@@ -152,7 +158,7 @@ async def create_prompt_context(
             read_again = partial(read, excluded=arbitration.needless)
             result, _ = await context.read(read_again, read_options, needs=("texts", "vectors"))
     result.notices += notices
-    if input_.as_of is None:
+    if input_.as_of is None and not options.is_preview:
         await context.count_use(edge.node.state for edge in result.hits)
         has_match = any(line.reason is ContextLineReason.MATCH for line in result.lines)
         await context.count_search(is_empty=not (has_match or result.omitted_count))

@@ -1,0 +1,58 @@
+"""The field `users`: those for whom the caller acts, and how much is known about each."""
+
+from typing import Annotated
+
+import strawberry
+
+from engine.profiles.users import list_users
+from engine.refusals import unwrap
+from server.graphql.connections.response_builder import ResponseBuilder
+from server.graphql.context import ResolverInfo
+from server.graphql.queries.arguments import AsOfArgument, AtLeast, ValidAt, parse_paging, read_options
+from server.graphql.types.fields import field
+from server.graphql.types.paging import First
+from server.graphql.types.scalars import Timestamp
+
+
+@strawberry.type(description="A principal that owns private events, memories, facts or answers.")
+class UserSummary:
+    id: strawberry.ID = field("ID of the principal. Send it as `X-MemQL-Principal` to read its profile or a context.")
+    name: str | None = field("The name under which the user writes; null if none is known.")
+    event_count: int = field("Number of its private events.")
+    fact_count: int = field("Number of its private facts that are true.")
+    last_recorded_at: Timestamp = field("When the newest of its items was recorded.")
+
+
+@strawberry.type(description="The first users that match a search.")
+class UserList:
+    nodes: list[UserSummary] = field("The user whose ID equals `search`, then those with the newest items.")
+    total_count: int = field("Number of all users that match.")
+
+
+UserSearch = Annotated[
+    str,
+    strawberry.argument(
+        description="Only users with this text, in any case, in their ID or in the name of a person in their chats."
+    ),
+]
+
+
+async def read_users(
+    info: ResolverInfo, search: UserSearch = "", first: First = None,
+    as_of: AsOfArgument = None, valid_at: ValidAt = None, at_least: AtLeast = None,
+) -> UserList:  # fmt: skip
+    paging = parse_paging(first, None, None, None)
+
+    def read(builder: ResponseBuilder) -> UserList:
+        unwrap(paging.validate(builder.limits.page, builder.view.limits.read_rows, 0))
+        users, total_count = list_users(builder.view, search, builder.limits.page if first is None else first)
+        nodes = [
+            UserSummary(
+                id=strawberry.ID(user.id), name=user.name, event_count=user.event_count, fact_count=user.fact_count,
+                last_recorded_at=Timestamp(user.last_recorded_at),
+            )
+            for user in users
+        ]  # fmt: skip
+        return UserList(nodes=nodes, total_count=total_count)
+
+    return await info.context.read(read, read_options(info.context, as_of, valid_at, at_least, False))
