@@ -106,6 +106,14 @@ def test_write_shows_its_changes_first_and_can_be_undone(page: Page) -> None:
     expect(page.get_by_text("Undone at position")).to_be_visible()
 
 
+def test_a_constraint_has_no_undo(page: Page) -> None:
+    open_query(page, "CREATE CONSTRAINT FOR (w:Wagon) REQUIRE w.serial IS UNIQUE")
+    with page.expect_response(lambda response: "CountUndoEffects" in (response.request.post_data or "")):
+        page.get_by_role("button", name=re.compile("^Make th")).click()
+    expect(page.get_by_role("link", name="See it in the audit log")).to_be_visible()
+    expect(page.get_by_role("button", name="Undo")).to_have_count(0)
+
+
 def test_a_running_query_is_stopped_by_escape(page: Page, example_server: ServerProcess) -> None:
     """The server stops too: it lists the query among the slow ones, without rows."""
     query = "UNWIND range(1, 20000) AS a UNWIND range(1, 20000) AS b WITH a, b WHERE a * b = 7 RETURN count(*) AS n"

@@ -1,8 +1,8 @@
 import { useMutation } from "@tanstack/react-query";
 import { Link } from "@tanstack/react-router";
 import { unwrap, type ApiError } from "../../../api/errors";
-import { useWrite } from "../../../api/hooks";
-import { UndoMemqlWrite } from "../../../api/operations";
+import { useRead, useWrite } from "../../../api/hooks";
+import { CountUndoEffects, UndoMemqlWrite } from "../../../api/operations";
 import { useScope } from "../../../shell/session";
 import { Button } from "../../../ui/Button";
 import { ErrorPanel } from "../../../ui/States";
@@ -15,6 +15,13 @@ import type { WriteOutcome } from "./WriteResult";
 export function WriteReceipt({ outcome }: { outcome: WriteOutcome }) {
   const mayAudit = useScope("AUDIT");
   const { receipt, rows, columns, notices } = outcome;
+  // The server knows what it can undo: not a constraint or an index, for example.
+  const undoable = useRead(
+    CountUndoEffects,
+    { position: receipt?.position ?? 0 },
+    { isEnabled: receipt !== null },
+  );
+  const canUndo = Boolean(undoable.data?.undoPreview.totalCount);
   const write = useWrite(UndoMemqlWrite);
   const undo = useMutation<{ position: number }, ApiError, number>({
     mutationFn: async (position) => unwrap((await write.mutateAsync({ input: { position } })).undo),
@@ -28,7 +35,7 @@ export function WriteReceipt({ outcome }: { outcome: WriteOutcome }) {
             {text.audit}
           </Link>
         )}
-        {receipt && !undo.data && (
+        {receipt && canUndo && !undo.data && (
           <Button isPending={undo.isPending} onPress={() => undo.mutate(receipt.position)}>
             {text.undo}
           </Button>
