@@ -43,7 +43,7 @@ const commands: Readonly<Record<string, string>> = {
 export const text = {
   title: "Audit",
   commands,
-  anyCommand: "Everything",
+  anyCommand: "All but updates of counts",
   filters: "Filters",
   actor: "Who",
   command: "What",

@@ -8,6 +8,9 @@ import { useTenant } from "../../api/tenant";
 import { useReadTime } from "../../shell/useReadTime";
 import type { AuditSearch } from "./route";
 
+/** Commands by which the server updates its counts. They would bury the rest, and are shown only if selected. */
+const COUNT_UPDATES = ["foldState", "recordUse"];
+
 /** Read the records that match the filters, newest first.
  *
  * Records that are written later are only counted, so that the list doesn't move while it is read. */
@@ -15,7 +18,8 @@ export function useAuditLog({ actor, command, item, since, until }: AuditSearch)
   const tenant = useTenant();
   const { asOf } = useReadTime();
   const [start, setStart] = useState(0);
-  const filters = { actor, command, item, since, until, asOf };
+  const exceptCommands = command ? null : COUNT_UPDATES;
+  const filters = { actor, command, exceptCommands, item, since, until, asOf };
   // The key doesn't begin with the tenant, whose data is read again after each change.
   const queryKey = ["audit", tenant, filters, start];
   const log = useInfiniteQuery<
@@ -51,6 +55,7 @@ function useNewerRecords(filters: AuditSearch & { asOf?: object }, position: num
       if (!("position" in auditRecorded) || position === undefined) return;
       const { position: recorded, ids } = auditRecorded;
       if (item && !ids.includes(item)) return;
+      if (!command && COUNT_UPDATES.includes(auditRecorded.command)) return;
       setLatest((old) => ({
         since: position,
         positions: [...new Set([...(old?.since === position ? old.positions : []), recorded])],
