@@ -30,7 +30,7 @@ def test_wrong_memory_is_corrected_from_its_answers(page: Page, example_server: 
         expect(page.get_by_role("button", name="Wrong")).to_have_attribute("aria-pressed", "true")
         assert find_violations(page) == []
         page.get_by_role("link", name="2 answers relied on it").click()
-        expect(page.get_by_text("2 answers relied on this.")).to_be_visible()
+        expect(page.get_by_text("2 answers cited this.")).to_be_visible()
 
         page.get_by_role("button", name="Edit").click()
         page.get_by_role("menuitem", name="Correct…").click()
@@ -52,6 +52,9 @@ def test_wrong_memory_is_corrected_from_its_answers(page: Page, example_server: 
         page.goto(f"/item/{memory.id}?tenant=demo")
         for title in ("3 answers relied on it", "One answer was given it, and cites nothing"):
             expect(page.get_by_role("heading", name=title)).to_be_visible()
+        page.goto(f"/consequences/{memory.id}?tenant=demo")
+        given = page.locator("section", has_text="Was given it, and cited nothing")
+        expect(given.get_by_role("link")).to_have_text(["At half past four."])
         page.goto("/audit?tenant=demo")
         for command in ("Answered", "Rated an answer", "Corrected"):
             expect(page.get_by_role("main").get_by_text(command).locator("visible=true").first).to_be_visible()

@@ -3,6 +3,7 @@ import { groupByWording } from "../../domain/answers";
 import { itemText } from "../../domain/kinds";
 import { AnswerList, Badge } from "../../ui/Answer";
 import { KindMark } from "../../ui/Item";
+import { Section } from "../../ui/Page";
 import { Time } from "../../ui/Time";
 import { WordDiff } from "../../ui/WordDiff";
 import styles from "./answers.module.css";
@@ -35,7 +36,8 @@ export function Wordings({ item, uses, isComplete }: WordingsProps) {
             <WordDiff before={wordings[index - 1]?.first.text ?? first.text} after={first.text} />
           </span>
         </p>
-        {answers.length > 0 && <AnswerList answers={answers} />}
+        <AnswerGroup title={text.citedBy} answers={answers.filter(({ citesNothing }) => !citesNothing)} />
+        <AnswerGroup title={text.givenTo} answers={answers.filter(({ citesNothing }) => citesNothing)} />
         {!answers.length && isComplete && <p className={styles.muted}>{text.unused}</p>}
       </li>
     );
@@ -56,6 +58,15 @@ export function Wordings({ item, uses, isComplete }: WordingsProps) {
       )}
       {steps.reverse()}
     </ol>
+  );
+}
+
+function AnswerGroup({ title, answers }: { title: string; answers: readonly AnswerSummaryFragment[] }) {
+  if (!answers.length) return null;
+  return (
+    <Section title={title}>
+      <AnswerList answers={answers} />
+    </Section>
   );
 }
 

@@ -19,10 +19,12 @@ export const text = {
   openItem: "Open the item",
   audit: "Audit",
   summary: (count: number) =>
-    count ? `${counted(count, "answer", "answers")} relied on this.` : "No answer cites this.",
+    count ? `${counted(count, "answer", "answers")} cited this.` : "No answer cites this.",
   given: (count: number) => `${counted(count, "answer was", "answers were")} given it, and cited nothing.`,
   uncited: (count: number) =>
     `${counted(count, "other was", "others were")} given it, but cited something else.`,
+  citedBy: "Cited it",
+  givenTo: "Was given it, and cited nothing",
   recipients: "Who got them",
   recipientsHint: (count: number) => `Among the newest ${count.toLocaleString()} answers.`,
   lastIsOutdated: "Last answer is outdated",
