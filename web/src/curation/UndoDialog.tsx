@@ -9,7 +9,7 @@ import { undoneDifferences } from "../domain/versions";
 import { Button } from "../ui/Button";
 import { Differences } from "../ui/Differences";
 import { TextField } from "../ui/Field";
-import { Dialog } from "../ui/Overlay";
+import { Dialog, DialogButtons } from "../ui/Overlay";
 import { Loaded } from "../ui/States";
 import { ChangeList } from "./ChangeList";
 import styles from "./curation.module.css";
@@ -66,12 +66,12 @@ export function UndoDialog({ position, run, isRestoring = false, onClose }: Undo
                 <p className={styles.hint}>{text.more(totalCount - effects.length)}</p>
               )}
               <TextField label={text.reason} hint={text.reasonHint} value={reason} onChange={setReason} />
-              <div className={styles.buttons}>
+              <DialogButtons>
                 <Button type="submit" emphasis="primary" autoFocus isPending={undo.isPending}>
                   {isRestoring ? text.restore : text.undo}
                 </Button>
                 <Button onPress={onClose}>{text.cancel}</Button>
-              </div>
+              </DialogButtons>
             </DialogForm>
           ) : (
             <p>{text.undoDone}</p>

@@ -2,9 +2,7 @@ import { useState, type ReactNode } from "react";
 import type { WriteInput } from "../api/operations";
 import { Button, type Emphasis } from "../ui/Button";
 import { TextField } from "../ui/Field";
-import { Dialog } from "../ui/Overlay";
-import { ErrorPanel } from "../ui/States";
-import styles from "./curation.module.css";
+import { Dialog, DialogButtons } from "../ui/Overlay";
 import { DialogForm } from "./DialogForm";
 import { OutdatedAnswers } from "./OutdatedAnswers";
 import { text } from "./text";
@@ -54,13 +52,12 @@ export function WriteDialog({
         {hasPreview && previewed.length === 1 && previewed[0] && <WritePreview write={previewed[0]} />}
         {previewed[0] && <OutdatedAnswers write={previewed[0]} />}
         <TextField label={text.reason} hint={text.reasonHint} value={reason} onChange={setReason} />
-        {curate.error && <ErrorPanel error={curate.error} />}
-        <div className={styles.buttons}>
+        <DialogButtons error={curate.error}>
           <Button type="submit" emphasis={emphasis} isDisabled={!writes} isPending={curate.isPending}>
             {action}
           </Button>
           <Button onPress={onClose}>{text.cancel}</Button>
-        </div>
+        </DialogButtons>
       </DialogForm>
     </Dialog>
   );

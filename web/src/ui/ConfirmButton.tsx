@@ -2,9 +2,7 @@ import { useMutation } from "@tanstack/react-query";
 import { useState, type ReactNode } from "react";
 import type { ApiError } from "../api/errors";
 import { Button } from "./Button";
-import { Dialog } from "./Overlay";
-import { ErrorPanel } from "./States";
-import styles from "./controls.module.css";
+import { Dialog, DialogButtons } from "./Overlay";
 
 interface ConfirmButtonProps {
   /** Text of the button, and of the one that confirms. */
@@ -40,8 +38,7 @@ export function ConfirmButton({
       {(close) => (
         <>
           {children}
-          {action.error && <ErrorPanel error={action.error} />}
-          <div className={styles.dialogButtons}>
+          <DialogButtons error={action.error}>
             <Button onPress={close}>Cancel</Button>
             <Button
               emphasis={isDangerous ? "danger" : "primary"}
@@ -51,7 +48,7 @@ export function ConfirmButton({
             >
               {label}
             </Button>
-          </div>
+          </DialogButtons>
         </>
       )}
     </Dialog>

@@ -11,7 +11,9 @@ import {
   Tooltip as AriaTooltip,
   TooltipTrigger,
 } from "react-aria-components";
+import type { ApiError } from "../api/errors";
 import styles from "./controls.module.css";
+import { ErrorPanel } from "./States";
 
 interface DialogProps {
   title: string;
@@ -83,5 +85,15 @@ export function Tooltip({ text, children }: { text: string; children: ReactEleme
         {text}
       </AriaTooltip>
     </TooltipTrigger>
+  );
+}
+
+/** The last row of a dialog, with the error of its action. It stays in view while the rest scrolls. */
+export function DialogButtons({ error, children }: { error?: ApiError | null; children: ReactNode }) {
+  return (
+    <div className={styles.dialogButtons}>
+      {error && <ErrorPanel error={error} />}
+      {children}
+    </div>
   );
 }

@@ -4,7 +4,7 @@ import { useRead } from "../../api/hooks";
 import { PromptContext, type SearchInput } from "../../api/operations";
 import { Button } from "../../ui/Button";
 import { Select } from "../../ui/Field";
-import { Dialog } from "../../ui/Overlay";
+import { Dialog, DialogButtons } from "../../ui/Overlay";
 import { Loaded } from "../../ui/States";
 import styles from "./ask.module.css";
 import { text } from "./text";
@@ -46,7 +46,7 @@ function PromptPreview({ input }: { input: SearchInput }) {
             </p>
             {/* Browsers offer the clipboard only to pages that were loaded with TLS, or from this machine. */}
             {content && window.isSecureContext && (
-              <p>
+              <DialogButtons>
                 <Button
                   emphasis="primary"
                   onPress={() =>
@@ -55,7 +55,7 @@ function PromptPreview({ input }: { input: SearchInput }) {
                 >
                   {copiedText === content ? text.copied : text.copy}
                 </Button>
-              </p>
+              </DialogButtons>
             )}
           </>
         )}

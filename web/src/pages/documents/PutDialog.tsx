@@ -8,8 +8,7 @@ import { DialogForm } from "../../curation/DialogForm";
 import { useSession } from "../../shell/session";
 import { Button } from "../../ui/Button";
 import { Select, TextField } from "../../ui/Field";
-import { Dialog } from "../../ui/Overlay";
-import { ErrorPanel } from "../../ui/States";
+import { Dialog, DialogButtons } from "../../ui/Overlay";
 import type { Change } from "./ChangeReport";
 import styles from "./documents.module.css";
 import { text } from "./text";
@@ -88,12 +87,11 @@ export function PutDialog({ document, onChange, onClose }: PutDialogProps) {
             {key && !put.isPending && <ReplacementWarning documentKey={key.trim()} domain={domain} />}
           </>
         )}
-        {put.error && <ErrorPanel error={put.error} />}
-        <div className={styles.buttons}>
+        <DialogButtons error={put.error}>
           <Button type="submit" emphasis="primary" isPending={put.isPending}>
             {text.save}
           </Button>
-        </div>
+        </DialogButtons>
       </DialogForm>
     </Dialog>
   );

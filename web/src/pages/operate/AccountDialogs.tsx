@@ -12,8 +12,7 @@ import {
 import { Button } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { Select, TextField } from "../../ui/Field";
-import { Dialog } from "../../ui/Overlay";
-import { ErrorPanel } from "../../ui/States";
+import { Dialog, DialogButtons } from "../../ui/Overlay";
 import styles from "./operate.module.css";
 import { splitNames } from "./splitNames";
 import { text } from "./text";
@@ -69,12 +68,11 @@ function InviteForm({ onInvited }: { onInvited: OnInvited }) {
         autoFocus
       />
       <RightsFields rights={rights} onChange={setRights} />
-      {invite.error && <ErrorPanel error={invite.error} />}
-      <div className={styles.buttons}>
+      <DialogButtons error={invite.error}>
         <Button type="submit" emphasis="primary" isPending={invite.isPending}>
           {text.invite}
         </Button>
-      </div>
+      </DialogButtons>
     </Form>
   );
 }

@@ -6,8 +6,7 @@ import { useWrite } from "../../api/hooks";
 import { CreateKey, type CreateKeyInput } from "../../api/operations";
 import { Button } from "../../ui/Button";
 import { Select, TextField } from "../../ui/Field";
-import { Dialog } from "../../ui/Overlay";
-import { ErrorPanel } from "../../ui/States";
+import { Dialog, DialogButtons } from "../../ui/Overlay";
 import styles from "./operate.module.css";
 import { splitNames } from "./splitNames";
 import { text } from "./text";
@@ -83,12 +82,11 @@ function KeyForm({ onCreated }: { onCreated: (secret: string) => void }) {
       </div>
       <TextField label={text.owners} hint={text.ownersHint} value={owners} onChange={setOwners} />
       <Select label={text.lifetime} options={text.lifetimes} value={days} onChange={setDays} />
-      {create.error && <ErrorPanel error={create.error} />}
-      <div className={styles.buttons}>
+      <DialogButtons error={create.error}>
         <Button type="submit" emphasis="primary" isPending={create.isPending}>
           {text.create}
         </Button>
-      </div>
+      </DialogButtons>
     </Form>
   );
 }

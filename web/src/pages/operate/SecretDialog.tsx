@@ -1,7 +1,7 @@
 import { useState } from "react";
 import { Button } from "../../ui/Button";
 import { CodeText } from "../../ui/CodeText";
-import { Dialog } from "../../ui/Overlay";
+import { Dialog, DialogButtons } from "../../ui/Overlay";
 import styles from "./operate.module.css";
 import { text } from "./text";
 
@@ -31,7 +31,7 @@ export function SecretDialog({ secret, texts = text, onClose }: SecretDialogProp
       <pre className={styles.secret} aria-label={texts.secret}>
         {secret}
       </pre>
-      <div className={styles.buttons}>
+      <DialogButtons>
         {/* Browsers offer the clipboard only to pages that were loaded with TLS, or from this machine. */}
         {secret && window.isSecureContext && (
           <Button
@@ -42,7 +42,7 @@ export function SecretDialog({ secret, texts = text, onClose }: SecretDialogProp
           </Button>
         )}
         <Button onPress={close}>{text.close}</Button>
-      </div>
+      </DialogButtons>
     </Dialog>
   );
 }

@@ -9,8 +9,8 @@ import { useTenant } from "../../api/tenant";
 import { formatBytes } from "../../domain/bytes";
 import { Button } from "../../ui/Button";
 import { TextField } from "../../ui/Field";
-import { Dialog } from "../../ui/Overlay";
-import { ErrorPanel, Loaded } from "../../ui/States";
+import { Dialog, DialogButtons } from "../../ui/Overlay";
+import { Loaded } from "../../ui/States";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import styles from "./operate.module.css";
 import { Table } from "./Table";
@@ -90,12 +90,11 @@ function CreateTenantDialog() {
           isRequired
           autoFocus
         />
-        {create.error && <ErrorPanel error={create.error} />}
-        <div className={styles.buttons}>
+        <DialogButtons error={create.error}>
           <Button type="submit" emphasis="primary" isPending={create.isPending}>
             {text.create}
           </Button>
-        </div>
+        </DialogButtons>
       </Form>
     </Dialog>
   );

@@ -7,9 +7,7 @@ import { DialogForm } from "../../curation/DialogForm";
 import { useScope, useSession } from "../../shell/session";
 import { Button } from "../../ui/Button";
 import { Checkbox, Select, TextField } from "../../ui/Field";
-import { Dialog } from "../../ui/Overlay";
-import { ErrorPanel } from "../../ui/States";
-import styles from "./sharing.module.css";
+import { Dialog, DialogButtons } from "../../ui/Overlay";
 import { text } from "./text";
 
 type Selector = keyof typeof text.selectors;
@@ -98,12 +96,11 @@ export function ShareDialog({ itemId, initialOwner, onClose }: ShareDialogProps)
         </Checkbox>
         <TextField label={text.end} hint={text.endHint} type="datetime-local" value={end} onChange={setEnd} />
         <TextField label={text.name} hint={text.nameHint} value={name} onChange={setName} />
-        {share.error && <ErrorPanel error={share.error} />}
-        <div className={styles.buttons}>
+        <DialogButtons error={share.error}>
           <Button type="submit" emphasis="primary" isPending={share.isPending}>
             {text.share}
           </Button>
-        </div>
+        </DialogButtons>
       </DialogForm>
     </Dialog>
   );

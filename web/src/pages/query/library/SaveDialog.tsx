@@ -2,8 +2,7 @@ import { useState } from "react";
 import { Form } from "react-aria-components";
 import { Button } from "../../../ui/Button";
 import { Checkbox, TextField } from "../../../ui/Field";
-import { Dialog } from "../../../ui/Overlay";
-import { ErrorPanel } from "../../../ui/States";
+import { Dialog, DialogButtons } from "../../../ui/Overlay";
 import type { QueryRun } from "../tabs/tabs";
 import { text } from "../text";
 import { useSaveQuery } from "./useSavedQueries";
@@ -48,12 +47,11 @@ function SaveForm({
       <Checkbox isSelected={isShared} onChange={setShared}>
         {text.share}
       </Checkbox>
-      {save.error && <ErrorPanel error={save.error} />}
-      <p>
+      <DialogButtons error={save.error}>
         <Button type="submit" emphasis="primary" isPending={save.isPending}>
           {text.save.replace("…", "")}
         </Button>
-      </p>
+      </DialogButtons>
     </Form>
   );
 }
