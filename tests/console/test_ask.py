@@ -37,6 +37,7 @@ def test_a_hit_shows_its_conversation_and_its_scores(page: Page) -> None:
     page.get_by_role("button", name="Conversation").first.click()
     expect(page.locator("[aria-current=true]")).to_contain_text("it's the gull??")
     expect(page.get_by_role("paragraph").filter(has_text="Nobody ever asks the tearoom!")).to_be_visible()
+    expect(page.get_by_text("% relevant")).to_have_count(0)
     page.get_by_role("button", name="Scores").first.click()
     expect(page.get_by_role("row", name="Words How")).to_contain_text("BM25")
     assert find_violations(page) == []

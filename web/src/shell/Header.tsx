@@ -1,6 +1,6 @@
 import { Link, useMatch, useNavigate } from "@tanstack/react-router";
 import { CircleUser, Search } from "lucide-react";
-import { useEffect, useRef, useState, type FormEvent, type KeyboardEvent } from "react";
+import { useRef, useState, type FormEvent, type KeyboardEvent } from "react";
 import { Button } from "../ui/Button";
 import { Select } from "../ui/Field";
 import { Dialog, Popover } from "../ui/Overlay";
@@ -11,7 +11,7 @@ import { text } from "./text";
 import { applyTheme, storedTheme, type Theme } from "./theme";
 import { TimeControl } from "./TimeControl";
 import { UserViewForm } from "./UserView";
-import { CONTENT, SEARCH_FIELD } from "./useShortcuts";
+import { focusContent, SEARCH_FIELD } from "./useShortcuts";
 
 /** The bar above all pages. `tenants` are those that the caller may open. */
 export function Header({ tenant, tenants }: { tenant: string | undefined; tenants: string[] }) {
@@ -42,22 +42,19 @@ export function Header({ tenant, tenants }: { tenant: string | undefined; tenant
   );
 }
 
-/** The field for questions. On the page of a question it has that question, and Enter asks another one with the same
- * filters. */
+/** The field for questions. The page Ask has its own. */
 function SearchField() {
   const navigate = useNavigate();
   const isHome = useMatch({ from: "/", shouldThrow: false }) !== undefined;
-  const question = useMatch({ from: "/ask", shouldThrow: false })?.search.q ?? "";
+  const isAsk = useMatch({ from: "/ask", shouldThrow: false }) !== undefined;
   const field = useRef<HTMLInputElement>(null);
-  useEffect(() => {
-    if (field.current) field.current.value = question;
-  }, [question]);
+  if (isAsk) return <span className={styles.search} />;
 
   function search(event: FormEvent<HTMLFormElement>) {
     event.preventDefault();
     const q = field.current?.value.trim();
     if (!q) return;
-    void navigate({ to: "/ask", search: (old) => ({ ...(question && old), q, missing: undefined }) });
+    void navigate({ to: "/ask", search: { q } });
     focusContent();
   }
   function handleKey(event: KeyboardEvent<HTMLInputElement>) {
@@ -81,11 +78,6 @@ function SearchField() {
       />
     </form>
   );
-}
-
-/** Let the keys of the page work again. */
-function focusContent() {
-  document.getElementById(CONTENT)?.focus();
 }
 
 function Account() {

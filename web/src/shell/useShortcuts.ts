@@ -6,11 +6,16 @@ import { PAGES } from "./pages";
 /** Time for the second key of `g` and a letter, in milliseconds. */
 const SEQUENCE_TIME = 1500;
 
-/** Id of the search field in the header. */
+/** Id of the search field in the header, or on the page Ask. */
 export const SEARCH_FIELD = "search";
 
 /** Id of the element around the page. */
 export const CONTENT = "content";
+
+/** Leave a field, so that the keys of the page work again. */
+export function focusContent(): void {
+  document.getElementById(CONTENT)?.focus();
+}
 
 /** Return whether a key belongs to the field that has the focus. */
 export function isTyping(target: EventTarget | null): boolean {

@@ -4,9 +4,11 @@ import type { SearchInput } from "../../api/operations";
 import { toConditions, type AskFilters } from "../../domain/askFilters";
 import { largestShare } from "../../domain/scores";
 import { useReadTime } from "../../shell/useReadTime";
+import { focusContent, SEARCH_FIELD } from "../../shell/useShortcuts";
 import { Button } from "../../ui/Button";
 import { Select } from "../../ui/Field";
 import { Page } from "../../ui/Page";
+import { QuestionForm } from "../../ui/QuestionForm";
 import { Empty, Loaded } from "../../ui/States";
 import { AnswerButton } from "./AnswerButton";
 import styles from "./ask.module.css";
@@ -61,6 +63,18 @@ export function AskPage() {
         )
       }
     >
+      <QuestionForm
+        id={SEARCH_FIELD}
+        label={text.question}
+        action={text.search}
+        question={input.text}
+        onSubmit={(question) => {
+          void navigate({
+            search: (old) => ({ ...old, q: question.trim() || undefined, missing: undefined }),
+          });
+          focusContent();
+        }}
+      />
       {search.q ? (
         <Results key={search.q} input={input} filters={search} />
       ) : (

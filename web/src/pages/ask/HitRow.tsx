@@ -48,13 +48,17 @@ export function HitRow({ hit, question, fullBar }: { hit: Hit; question: string;
         {panel === "conversation" && sources[0] && (
           <Conversation event={sources[0].id} quote={passage?.text ?? whole} />
         )}
-        {panel === "scores" && <ScoreTable parts={explanation.parts} total={hit.score} />}
-      </div>
-      <div className={styles.why}>
-        <p title={text.relevanceHint}>
-          <b>{Math.round(hit.relevance * 100)} %</b> {text.relevance}
-        </p>
-        <ScoreBars parts={explanation.parts} fullBar={fullBar} />
+        {panel === "scores" && (
+          <>
+            <div className={styles.why}>
+              <p title={text.relevanceHint}>
+                <b>{Math.round(hit.relevance * 100)} %</b> {text.relevance}
+              </p>
+              <ScoreBars parts={explanation.parts} fullBar={fullBar} />
+            </div>
+            <ScoreTable parts={explanation.parts} total={hit.score} />
+          </>
+        )}
       </div>
     </li>
   );

@@ -3,9 +3,10 @@ import type { FilterName } from "../../domain/askFilters";
 
 export const text = {
   title: "Ask",
+  question: "Question",
+  search: "Search",
   start: "Ask a question in your own words.",
-  startHint:
-    "Type it into the field above. Memories are found by words and by meaning; a name or a time in the question counts too.",
+  startHint: "Memories are found by words and by meaning; a name or a time in the question counts too.",
   none: "Nothing relevant was found.",
   noneHint: "Use other words, remove filters, or look at a later point in time.",
   onlyWords: "Found by words so far …",
