@@ -36,7 +36,7 @@ ROUTES = {
     "home": "/", "ask": "/ask?q=word7", "query": f"/query?q={quote(QUERY)}",
     "query in GraphQL": "/query?language=graphql", "items": "/items", "item": "/item/{item}", "graph": "/graph",
     "live": "/live", "changes": "/changes", "review": "/review", "audit": "/audit", "operate": "/operate",
-    "answers": "/answers", "sharing": "/sharing", "analytics": "/analytics",
+    "answers": "/answers", "sharing": "/sharing", "analytics": "/analytics", "users": "/users",
 }  # fmt: skip
 GRAPH = "/graph?show=items&size=5000"
 TRACE_CATEGORIES = ["toplevel", "devtools.timeline.frame", "disabled-by-default-devtools.timeline.frame"]

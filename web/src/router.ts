@@ -15,11 +15,13 @@ import { clusterRoute, operateRoute } from "./pages/operate/route";
 import { queryRoute } from "./pages/query/route";
 import { reviewRoute } from "./pages/review/route";
 import { sharingRoute } from "./pages/sharing/route";
+import { usersRoute } from "./pages/users/route";
 import { Failure } from "./shell/Failure";
 import { rootRoute } from "./shell/rootRoute";
 
 const routeTree = rootRoute.addChildren([
   homeRoute,
+  usersRoute,
   askRoute,
   answersRoute,
   consequencesRoute,

@@ -9,22 +9,23 @@ import {
 import { useEffect, useEffectEvent, useState } from "react";
 import type { ApiError } from "./errors";
 import type { Operation } from "./operation";
-import { request } from "./request";
+import { actingFor, request } from "./request";
 import { subscribe, type ConnectionState } from "./subscribe";
 import { useTenant } from "./tenant";
 
 /** Read data in the current tenant. It is read again when something changes; meanwhile the old data stays.
  *
- * With `isEnabled: false` nothing is read yet. */
+ * With `isEnabled: false` nothing is read yet. With `user`, it is read as that user. */
 export function useRead<Result, Variables>(
   operation: Operation<Result, Variables>,
   variables: Variables,
-  { isEnabled = true }: { isEnabled?: boolean } = {},
+  { isEnabled = true, user }: { isEnabled?: boolean; user?: string } = {},
 ): UseQueryResult<Result, ApiError> {
   const tenant = useTenant();
   return useQuery<Result, ApiError>({
-    queryKey: [tenant, operation.name, variables],
-    queryFn: ({ signal }) => request(operation, variables, tenant, signal),
+    queryKey: [tenant, operation.name, variables, user],
+    queryFn: ({ signal }) =>
+      request(operation, variables, tenant, signal, user ? actingFor(user) : undefined),
     placeholderData: keepPreviousData,
     enabled: isEnabled,
   });

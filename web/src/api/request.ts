@@ -57,10 +57,10 @@ function send<Result, Variables>(
   extraHeaders?: Record<string, string>,
 ): Promise<Response> {
   const headers = {
-    ...extraHeaders,
     "content-type": "application/json",
     accept,
     ...callerHeaders(tenant),
+    ...extraHeaders,
   };
   const body = JSON.stringify({ query: operation.text, operationName: operation.name, variables });
   return fetchResponse(GRAPHQL_URL, { method: "POST", headers, body, signal });
@@ -71,8 +71,13 @@ export function callerHeaders(tenant: string | undefined): Record<string, string
   return {
     ...authorizationHeaders(),
     ...(tenant && { "x-memql-tenant": tenant }),
-    ...(viewedPrincipal && { "x-memql-principal": encodeHeader(viewedPrincipal) }),
+    ...(viewedPrincipal && actingFor(viewedPrincipal)),
   };
+}
+
+/** Return the header of a request that sees what a user sees. */
+export function actingFor(user: string): Record<string, string> {
+  return { "x-memql-principal": encodeHeader(user) };
 }
 
 /** Returns a character for each byte of the text in UTF-8, since `fetch` sends a byte for each character. */

@@ -1,7 +1,7 @@
 import { keepPreviousData, useInfiniteQuery, type InfiniteData } from "@tanstack/react-query";
 import type { ApiError } from "./errors";
 import type { Operation } from "./operation";
-import { request } from "./request";
+import { actingFor, request } from "./request";
 import { useTenant } from "./tenant";
 
 interface Connection<Row> {
@@ -29,6 +29,8 @@ interface PagesOptions<Result, Row> {
   /** Start after this cursor, and not at the beginning. */
   start?: string | null;
   isEnabled?: boolean;
+  /** Read as this user. */
+  user?: string;
 }
 
 /** Read a list page by page, in both directions. `rows` are those of all pages so far.
@@ -37,13 +39,19 @@ interface PagesOptions<Result, Row> {
 export function usePages<Result, Variables extends PageVariables, Row>(
   operation: Operation<Result, Variables>,
   variables: Omit<Variables, keyof PageVariables>,
-  { connection, size, start, isEnabled = true }: PagesOptions<Result, Row>,
+  { connection, size, start, isEnabled = true, user }: PagesOptions<Result, Row>,
 ) {
   const tenant = useTenant();
   const query = useInfiniteQuery<Result, ApiError, InfiniteData<Result>, readonly unknown[], PageVariables>({
-    queryKey: [tenant, operation.name, "pages", variables, size, start],
+    queryKey: [tenant, operation.name, "pages", variables, size, start, user],
     queryFn: ({ pageParam, signal }) =>
-      request(operation, { ...variables, ...pageParam } as Variables, tenant, signal),
+      request(
+        operation,
+        { ...variables, ...pageParam } as Variables,
+        tenant,
+        signal,
+        user ? actingFor(user) : undefined,
+      ),
     initialPageParam: { first: size, after: start },
     getNextPageParam: (page) => {
       const info = connection(page)?.pageInfo;

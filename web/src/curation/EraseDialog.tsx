@@ -2,36 +2,53 @@ import { useMutation, useQueryClient } from "@tanstack/react-query";
 import { useState } from "react";
 import { unwrap, type ApiError } from "../api/errors";
 import { useRead } from "../api/hooks";
-import { EraseItem, PreviewErasure, type EraseItemMutation } from "../api/operations";
+import { Erase, PreviewErasure, type EraseMutation, type ErasureSelection } from "../api/operations";
 import { request } from "../api/request";
 import { useTenant } from "../api/tenant";
 import { describeCounts } from "../domain/changeCounts";
 import { Button } from "../ui/Button";
 import { Checkbox, TextField } from "../ui/Field";
-import { Dialog } from "../ui/Overlay";
-import { ErrorPanel, Loaded } from "../ui/States";
+import { Dialog, DialogButtons } from "../ui/Overlay";
+import { Loaded } from "../ui/States";
 import { ChangeList } from "./ChangeList";
-import type { ItemDialogProps } from "./ItemActions";
 import styles from "./curation.module.css";
 import { DialogForm } from "./DialogForm";
 import { useNotify } from "./notices";
 import { text } from "./text";
 
-type Receipt = Extract<NonNullable<EraseItemMutation["erase"]>, { purged: boolean }>;
+type Receipt = Extract<NonNullable<EraseMutation["erase"]>, { purged: boolean }>;
 
-/** Erase an item, after showing everything that is erased with it. A notice is the receipt. */
-export function EraseDialog({ item, onClose }: ItemDialogProps) {
+interface EraseDialogProps {
+  selection: ErasureSelection;
+  title?: string;
+  /** Whether an entity is selected, which may be kept if other texts name it. */
+  isEntity?: boolean;
+  onClose: () => void;
+}
+
+/** Erase items, after showing everything that is erased with them. A notice is the receipt. */
+export function EraseDialog({ selection, title = text.eraseTitle, isEntity, onClose }: EraseDialogProps) {
   const tenant = useTenant();
   const queryClient = useQueryClient();
   const notify = useNotify();
   const [keepsMentioned, setKeepsMentioned] = useState(false);
   const [isConfirmed, setIsConfirmed] = useState(false);
   const [reason, setReason] = useState("");
-  const selection = { id: item.id, keepMentionedEntities: keepsMentioned };
-  const preview = useRead(PreviewErasure, selection);
+  const variables = { selection, keepMentionedEntities: keepsMentioned };
+  const preview = useRead(PreviewErasure, variables);
   const erase = useMutation<Receipt, ApiError>({
-    mutationFn: async () =>
-      unwrap((await request(EraseItem, { ...selection, reason: reason.trim() || undefined }, tenant)).erase),
+    mutationFn: async () => {
+      const ids = new Set<string>();
+      // One request erases a limited number of items.
+      for (;;) {
+        const receipt = unwrap(
+          (await request(Erase, { ...variables, reason: reason.trim() || undefined }, tenant)).erase,
+        );
+        const countBefore = ids.size;
+        for (const id of receipt.ids) ids.add(id);
+        if (receipt.remaining.isEmpty || ids.size === countBefore) return { ...receipt, ids: [...ids] };
+      }
+    },
     // The item's page may have closed this dialog by then, since there is no such item any more.
     onSuccess: ({ ids, purged, position }) => {
       const receipt = [
@@ -46,12 +63,12 @@ export function EraseDialog({ item, onClose }: ItemDialogProps) {
   });
 
   return (
-    <Dialog title={text.eraseTitle} isOpen onOpenChange={onClose}>
+    <Dialog title={title} isOpen onOpenChange={onClose}>
       <DialogForm onSubmit={() => isConfirmed && erase.mutate()}>
         <p className={styles.hint}>
           {text.eraseHint} <strong>{text.eraseIrreversible}</strong>
         </p>
-        {item.kind === "Entity" && (
+        {isEntity && (
           <Checkbox isSelected={keepsMentioned} onChange={setKeepsMentioned}>
             {text.eraseKeep}
           </Checkbox>
@@ -78,11 +95,10 @@ export function EraseDialog({ item, onClose }: ItemDialogProps) {
           )}
         </Loaded>
         <TextField label={text.reason} hint={text.reasonHint} value={reason} onChange={setReason} />
-        <Checkbox isSelected={isConfirmed} onChange={setIsConfirmed}>
-          {text.eraseConfirm}
-        </Checkbox>
-        {erase.error && <ErrorPanel error={erase.error} />}
-        <div className={styles.buttons}>
+        <DialogButtons error={erase.error}>
+          <Checkbox isSelected={isConfirmed} onChange={setIsConfirmed}>
+            {text.eraseConfirm}
+          </Checkbox>
           <Button
             type="submit"
             emphasis="danger"
@@ -92,7 +108,7 @@ export function EraseDialog({ item, onClose }: ItemDialogProps) {
             {text.erase}
           </Button>
           <Button onPress={onClose}>{text.cancel}</Button>
-        </div>
+        </DialogButtons>
       </DialogForm>
     </Dialog>
   );

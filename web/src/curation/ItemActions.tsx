@@ -7,6 +7,7 @@ import { useSession } from "../shell/session";
 import { useReadTime } from "../shell/useReadTime";
 import { Button } from "../ui/Button";
 import controls from "../ui/controls.module.css";
+import { ErrorPanel } from "../ui/States";
 import { availableActions, type Action } from "./actions";
 import { CorrectDialog } from "./CorrectDialog";
 import { EraseDialog } from "./EraseDialog";
@@ -36,7 +37,9 @@ const DIALOGS: Readonly<Record<Action, ComponentType<ItemDialogProps>>> = {
   ),
   undo: ({ item, onClose }) => <UndoDialog position={item.provenance.position} onClose={onClose} />,
   undoRun: ({ item, onClose }) => <UndoDialog run={item.id} onClose={onClose} />,
-  erase: EraseDialog,
+  erase: ({ item, onClose }) => (
+    <EraseDialog selection={{ ids: [item.id] }} isEntity={item.kind === "Entity"} onClose={onClose} />
+  ),
 };
 
 /** A menu of what the caller may do with an item. It isn't shown for the past, or if there is nothing to do. */
@@ -56,18 +59,57 @@ export function ItemActions({ id }: { id: string }) {
             <Pencil size={14} aria-hidden />
             {text.actions}
           </Button>
-          <Popover className={controls.popover}>
-            <Menu className={controls.list} onAction={(key) => setOpened({ action: key as Action, item })}>
-              {actions.map((key) => (
-                <MenuItem key={key} id={key} className={controls.option}>
-                  {text.menu[key]}
-                </MenuItem>
-              ))}
-            </Menu>
-          </Popover>
+          <ActionMenu actions={actions} onAction={(action) => setOpened({ action, item })} />
         </MenuTrigger>
       )}
       {ItemDialog && <ItemDialog item={item ?? opened.item} onClose={() => setOpened(undefined)} />}
     </>
+  );
+}
+
+const LINE_ACTIONS = ["correct", "validity", "forget"] as const satisfies Action[];
+
+/** A small menu for a current fact or memory in a list. Lists are long, so the item is read only after a choice. */
+export function LineActions({ id, title }: { id: string; title: string }) {
+  const [action, setAction] = useState<Action>();
+  return (
+    <>
+      <MenuTrigger>
+        <Button emphasis="quiet" aria-label={`${text.actions}: ${title}`}>
+          <Pencil size={14} aria-hidden />
+        </Button>
+        <ActionMenu actions={LINE_ACTIONS} onAction={setAction} />
+      </MenuTrigger>
+      {action && <ActionDialog id={id} action={action} onClose={() => setAction(undefined)} />}
+    </>
+  );
+}
+
+function ActionDialog({ id, action, onClose }: { id: string; action: Action; onClose: () => void }) {
+  const { data, error, isFetching, isFetchedAfterMount } = useRead(ItemToCurate, { id });
+  const ItemDialog = DIALOGS[action];
+  // A cached version may be from before the last correction.
+  if (isFetching && !isFetchedAfterMount) return null;
+  if (data?.item) return <ItemDialog item={data.item} onClose={onClose} />;
+  return error && <ErrorPanel error={error} />;
+}
+
+function ActionMenu({
+  actions,
+  onAction,
+}: {
+  actions: readonly Action[];
+  onAction: (action: Action) => void;
+}) {
+  return (
+    <Popover className={controls.popover}>
+      <Menu className={controls.list} onAction={(key) => onAction(key as Action)}>
+        {actions.map((key) => (
+          <MenuItem key={key} id={key} className={controls.option}>
+            {text.menu[key]}
+          </MenuItem>
+        ))}
+      </Menu>
+    </Popover>
   );
 }

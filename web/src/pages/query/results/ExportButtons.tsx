@@ -2,6 +2,7 @@ import { useState } from "react";
 import type { ResultColumnFragment } from "../../../api/operations";
 import { toCsv, valueText } from "../../../domain/csv";
 import { Button } from "../../../ui/Button";
+import { download } from "../../../ui/download";
 import { Tooltip } from "../../../ui/Overlay";
 import type { ResultRow } from "./rows";
 import { text } from "./text";
@@ -56,12 +57,4 @@ export function ExportButtons(result: ResultData) {
       </Tooltip>
     </>
   );
-}
-
-function download(name: string, type: string, content: string): void {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([content], { type }));
-  link.download = name;
-  link.click();
-  URL.revokeObjectURL(link.href);
 }

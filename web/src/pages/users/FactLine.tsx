@@ -1,0 +1,59 @@
+import { Link } from "@tanstack/react-router";
+import type { ReactNode } from "react";
+import type { ToldFactFragment, UserFactFragment } from "../../api/operations";
+import { LineActions } from "../../curation/ItemActions";
+import { Badge } from "../../ui/Answer";
+import { Time } from "../../ui/Time";
+import { useRights } from "./useRights";
+import { text } from "./text";
+import styles from "./users.module.css";
+
+interface FactLineProps {
+  fact: UserFactFragment;
+  /** When it happened, in the words of a profile. */
+  when?: string | null;
+  children?: ReactNode;
+}
+
+/** A fact in a list, with the later sentences that put it in doubt, and the menu that corrects it. */
+export function FactLine({ fact, when, children }: FactLineProps) {
+  const { id, validTo, retiredAt } = fact;
+  const { canChange } = useRights(fact.owner);
+  return (
+    <li className={styles.fact}>
+      <div>
+        <Link to="/item/$id" params={{ id }}>
+          {fact.text}
+        </Link>{" "}
+        {when && <span className={styles.note}>{when} </span>}
+        {validTo && (
+          <Badge tone="plain">
+            {text.until} <Time value={validTo} />
+          </Badge>
+        )}
+        {children}
+        {fact.possiblyOutdatedBy.map((later) => (
+          <Link
+            key={later.relationId}
+            to="/item/$id"
+            params={{ id: later.event.id }}
+            className={styles.doubt}
+          >
+            {text.saidLater} <Time value={later.saidAt} />: <q>{later.text}</q>
+          </Link>
+        ))}
+      </div>
+      {canChange && !retiredAt && <LineActions id={id} title={fact.text ?? id} />}
+    </li>
+  );
+}
+
+/** The sentence that told a fact, as a link to its place in the conversation. */
+export function Sentence({ line: { source, passage } }: { line: ToldFactFragment }) {
+  if (!source || !passage) return null;
+  return (
+    <Link to="/item/$id" params={{ id: source.id }} className={styles.sentence}>
+      <q>{passage.text}</q>
+    </Link>
+  );
+}

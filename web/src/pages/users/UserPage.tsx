@@ -1,0 +1,109 @@
+import { useState } from "react";
+import { useRead } from "../../api/hooks";
+import { UserExport, UserProfile, type UserExportQuery, type UserProfileQuery } from "../../api/operations";
+import { actingFor, request } from "../../api/request";
+import { useTenant } from "../../api/tenant";
+import { EraseDialog } from "../../curation/EraseDialog";
+import { useReadTime } from "../../shell/useReadTime";
+import { Button } from "../../ui/Button";
+import { ConfirmButton } from "../../ui/ConfirmButton";
+import { download } from "../../ui/download";
+import { Page, Section } from "../../ui/Page";
+import { Empty, Loaded } from "../../ui/States";
+import { ContextPreview } from "./ContextPreview";
+import { FactLine, Sentence } from "./FactLine";
+import { useRights } from "./useRights";
+import { UserRecords } from "./UserRecords";
+import { text } from "./text";
+import styles from "./users.module.css";
+
+/** What an agent knows about one user, and the ways to correct it. */
+export function UserPage({ user }: { user: string }) {
+  const { canRead } = useRights(user);
+  const read = useRead(UserProfile, useReadTime(), { user, isEnabled: canRead });
+  if (!canRead)
+    return (
+      <Page title={user}>
+        <Empty title={text.notPermitted} />
+      </Page>
+    );
+  const name = read.data?.users.nodes[0]?.name;
+  return (
+    <Page title={name && name !== user ? `${name} (${user})` : user} actions={<UserActions user={user} />}>
+      <Loaded read={read} lines={12}>
+        {({ users, profile }) => (
+          <div className={styles.columns}>
+            <div className={styles.column}>
+              {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
+              <ContextPreview user={user} />
+              <ProfileSections profile={profile} />
+            </div>
+            <div className={styles.column}>
+              <UserRecords user={user} />
+            </div>
+          </div>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function ProfileSections({ profile }: Pick<UserProfileQuery, "profile">) {
+  return (
+    <Section title={text.profile}>
+      {!profile?.sections.length && <p className={styles.note}>{text.noProfile}</p>}
+      {profile?.sections.map(({ kind, title, lines }) => (
+        <div key={kind}>
+          <h3 className={styles.note}>{title}</h3>
+          <ul>
+            {lines.map((line) => (
+              <FactLine key={line.fact.id} fact={line.fact} when={line.when}>
+                <Sentence line={line} />
+              </FactLine>
+            ))}
+          </ul>
+        </div>
+      ))}
+    </Section>
+  );
+}
+
+function UserActions({ user }: { user: string }) {
+  const tenant = useTenant();
+  const { canChange } = useRights(user);
+  const [isErasing, setErasing] = useState(false);
+  return (
+    <>
+      <ConfirmButton
+        label={text.export}
+        title={text.exportTitle(user)}
+        onConfirm={() => exportUser(user, tenant)}
+      >
+        <p>{text.exportHint}</p>
+      </ConfirmButton>
+      {canChange && (
+        <Button emphasis="danger" onPress={() => setErasing(true)}>
+          {text.erase}
+        </Button>
+      )}
+      {isErasing && (
+        <EraseDialog
+          selection={{ owner: user }}
+          title={text.eraseTitle(user)}
+          onClose={() => setErasing(false)}
+        />
+      )}
+    </>
+  );
+}
+
+async function exportUser(user: string, tenant: string | undefined): Promise<void> {
+  const parts: string[] = [];
+  let after: string | null = null;
+  do {
+    const result: UserExportQuery = await request(UserExport, { after }, tenant, undefined, actingFor(user));
+    parts.push(result.export.lines.map((line) => `${JSON.stringify(line)}\n`).join(""));
+    after = result.export.endCursor;
+  } while (after);
+  download(`${user}.jsonl`, "application/jsonl", new Blob(parts));
+}
