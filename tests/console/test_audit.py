@@ -47,3 +47,15 @@ def test_filters_are_in_the_address(page: Page, example_server: ServerProcess) -
     expect(page.get_by_role("main")).to_contain_text("No record matches.")
     page.get_by_role("button", name="Clear filters").click()
     expect(page).to_have_url("/audit?tenant=demo")
+
+
+def test_updates_of_counts_are_shown_only_on_request(page: Page) -> None:
+    page.goto("/?tenant=demo")
+    page.get_by_role("link", name="History", exact=True).click()
+    page.get_by_role("navigation", name="History").get_by_role("link", name="Audit").click()
+    records = page.get_by_role("main").get_by_role("listitem")
+    expect(records.first).to_be_visible()
+    expect(records.filter(has_text="Updated counts")).to_have_count(0)
+    page.get_by_role("button", name="All but updates of counts").click()
+    page.get_by_role("option", name="Updated counts").click()
+    expect(records.first).to_contain_text("Updated counts")

@@ -5,7 +5,7 @@ import { Skeleton } from "../ui/States";
 import { Connection } from "./Connection";
 import { FileDrop } from "./FileDrop";
 import { Header } from "./Header";
-import { Navigation } from "./Navigation";
+import { EntryTabs, Navigation } from "./Navigation";
 import { Overlays, type Overlay } from "./Overlays";
 import { PastBanner } from "./TimeControl";
 import styles from "./shell.module.css";
@@ -30,6 +30,7 @@ export function Shell() {
         <main id={CONTENT} className={styles.content} tabIndex={-1}>
           <UserViewBanner />
           <PastBanner />
+          <EntryTabs />
           {tenant && (
             <>
               <Connection key={tenant} />

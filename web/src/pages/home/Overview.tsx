@@ -2,31 +2,49 @@ import { Link } from "@tanstack/react-router";
 import type { HomeQuery } from "../../api/operations";
 import { kindStyle } from "../../domain/kinds";
 import { useScope } from "../../shell/session";
+import { AnswerList } from "../../ui/Answer";
 import { ButtonLink } from "../../ui/Button";
 import { ItemList, ItemRow, KindMark } from "../../ui/Item";
 import { Section } from "../../ui/Page";
+import { UserList } from "../../ui/UserList";
 import { Growth } from "./Growth";
 import styles from "./home.module.css";
 import { text } from "./text";
 
 export function Overview({ home, isPast }: { home: HomeQuery; isPast: boolean }) {
-  const { items, events, memories, streams, work, proposals, themes, insights, consolidation } = home;
+  const {
+    items,
+    events,
+    users,
+    facts,
+    memories,
+    outdated,
+    work,
+    proposals,
+    themes,
+    insights,
+    consolidation,
+  } = home;
   const { days, weeks, months } = events.aggregate;
   const mayReview = useScope("WRITE");
   return (
     <>
       {consolidation && !isPast && <Consolidation {...consolidation} />}
-      <div className={styles.holdings}>
-        <Counts groups={items.aggregate.groups.nodes} />
-        <Growth groups={{ day: days, week: weeks, month: months }} />
-      </div>
+
       <div className={styles.columns}>
         <div className={styles.column}>
+          {users.totalCount > 0 && (
+            <Section
+              title={text.users}
+              actions={<ButtonLink to="/users">{text.all(users.totalCount)}</ButtonLink>}
+            >
+              <UserList users={users.nodes} />
+            </Section>
+          )}
+          {facts.nodes.length > 0 && <NewFacts facts={facts.nodes} />}
           <Section title={text.latest}>
             <ItemList items={memories.nodes} />
           </Section>
-          {insights.nodes.length > 0 && <Insights insights={insights.nodes} />}
-          {themes.nodes.length > 0 && <Themes themes={themes.nodes} />}
         </div>
         <div className={styles.column}>
           {proposals.totalCount > 0 && (
@@ -37,21 +55,43 @@ export function Overview({ home, isPast }: { home: HomeQuery; isPast: boolean })
               <ItemList items={proposals.nodes} />
             </Section>
           )}
-          {work.nodes.length > 0 && <Work items={work.nodes} />}
-          {streams.nodes.length > 0 && (
-            <Section title={text.streams}>
-              <ul className={styles.list}>
-                {streams.nodes.map((stream) => (
-                  <ItemRow key={stream.id} item={stream} time={stream.lastEventAt}>
-                    <span>{text.events(stream.eventCount)}</span>
-                  </ItemRow>
-                ))}
-              </ul>
+          {outdated.totalCount > 0 && (
+            <Section
+              title={text.outdated}
+              actions={
+                <ButtonLink to="/answers" search={{ show: "outdated" }}>
+                  {text.all(outdated.totalCount)}
+                </ButtonLink>
+              }
+            >
+              <AnswerList answers={outdated.nodes} />
             </Section>
           )}
+          {work.nodes.length > 0 && <Work items={work.nodes} />}
+          {insights.nodes.length > 0 && <Insights insights={insights.nodes} />}
+          {themes.nodes.length > 0 && <Themes themes={themes.nodes} />}
         </div>
       </div>
+      <div className={styles.holdings}>
+        <Counts groups={items.aggregate.groups.nodes} />
+        <Growth groups={{ day: days, week: weeks, month: months }} />
+      </div>
     </>
+  );
+}
+
+/** The latest facts. A private one names its owner, since its text may only say "the user". */
+function NewFacts({ facts }: { facts: HomeQuery["facts"]["nodes"] }) {
+  return (
+    <Section title={text.facts}>
+      <ul className={styles.list}>
+        {facts.map((fact) => (
+          <ItemRow key={fact.id} item={fact}>
+            {fact.domain !== "ORGANIZATION" && !fact.sharedBy && <span>{fact.owner}</span>}
+          </ItemRow>
+        ))}
+      </ul>
+    </Section>
   );
 }
 

@@ -12,8 +12,9 @@ export const text = {
     string
   >,
   latest: "Latest memories",
-  streams: "Active streams",
-  events: (count: number) => `${count.toLocaleString()} ${count === 1 ? "event" : "events"}`,
+  users: "Users",
+  facts: "New facts",
+  outdated: "Outdated answers",
   work: "Open goals and tasks",
   overdue: "overdue",
   due: "due",
@@ -23,7 +24,7 @@ export const text = {
   insights: "New insights",
   themes: "Themes",
   themeSize: (count: number) => `${count} memories`,
-  all: "All",
+  all: (count: number) => `All ${count.toLocaleString()}`,
 
   empty: (tenant: string) => `Nothing has been recorded in “${tenant}” yet.`,
   emptyHint: "Record a first event. This page shows it as soon as it is there.",
