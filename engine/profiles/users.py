@@ -60,11 +60,11 @@ def _find_private_items(scope: Scope) -> Numbers:
     """Return the private items of those for whom the principal acts. A grant shows items, but not their owner."""
     columns, principal = scope.columns, scope.principal
     items: Numbers = np.flatnonzero(scope.visible_of_kinds("Event", "Memory", "Fact", ANSWER_KIND))
-    items = items[columns.column("domain")[items] != DOMAINS.index("organization")]
+    is_listed = columns.column("domain")[items] != DOMAINS.index("organization")
     if not principal.admin:
         own_codes = [columns.codes.get(owner, -1) for owner in (principal.id, *principal.owners)]
-        items = items[np.isin(columns.column("owner")[items], own_codes)]
-    return items
+        is_listed &= np.isin(columns.column("owner")[items], own_codes)
+    return items[np.flatnonzero(is_listed)]
 
 
 def _find_spoken_by(view: ReadView, events: Numbers, folded_text: str) -> Numbers:

@@ -5,6 +5,7 @@ from pathlib import Path
 import httpx
 from playwright.sync_api import Browser, expect
 
+from tests.console.layout import find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.etcd_process import find_owner, requires_etcd, run_etcd
 from tests.harness.servers.server_process import ServerProcess
@@ -54,12 +55,13 @@ def test_administrator_drains_a_node(browser: Browser, tmp_path: Path) -> None:
         node.start()
         page = browser.new_context(base_url=node.url.removesuffix("/graphql")).new_page()
         page.goto("/")
+        page.get_by_role("link", name="Operate").first.click()
         page.get_by_role("navigation").get_by_role("link", name="Cluster").click()
         row = page.get_by_role("table", name="Nodes").get_by_role("row", name="node-1")
         expect(row).to_contain_text("Serving")
         expect(page.get_by_role("main")).to_contain_text("64 of 64 have an owner")
         expect(page.locator("dl")).to_contain_text("Leadernode-1")
-        assert find_violations(page) == []
+        assert find_violations(page) + find_layout_faults(page) == []
         row.get_by_role("button", name="Drain").click()
         page.get_by_role("dialog").get_by_role("button", name="Drain").click()
         expect(row).to_contain_text("Giving its shards away")
@@ -81,7 +83,7 @@ def test_administrator_moves_a_tenant(browser: Browser, tmp_path: Path) -> None:
         page.goto("/cluster")
         row = page.get_by_role("table", name="Tenants").get_by_role("row", name="default")
         expect(row).to_be_visible()
-        assert find_violations(page) == []
+        assert find_violations(page) + find_layout_faults(page) == []
         row.get_by_role("button", name="Move").click()
         page.get_by_role("dialog").get_by_role("button", name="Node").click()
         page.get_by_role("option", name="node-2").click()

@@ -2,6 +2,7 @@
 
 from playwright.sync_api import Page, expect
 
+from tests.console.layout import find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.import_samples import SAMPLES, build
 
@@ -31,10 +32,12 @@ def test_dropped_file_is_previewed_and_imported(page: Page) -> None:
     records = page.get_by_role("table", name="First records")
     expect(records).to_contain_text("2026-05-04 09:00:00+01:00Ben<img src=x onerror=alert(1)> Slate or tin?")
     expect(page.get_by_role("main")).to_contain_text("Skipped system messages: 1")
-    assert find_violations(page) == []
+    assert find_violations(page) + find_layout_faults(page) == []
     page.get_by_role("button", name="Import 1 record into “imports”").click()
     expect(page.get_by_text("1 recorded, 0 known already, 0 refused.")).to_be_visible()
-    assert find_violations(page) == [], "the pending button is gone, and so is its announcement"
+    assert find_violations(page) + find_layout_faults(page) == [], (
+        "the pending button is gone, and so is its announcement"
+    )
 
     with page.expect_file_chooser() as chooser:
         page.get_by_role("button", name="Choose a file…").click()

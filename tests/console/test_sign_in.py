@@ -11,6 +11,7 @@ from playwright.sync_api import Browser, Page, expect
 from typer.testing import CliRunner
 
 from server.cli.main import app
+from tests.console.layout import find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.certificates import Authority
 from tests.harness.servers.free_ports import find_free_ports
@@ -95,7 +96,7 @@ def test_person_is_invited_and_changes_the_password(page: Page, site: Site) -> N
     page.goto("operate?tab=accounts")
     sign_in(page, "root", "not the password")
     expect(page.get_by_role("alert")).to_contain_text("The name or the password is wrong")
-    assert find_violations(page) == []
+    assert find_violations(page) + find_layout_faults(page) == []
     sign_in(page, "root", PASSWORD)
     press(page, "Invite a person")
     page.get_by_role("dialog").get_by_label("Name").fill("ada")

@@ -1,0 +1,130 @@
+"""The page Users, on the chats of the demo: from a wrong line of a context to its correction."""
+
+import asyncio
+import json
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+from playwright.sync_api import Locator, Page, expect
+
+import memql
+from memql.client import Database
+from server.cli.demo import CHATS_TENANT, import_chats
+from tests.console.api import execute, write
+from tests.harness.accessibility import find_violations
+from tests.harness.repository import ROOT
+from tests.harness.servers.server_process import ServerProcess
+
+USERS = f"/users?tenant={CHATS_TENANT}"
+REQUEST = "Where should I book the team dinner?"
+
+
+@pytest.fixture(scope="module")
+def db(example_server: ServerProcess) -> Iterator[Database]:
+    with ThreadPoolExecutor() as pool:  # Playwright has the event loop of this thread.
+        pool.submit(
+            asyncio.run, import_chats(ROOT / "examples", example_server.url.removesuffix("/graphql"), "")
+        ).result()
+    with memql.connect(example_server.url, tenant=CHATS_TENANT) as db:
+        yield db
+
+
+def find_section(page: Page, title: str) -> Locator:
+    return page.locator("section", has=page.get_by_role("heading", name=title, exact=True))
+
+
+def read_context(page: Page) -> str:
+    expect(page.locator("samp").first).to_be_visible()
+    return "\n".join(page.locator("samp").all_text_contents())
+
+
+def test_a_wrong_line_of_a_context_is_corrected(page: Page, db: Database) -> None:
+    ravi = db.user("ravi")
+    context = ravi.context(REQUEST)
+    context.answered("Anywhere without shellfish [P1].")
+    page.goto(USERS)
+    page.get_by_label("Find by name or ID").fill("RAV")
+    expect(page.get_by_text("1 user", exact=True)).to_be_visible()
+    assert find_violations(page) == []
+    page.get_by_role("link", name="Ravi").click()
+    page.get_by_label("Request of the user").fill(REQUEST)
+    page.keyboard.press("Enter")
+    assert read_context(page) == context.text
+
+    line = page.get_by_role("listitem").filter(has_text="[P1] Ravi is allergic to")
+    expect(line).to_contain_text("Holds for any request")
+    line.get_by_role("link", name="I'm allergic to shellfish").click()
+    expect(page.get_by_role("heading", name="Event", exact=True)).to_be_visible()
+    page.go_back()
+    line.get_by_role("button", name="Edit").click()
+    page.get_by_role("menuitem", name="Correct…").click()
+    page.get_by_label("Object", exact=True).fill("sesame")
+    expect(page.get_by_role("dialog")).to_contain_text("will be outdated")
+    assert find_violations(page) == []
+    page.keyboard.press("Enter")
+
+    expect(line).to_contain_text("allergic to sesame")
+    assert read_context(page) == ravi.context(REQUEST).text
+    expect(find_section(page, "Outdated answers")).to_contain_text("Anywhere without shellfish")
+    expect(page.get_by_text("Corrected from: Ravi is allergic to shellfish")).to_be_visible()
+    expect(page.get_by_role("alert")).to_have_count(0)
+    assert find_violations(page) == []
+    page.get_by_role("link", name="Home").click()
+    expect(find_section(page, "Users")).to_contain_text("Nora")
+    expect(find_section(page, "Outdated answers")).to_contain_text("Anywhere without shellfish")
+
+
+def test_looking_is_no_use(page: Page, db: Database, example_server: ServerProcess) -> None:
+    page.goto(f"{USERS}&user=nora&q=coffee")
+    assert read_context(page) == db.user("nora").context("coffee").text
+    figures = execute(example_server, "{ analytics { users { principal searches } } }", tenant=CHATS_TENANT)
+    assert {"principal": "nora", "searches": 1} in figures["analytics"]["users"]
+
+
+def test_a_doubted_fact_is_shown_with_the_later_sentence(page: Page, example_server: ServerProcess) -> None:
+    (entity,) = write(example_server, "rememberEntity", name="Ida", owner="ida")["ids"]
+    about_ida = {"subject": {"id": entity}, "owner": "ida"}
+    write(example_server, "rememberFact", **about_ida, predicate="lives_in", object="Leith")
+    fact = write(example_server, "rememberFact", **about_ida, predicate="works_at", object="Larkfield")["ids"][0]
+    events = [{"content": "That was my last day."}]
+    event = write(example_server, "recordEvents", stream={"key": "ida", "owner": "ida"}, events=events)["ids"][0]
+    write(example_server, "link", source={"id": fact}, kind="POSSIBLY_OUTDATED_BY", target={"id": event})
+    page.goto("/users?tenant=demo&user=ida")
+    expect(find_section(page, "May be outdated")).to_contain_text("my last day")
+    expect(find_section(page, "May be outdated")).not_to_contain_text("Leith")
+    assert find_violations(page) == []
+
+
+def test_a_user_is_exported_and_erased(page: Page, db: Database) -> None:
+    user = db.user("../<b>李</b>?a=1")
+    user.add("I live in Leith.")
+    user.add("I moved to Hull.")
+    assert user.facts()
+    page.goto(USERS)
+    page.get_by_role("link", name=user.id).click()
+    expect(find_section(page, "No longer true")).to_contain_text("Leith")
+    expect(find_section(page, "Conversations")).to_contain_text("2 messages")
+    page.get_by_role("button", name="Export").click()
+    with page.expect_download() as download:
+        page.get_by_role("dialog").get_by_role("button", name="Export").click()
+    lines = str([json.loads(line) for line in download.value.path().read_text().splitlines()])
+    assert "I moved to Hull." in lines
+    assert "Ravi" not in lines
+    page.get_by_role("button", name="Erase…").click()
+    page.get_by_text("I have read what will be erased").click()
+    page.get_by_role("button", name="Erase permanently").click()
+    expect(page.get_by_text("Nothing private is known")).to_be_visible()
+    assert user.memories() == []
+    assert db.user("ravi").memories()
+
+
+@pytest.mark.usefixtures("db")
+def test_a_user_sees_no_other(page: Page) -> None:
+    page.goto(f"{USERS}&as=nora")
+    expect(page.get_by_text("1 user", exact=True)).to_be_visible()
+    page.get_by_role("link", name="Nora").click()
+    expect(find_section(page, "Profile")).to_contain_text("Nora")
+    expect(page.get_by_role("button", name="Edit")).to_have_count(0)
+    page.goto(f"{USERS}&as=nora&user=ravi")
+    expect(page.get_by_text("You don't act for this user.")).to_be_visible()
