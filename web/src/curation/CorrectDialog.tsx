@@ -12,6 +12,7 @@ import { propertyDifferences, versionDifferences } from "../domain/versions";
 import { Button } from "../ui/Button";
 import { Differences } from "../ui/Differences";
 import { TextField } from "../ui/Field";
+import { ItemLink } from "../ui/Item";
 import type { ItemDialogProps } from "./ItemActions";
 import styles from "./curation.module.css";
 import { text } from "./text";
@@ -67,6 +68,7 @@ function CorrectForm({ item, kind, onClose }: ItemDialogProps & { kind: Kind }) 
       }
       onClose={onClose}
     >
+      {item.kind === "Fact" && <ItemLink item={original} />}
       {properties.filter(hasValue).map(fieldOf)}
       {further.length > 0 && (
         <details>
