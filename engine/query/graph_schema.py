@@ -59,16 +59,26 @@ class GraphSchema:
             self._add(summaries, groups.labels[number] if count else (), count, groups.properties[number])
         return summaries
 
+    def find_nodes(self, labels: list[str] | None) -> Numbers:
+        """Return the roots of the visible nodes with one of these labels or kinds, or of all, ascending."""
+        scope = self._view.scope
+        roots: Numbers = np.unique(self._columns.column("root")[scope.list_versions(scope.visible_mask)])
+        if labels is None:
+            return roots
+        names = set(labels)
+        is_selected = np.array([not names.isdisjoint(each) for each in self._groups.labels], np.bool_)
+        return roots[is_selected[self._groups.numbers[roots]]]
+
     def find_relation_types(self) -> set[str]:
         kinds = self._view.adjacency.column("kind")
-        return {self._columns.names[code] for rows in self._scan_relations() for code in np.unique(kinds[rows])}
+        return {self._columns.names[code] for rows in self.scan_relations() for code in np.unique(kinds[rows])}
 
     def summarize_relations(self) -> dict[tuple[str, str, str], Summary]:
         """Return the relations by a label of their source, their type, and a label of their target."""
         summaries: dict[tuple[str, str, str], Summary] = {}
         groups, columns = self._groups, self._columns
         node_kinds, plain_code = columns.column("kind"), columns.codes.get(PLAIN_KIND, -1)
-        for rows in self._scan_relations():
+        for rows in self.scan_relations():
             sources, kinds, targets = (self._view.adjacency.column(name)[rows] for name in ("source", "kind", "target"))
             is_plain = (node_kinds[sources] == plain_code) | (node_kinds[targets] == plain_code)
             parts = (groups.numbers[sources], kinds, groups.numbers[targets], is_plain)
@@ -113,10 +123,10 @@ class GraphSchema:
         labels = [list_labels(shape[0], shape[1:]) or [""] for shape in shapes]
         return _NodeGroups(numbers, labels, properties, np.bincount(numbers[np.unique(roots)]).tolist())
 
-    def _scan_relations(self) -> Iterator[Numbers]:
-        """Yield batches of the current relations between visible nodes."""
+    def scan_relations(self, types: list[str] | None = None) -> Iterator[Numbers]:
+        """Yield batches of the current relations between visible nodes, of these types or of all."""
         scope, adjacency = self._view.scope, self._view.adjacency
-        for batch in adjacency.current_batches(scope, None):
+        for batch in adjacency.current_batches(scope, types):
             rows = np.arange(batch.start, batch.stop) if isinstance(batch, slice) else batch
             sources, targets = (scope.visible_versions(adjacency.column(end)[rows]) for end in ("source", "target"))
             yield from self._split(rows[(sources > 0) & (targets > 0)])

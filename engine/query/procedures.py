@@ -6,6 +6,7 @@ from typing import TypeAlias
 import numpy as np
 
 from engine.query.batch import MAX_BATCH_ROWS, Batch, Values
+from engine.query.centrality import compute_centrality
 from engine.query.execution import QueryExecution
 from engine.query.graph_schema import GraphSchema, Summary
 from memql.planner.operators import ProcedureCall
@@ -20,18 +21,21 @@ Row: TypeAlias = dict[str, Datum]
 def call_procedure(execution: QueryExecution, operator: ProcedureCall, batches: Iterator[Batch]) -> Iterator[Batch]:
     """Join each row with the rows of the procedure, which are computed once for the query."""
 
-    def compute_rows() -> list[Row]:
-        return list(_PROCEDURES[operator.name](GraphSchema(execution, execution.view_at(operator.time))))
-
     for batch in batches:
-        rows = execution.operator_state(operator, compute_rows)
-        total = batch.size * len(rows)
+        rows = execution.operator_state(operator, lambda: _compute_rows(execution, operator))
+        total = batch.size * rows.size
         for start in range(0, total, MAX_BATCH_ROWS):
-            outer, inner = np.divmod(np.arange(start, min(start + MAX_BATCH_ROWS, total)), len(rows))
+            outer, inner = np.divmod(np.arange(start, min(start + MAX_BATCH_ROWS, total)), rows.size)
             execution.count(len(outer))
-            yield batch.take(outer).with_columns(
-                {variable: Values([rows[row][name] for row in inner.tolist()]) for name, variable in operator.outputs}
-            )
+            yield batch.take(outer).with_columns(rows.take(inner).columns)
+
+
+def _compute_rows(execution: QueryExecution, operator: ProcedureCall) -> Batch:
+    if operator.name.startswith("centrality."):
+        columns = compute_centrality(execution, operator)
+        return Batch(len(columns["node"]), {variable: columns[name] for name, variable in operator.outputs})
+    rows = list(_PROCEDURES[operator.name](GraphSchema(execution, execution.view_at(operator.time))))
+    return Batch(len(rows), {variable: Values([row[name] for row in rows]) for name, variable in operator.outputs})
 
 
 def _describe_schema(schema: GraphSchema) -> Iterator[Row]:

@@ -1,6 +1,9 @@
 """Bind `CALL procedure() YIELD …`, SHOW CONSTRAINTS and SHOW INDEXES."""
 
+from dataclasses import replace
+
 from memql import ir
+from memql.binder.constants import bind_constant
 from memql.binder.expressions import bind_condition, bind_expression
 from memql.binder.scope import BindingContext, VariableScope
 from memql.binder.type_checker import check_operand
@@ -23,10 +26,18 @@ def bind_procedure(
     context: BindingContext, scope: VariableScope, clause: ast.ProcedureCall, *, is_standalone: bool
 ) -> tuple[ir.ProcedureCall, VariableScope]:
     """Bind a call, and return the variables in scope after it. One that is a whole statement needs no YIELD."""
+    procedure = PROCEDURES.get(clause.name.lower())
+    # Rows are computed once for the query. A procedure without columns ignores its arguments.
+    has_rows = bool(procedure and procedure.columns)
     with context.allow_aggregates(False):
-        arguments = [bind_expression(context, scope, each) for each in clause.arguments or ()]
+        arguments = [
+            bind_constant(context, "an argument of a procedure", each)
+            if has_rows
+            else bind_expression(context, scope, each)
+            for each in clause.arguments or ()
+        ]
     items = clause.columns
-    if procedure := PROCEDURES.get(clause.name.lower()):
+    if procedure:
         _check_call(context, clause, procedure, arguments, needs_yield=not (is_standalone or clause.is_show))
         items = items or tuple(ast.YieldItem(ast.Name(name, span=clause.span)) for name in procedure.columns)
     else:
@@ -35,11 +46,16 @@ def bind_procedure(
     outputs = []
     for item in items:
         value_type = procedure.columns.get(item.column.name, ANY).as_non_null()
+        if value_type.name == "node":
+            value_type = replace(
+                value_type, is_historical=context.reads_past, may_be_plain=context.may_be_plain(value_type)
+            )
         variable = context.declare_variable(scope, item.alias or item.column, value_type)
         scope = scope.with_variables(variable)
         outputs.append((item.column.name, variable))
     conditions = () if clause.where is None else (bind_condition(context, scope, clause.where),)
-    return ir.ProcedureCall(procedure.name, tuple(outputs), conditions, context.time), scope
+    constants = tuple(arguments) if has_rows else ()
+    return ir.ProcedureCall(procedure.name, tuple(outputs), conditions, context.time, constants), scope
 
 
 def _check_call(

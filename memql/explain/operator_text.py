@@ -68,8 +68,9 @@ def describe_operator(operator: Operator) -> tuple[str, str]:
             return "Write", ", ".join(map(_write_step_text, steps))
         case operators.Update(clauses=clauses):
             return "Update", " ".join(map(update_text, clauses))
-        case operators.ProcedureCall(name=name, outputs=outputs):
-            return "Call", f"{name}() {', '.join(name_of(variable) for _, variable in outputs)}".rstrip()
+        case operators.ProcedureCall(name=name, outputs=outputs, arguments=arguments):
+            call = f"{name}({', '.join(map(as_text, arguments))})"
+            return "Call", f"{call} {', '.join(name_of(variable) for _, variable in outputs)}".rstrip()
         case operators.SchemaChange(clause=clause):
             return "Schema", print_tree(clause)
         case operators.Argument(variables=variables):

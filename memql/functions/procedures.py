@@ -3,12 +3,12 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
-from memql.types.expression_types import INTEGER, MAP, STRING, Type, list_of
+from memql.types.expression_types import FLOAT, INTEGER, MAP, NODE, STRING, Type, list_of
 
 
 @dataclass(frozen=True, slots=True)
 class Procedure:
-    """A procedure. One without `columns` passes each row on. All `parameters` are optional, and have no effect."""
+    """A procedure, whose `parameters` are optional. One without `columns` passes each row on."""
 
     name: str
     doc: str
@@ -41,6 +41,14 @@ PROCEDURES: Mapping[str, Procedure] = {
         Procedure("db.constraints", "the uniqueness constraints, like SHOW CONSTRAINTS", _INDEX_COLUMNS),
         Procedure("db.indexes", "the declared indexes, like SHOW INDEXES", _INDEX_COLUMNS),
         Procedure("db.awaitIndexes", "returns at once: no index is built in the background", {}, {"seconds": INTEGER}),
+        *(
+            Procedure(f"centrality.{name}", doc, {"node": NODE, "score": FLOAT}, {"labels": _NAMES, "types": _NAMES})
+            for name, doc in (
+                ("degree", "for each node that you see, the share of the others that are its neighbors"),
+                ("betweenness", "for each node that you see, the share of the shortest paths that pass through it"),
+                ("closeness", "for each node that you see, the inverse of its mean distance to the others"),
+            )
+        ),
     )
 }
 """By name in lower case."""

@@ -193,6 +193,7 @@ class ProcedureCall:
     outputs: tuple[tuple[str, Variable], ...]
     conditions: tuple[Expression, ...]
     time: ReadTime | None = None
+    arguments: tuple[Expression, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)

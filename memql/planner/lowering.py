@@ -62,7 +62,7 @@ def _lower_clauses(clauses: tuple[ir.Clause, ...], source: Operator) -> Operator
                 join = operators.OptionalMatch if clause.optional else operators.Apply
                 operator = join(operator, operators.Project(inner, columns), clause.columns)
             case ir.ProcedureCall():
-                operator = operators.ProcedureCall(operator, clause.name, clause.outputs, clause.time)
+                operator = operators.ProcedureCall(operator, clause.name, clause.outputs, clause.time, clause.arguments)
                 operator = add_filter(operator, clause.conditions)
             case ir.SchemaChange(clause=change):
                 operator = operators.SchemaChange(operator, change, span=change.span)

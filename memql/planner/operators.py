@@ -286,6 +286,7 @@ class ProcedureCall(Operator):
     name: str
     outputs: tuple[tuple[str, Variable], ...]
     time: ReadTime | None = None
+    arguments: tuple[Expression, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
