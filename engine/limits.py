@@ -264,6 +264,9 @@ class Limits(BaseModel):
     """Largest number of hops in WITHIN: six hops connect nearly all items."""
     search_texts: int = Field(1_000, ge=1)
     """Different texts that a query may embed: about seven seconds of work for a local model."""
+    linked_hits: int = Field(0, ge=0, le=8)
+    """First hits of a search that get RETRIEVED_WITH relations to each other, which grow with each search. 0 links
+    none: being retrieved doesn't show that a memory was useful."""
     named_words: int = Field(5_000_000, ge=1)
     """Words of searched properties that a tenant keeps in memory: a few hundred megabytes."""
 

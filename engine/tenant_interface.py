@@ -11,6 +11,7 @@ from engine.journal.journal import Journal
 from engine.limits import Limits
 from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt, Record
+from engine.model.state import ItemState
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.grants import Grants
 from engine.projections.columns.statistics import StatisticsCollector
@@ -61,6 +62,8 @@ class TenantInterface(Protocol):
     def read_view(self, principal: Principal, options: ReadOptions = LATEST) -> AbstractContextManager[ReadView]: ...
 
     def count_use(self, ids: Iterable[str]) -> None: ...
+
+    def link_hits(self, principal: Principal, hits: Iterable[ItemState]) -> None: ...
 
     def count_search(self, principal: str, *, is_empty: bool) -> None: ...
 

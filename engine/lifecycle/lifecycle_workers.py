@@ -11,7 +11,9 @@ from engine.lifecycle.retention.usage import UsageWorker
 from engine.lifecycle.retention.worker import RetentionWorker
 from engine.lifecycle.vector_worker import VectorWorker
 from engine.lifecycle.worker import ConsolidationWorker
+from engine.model.commands import Principal
 from engine.model.record_format import Record
+from engine.model.state import ItemState
 from engine.read.search_counts import SearchCount
 from engine.refusals import RefusedError
 from engine.tenant_interface import TenantInterface
@@ -64,6 +66,10 @@ class LifecycleWorkers:
         """Count that a search has returned these items."""
         if self._usage:
             self._usage.add(ids)
+
+    def link_hits(self, principal: Principal, hits: Iterable[ItemState]) -> None:
+        if self._usage:
+            self._usage.add_pairs(principal, hits)
 
     def count_search(self, principal: str, *, is_empty: bool) -> None:
         if self._usage:

@@ -535,7 +535,7 @@ class FoldState(Command):
 
 
 class RecordUse(FoldState):
-    """Record what was learned from answers. Relations whose items have ended meanwhile are left out."""
+    """Record what was learned from use. Relations whose items have ended meanwhile are left out."""
 
     relations: tuple[Relate | ReviseRelation, ...] = ()
 

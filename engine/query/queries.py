@@ -159,6 +159,7 @@ def _read_result(
             items = collect_items(result.rows)
             tenant.count_use(item.id for item in items if request.principal.can_change(item.owner, item.domain))
             if compiled.has_search:
+                tenant.link_hits(request.principal, items)
                 tenant.count_search(request.principal.id, is_empty=not result.rows)
         yield query_view, result
 

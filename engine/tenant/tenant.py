@@ -27,7 +27,7 @@ from engine.lifecycle.lifecycle_workers import LifecycleWorkers
 from engine.live.live_queries import LiveQueries
 from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.record_format import Receipt, Record, decode_record
-from engine.model.state import RelationState
+from engine.model.state import ItemState, RelationState
 from engine.projections.columns.checkpoint import open_columns
 from engine.projections.columns.checkpoint_writer import CheckpointWriter
 from engine.projections.columns.column_file import ColumnFile
@@ -394,6 +394,10 @@ class Tenant:
     def count_use(self, ids: Iterable[str]) -> None:
         """Count that a search has returned these items."""
         self._lifecycle.count_use(ids)
+
+    def link_hits(self, principal: Principal, hits: Iterable[ItemState]) -> None:
+        """Count that one search has returned these items together, the best first."""
+        self._lifecycle.link_hits(principal, hits)
 
     def count_search(self, principal: str, *, is_empty: bool) -> None:
         """Count a search of a principal, for analytics."""

@@ -42,7 +42,7 @@ from memql.types.plain_nodes import PLAIN_KIND
 VersionState: TypeAlias = ItemState | RelationState
 _ChangeEvent: TypeAlias = ItemRecorded | ItemRetired | RelationRecorded | RelationRetired
 
-_COMPUTED_RELATIONS = ("FOLLOWS", "SIMILAR_TO")
+_COMPUTED_RELATIONS = ("FOLLOWS", "SIMILAR_TO", "RETRIEVED_WITH")
 """Relations that consolidation computes. They don't keep an item from being undone."""
 _MAX_PROBLEMS = 20
 """Later changes that a refusal lists."""

@@ -43,11 +43,14 @@ another type, as it could then."""
 ANSWER_KIND = "AgentAnswer"
 ANSWERED_FROM, CITED_WITH = "ANSWERED_FROM", "CITED_WITH"
 POSSIBLY_OUTDATED_BY = "POSSIBLY_OUTDATED_BY"
+RETRIEVED_WITH = "RETRIEVED_WITH"
 GRANT_KIND, RESPONSE_KIND = "AccessGrant", "GrantResponse"
 SHAREABLE_KINDS = ("Fact", "Memory")
 """The kinds that a grant can select."""
 
-ADDED_KINDS = frozenset({ANSWER_KIND, ANSWERED_FROM, CITED_WITH, POSSIBLY_OUTDATED_BY, GRANT_KIND, RESPONSE_KIND})
+ADDED_KINDS = frozenset(
+    {ANSWER_KIND, ANSWERED_FROM, CITED_WITH, POSSIBLY_OUTDATED_BY, RETRIEVED_WITH, GRANT_KIND, RESPONSE_KIND}
+)
 """The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
 it could then, and does without the built-in ones."""
 
@@ -383,6 +386,9 @@ RELATIONS = (
         POSSIBLY_OUTDATED_BY,
         "may no longer be true because of a sentence of this later event",
         properties=_create_properties(start="integer", end="integer"),
+    ),
+    RelationKind(
+        RETRIEVED_WITH, "was returned by the same searches as", properties=_create_properties(count="integer")
     ),
 )
 LASTING = frozenset(relation.name for relation in RELATIONS if relation.lasting)

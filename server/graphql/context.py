@@ -184,7 +184,9 @@ class Context:
         """Count that a search has returned these items. An end user changes nothing that others read, not even this."""
         tenant = await self._get_tenant()
         if isinstance(tenant, Tenant):
-            tenant.count_use(item.id for item in items if self.principal.can_change(item.owner, item.domain))
+            hits = list(items)
+            tenant.count_use(item.id for item in hits if self.principal.can_change(item.owner, item.domain))
+            tenant.link_hits(self.principal, hits)
 
     async def count_search(self, *, is_empty: bool) -> None:
         """Count a search of the caller, for analytics."""

@@ -116,24 +116,26 @@ class _Batch:
             for root, counts in self._counts.items()
         )
         progress = (StateInput(id=answer.id, set={"learned_version": answer.version}) for answer in self.answers)
-        return RecordUse(items=(*items, *progress), relations=tuple(self._strengthen_relations()))
+        relations = strengthen_relations(self._view, CITED_WITH, self._pairs, self._items)
+        return RecordUse(items=(*items, *progress), relations=tuple(relations))
 
-    def _strengthen_relations(self) -> Iterator[Relate | ReviseRelation]:
-        """Yield a change for each pair. Its weight approaches 1: a half after one answer, two thirds after two."""
-        steps = unwrap(self._view.expand(sorted({source for source, _ in self._pairs}), "out", [CITED_WITH]))
-        rows = dict(
-            zip(zip(steps.origins.tolist(), steps.ends.tolist(), strict=True), steps.rows.tolist(), strict=True)
-        )
-        for (source, target), added_count in self._pairs.items():
-            old = self._view.relations([rows[source, target]])[0] if (source, target) in rows else None
-            old_count = old.properties.get("count") if old else 0
-            count = added_count + (max(0, old_count) if isinstance(old_count, int) else 0)
-            weight, properties = count / (count + 1), {"count": count}
-            if old:
-                yield ReviseRelation(id=old.id, weight=weight, set=properties)
-            else:
-                ends = self._items[source].id, self._items[target].id
-                yield Relate(source=ends[0], kind=CITED_WITH, target=ends[1], weight=weight, properties=properties)
+
+def strengthen_relations(
+    view: ReadView, kind: str, pairs: Mapping[tuple[int, int], int], items: Mapping[int, ItemState]
+) -> Iterator[Relate | ReviseRelation]:
+    """Yield a change for each pair of roots. Its weight approaches 1: a half after one use, two thirds after two."""
+    steps = unwrap(view.expand(sorted({source for source, _ in pairs}), "out", [kind]))
+    rows = dict(zip(zip(steps.origins.tolist(), steps.ends.tolist(), strict=True), steps.rows.tolist(), strict=True))
+    for (source, target), added_count in pairs.items():
+        old = view.relations([rows[source, target]])[0] if (source, target) in rows else None
+        old_count = old.properties.get("count") if old else 0
+        count = added_count + (max(0, old_count) if isinstance(old_count, int) else 0)
+        weight, properties = count / (count + 1), {"count": count}
+        if old:
+            yield ReviseRelation(id=old.id, weight=weight, set=properties)
+        else:
+            ends = items[source].id, items[target].id
+            yield Relate(source=ends[0], kind=kind, target=ends[1], weight=weight, properties=properties)
 
 
 def _is_counted(properties: Mapping[str, object]) -> bool:

@@ -14,8 +14,11 @@ import structlog
 
 from engine.lifecycle.batch import WORKER
 from engine.lifecycle.retention.learning import find_unlearned_answers, plan_learning, plan_search_counts
+from engine.lifecycle.retention.retrieval_links import pair_hits, plan_links
+from engine.model.commands import Principal
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Record
+from engine.model.state import ItemState
 from engine.read.search_counts import SearchCount
 from engine.refusals import RefusedError, unwrap
 from engine.tenant_interface import TenantInterface
@@ -33,6 +36,7 @@ class UsageWorker(Worker):
         self._tenant = tenant
         self._gather_seconds = tenant.limits.usage_gather_ms / 1000
         self._counts: Counter[str] = Counter()
+        self._pairs: Counter[tuple[str, str]] = Counter()
         self._last_used_at = 0
         self._has_answers = False
         """Whether there may be answers or feedback to learn from."""
@@ -67,6 +71,17 @@ class UsageWorker(Worker):
             if self._counts:
                 super().wake()
 
+    def add_pairs(self, principal: Principal, hits: Iterable[ItemState]) -> None:
+        """Count the pairs among the first hits of a search. New ones are dropped while a full record is waiting."""
+        limits = self._tenant.limits
+        if self.is_paused or not (pairs := pair_hits(principal, hits, limits.linked_hits)):
+            return
+        with self._condition:
+            for pair in pairs:
+                if pair in self._pairs or len(self._pairs) < limits.relations_per_command:
+                    self._pairs[pair] += 1
+            super().wake()
+
     def add_search(self, principal: str, *, is_empty: bool) -> None:
         """Count a search of a principal, now."""
         self._tenant.search_counts.add(principal, is_empty=is_empty)
@@ -95,12 +110,13 @@ class UsageWorker(Worker):
         while not is_closing:
             with self._condition:
                 self._condition.wait_for(
-                    lambda: self._is_closing or self._counts or self._has_answers or self._has_searches
+                    lambda: self._is_closing or self._counts or self._pairs or self._has_answers or self._has_searches
                 )
                 self._condition.wait_for(self._is_due, self._gather_seconds)
                 is_closing, used_at = self._is_closing, self._last_used_at
                 counts, has_answers, self._has_answers = self.take_counts(), self._has_answers, False
                 has_searches, self._has_searches = self._has_searches, False
+                pairs, self._pairs = self._pairs, Counter()
             if has_searches:
                 with suppress(RefusedError):  # It is in the log.
                     self._tenant.search_counts.flush()
@@ -108,11 +124,15 @@ class UsageWorker(Worker):
                 self._record_searches(counts, used_at)
                 if has_answers:
                     self._learn_from_answers()
+                if pairs:
+                    self._record_links(pairs)
             except RefusedError as error:  # Counts are not worth a retry, and the next answer leads to one.
                 log.warning("usage not recorded", problem=str(error), items=len(counts))
 
     def _is_due(self) -> bool:
-        return self._is_closing or len(self._counts) >= self._tenant.limits.state_per_command
+        limits = self._tenant.limits
+        is_full = len(self._counts) >= limits.state_per_command or len(self._pairs) >= limits.relations_per_command
+        return self._is_closing or is_full
 
     def _record_searches(self, counts: Mapping[str, int], used_at: int) -> None:
         remaining = iter(counts.items())
@@ -121,6 +141,12 @@ class UsageWorker(Worker):
                 command = plan_search_counts(view, part, used_at)
             if command:
                 unwrap(self._tenant.write_sync(command, WORKER))
+
+    def _record_links(self, pairs: Mapping[tuple[str, str], int]) -> None:
+        with self._tenant.read_view(WORKER) as view:
+            command = plan_links(view, self._tenant.grants, pairs)
+        if command:
+            unwrap(self._tenant.write_sync(command, WORKER))
 
     def _learn_from_answers(self) -> None:
         with self._tenant.read_view(WORKER) as view:

@@ -192,7 +192,8 @@ def _decide_command(
 
 def _record_use(view: DecisionView, command: RecordUse, principal: Principal) -> Decision:
     staged_view = StagedView(view)
-    staged_view.add_events(declarations.fold_state(view, command, principal).events)
+    if command.items:
+        staged_view.add_events(declarations.fold_state(view, command, principal).events)
     for change in command.relations:
         with suppress(RefusedError):  # An end of it was forgotten or erased since it was cited.
             if isinstance(change, Relate):

@@ -300,6 +300,17 @@ async def test_forgetting_a_stream_includes_its_answers(caller: Caller) -> None:
 # Learning
 
 
+async def test_hits_of_a_context_are_linked(open_server: Callable[..., Any]) -> None:
+    async with open_server(consolidate=True, limits={"usage_gather_ms": 0, "linked_hits": 2}) as caller:
+        await remember(caller, "The boiler is loud.", "The boiler was serviced in March.")
+        await caller.ask(CONTEXT, text="boiler")
+        async with asyncio.timeout(MAX_SECONDS):
+            while True:
+                if await rows(caller, "MATCH ()-[r:RETRIEVED_WITH]->() RETURN r.count") == [[1]]:
+                    return
+                await asyncio.sleep(0.01)
+
+
 async def test_citations_and_feedback_reach_the_items(learning: Caller, clock: ManualClock) -> None:
     first, second, uncited = await remember(learning, "one", "two", "three")
     ids = [await answer(learning, "Both [1, 2]", first, second, uncited) for _ in range(2)]
