@@ -2,11 +2,13 @@
 
 import re
 import time
+from pathlib import Path
 
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Browser, Page, expect
 
 from tests.console.api import execute, write
 from tests.harness.accessibility import find_violations
+from tests.harness.embedding_api import WIDTH, serve_api
 from tests.harness.servers.server_process import ServerProcess
 
 RECORD_LABELS = """
@@ -127,3 +129,34 @@ def test_tenant_without_entities_opens_on_its_own_graph(page: Page, example_serv
     expect(page.locator("footer")).to_have_text(re.compile(r"Boat.*Quay.*Buoy.*3 items, 1 relation"))
     page.wait_for_function("() => ['Petrel', 'North', '7'].every((name) => labels.some(({ text }) => text === name))")
     assert find_violations(page) == []
+
+
+def test_map_says_that_it_needs_an_embedder(page: Page) -> None:
+    page.goto("/graph?tenant=demo")
+    page.get_by_role("button", name="Entities and facts").click()
+    page.get_by_role("option", name="Map of embeddings").click()
+    expect(page.get_by_role("main")).to_contain_text("this server has no embedder")
+
+
+def test_map_shows_a_question_and_its_hits(browser: Browser, tmp_path: Path) -> None:
+    with serve_api() as api, browser.new_page() as page:
+        settings = {"embedder": "openai", "embedding.base_url": api.url, "embedding.dimensions": WIDTH}
+        server = ServerProcess(tmp_path / "data", **settings)
+        server.start()
+        try:
+            for text in ("Ada has green tea", "Tom takes the train", "Mina plays the violin"):
+                execute(
+                    server, f'mutation {{ remember(input: {{text: "{text}"}}) {{ __typename }} }}', tenant="default"
+                )
+            page.add_init_script(RECORD_LABELS)
+            page.goto(server.url.replace("/graphql", "/graph?tenant=default&show=map"))
+            expect(page.locator("footer")).to_contain_text("3 memories")
+            page.get_by_label("Question").fill("green tea")
+            page.get_by_role("button", name="Show hits").click()
+            expect(page.get_by_role("complementary").get_by_role("link").first).to_have_text("Ada has green tea")
+            page.wait_for_function("() => labels.some(({ text }) => text === 'Question')")
+            assert find_violations(page) == []
+            page.go_back()
+            expect(page.get_by_label("Question")).to_have_value("")
+        finally:
+            server.stop()

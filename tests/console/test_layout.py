@@ -42,6 +42,7 @@ PAGES: Mapping[str, tuple[str, ...]] = {
     "/ask?q=dinner": ("Filter", "For a prompt", "Scores", "Conversation"),
     "/items?": (),
     "/graph?": (),
+    "/graph?show=map&q=dinner": (),
     "/query?q=MATCH (m:Memory) RETURN m, m.text": ("Open…", "Save…"),
     "/query?language=graphql": (),
     "/documents?": ("Add a document", "New version", "Remove"),

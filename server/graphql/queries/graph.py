@@ -68,8 +68,8 @@ async def read_shortest_paths(
 
     def find_paths(builder: ResponseBuilder) -> list[ItemPath]:
         view, limits = builder.view, builder.view.limits
-        _check_range("maxHops", max_hops, "limits.path_hops", limits.path_hops)
-        _check_range("first", first, "limits.read_rows", limits.read_rows)
+        check_range("maxHops", max_hops, "limits.path_hops", limits.path_hops)
+        check_range("first", first, "limits.read_rows", limits.read_rows)
         _check_kinds(view, None, relation_kinds)
         items = find_items(view, [from_, to])
         for name, id_ in (("from", from_), ("to", to)):
@@ -205,9 +205,9 @@ async def read_graph(
     )
 
     def work(tenant: Tenant) -> Graph | Refusal:
-        _check_range("maxNodes", max_nodes, "requests.graph_nodes", context.limits.graph_nodes)
-        _check_range("maxRelations", max_relations, "requests.graph_relations", context.limits.graph_relations)
-        _check_range("hops", hops, "limits.path_hops", tenant.limits.path_hops)
+        check_range("maxNodes", max_nodes, "requests.graph_nodes", context.limits.graph_nodes)
+        check_range("maxRelations", max_relations, "requests.graph_relations", context.limits.graph_relations)
+        check_range("hops", hops, "limits.path_hops", tenant.limits.path_hops)
         with _open_view(tenant, query_request) as (view, query_items):
             context.show_position(view.position)
             _check_kinds(view, kinds, relation_kinds)
@@ -224,7 +224,7 @@ async def read_graph(
             if any(each.name in ("x", "y") for each in nested_fields(fields, "nodes")):
                 owners = visible_owners(context.principal)
                 positions = tenant.graph_layouts.find_positions(owners, request, graph).round(2)
-            return _build_graph(view, graph, positions, fields, _read_facts(view, graph) if facts_as_relations else {})
+            return build_graph(view, graph, positions, fields, _read_facts(view, graph) if facts_as_relations else {})
 
     result = await context.run_on_tenant(work)
     if isinstance(result, Refusal):
@@ -257,7 +257,7 @@ def _read_facts(view: ReadView, graph: Subgraph) -> dict[int, ItemState]:
     return dict(zip(graph.rows.tolist(), facts, strict=True))
 
 
-def _build_graph(
+def build_graph(
     view: ReadView,
     graph: Subgraph,
     positions: Positions,
@@ -272,7 +272,7 @@ def _build_graph(
         GraphNode(
             id=strawberry.ID(item.id),
             kind=item.kind,
-            label=_label(view, item),
+            label=item_label(view, item),
             category=_category(item),
             degree=degree,
             theme=theme,
@@ -316,7 +316,7 @@ def _category(item: ItemState) -> str | None:
     return category if isinstance(category, str) else None
 
 
-def _label(view: ReadView, item: ItemState) -> str:
+def item_label(view: ReadView, item: ItemState) -> str:
     """Return the beginning of the text of an item, or its name or the title of an insight, in one line."""
     title = item.properties.get("title") if item.kind == "Insight" else None
     title = find_caption(item.properties) if item.kind == PLAIN_KIND else title
@@ -347,12 +347,14 @@ def _read_themes(view: ReadView, roots: Sequence[int]) -> tuple[list[GraphTheme]
     themes = []
     for insight in view.items(insight_by_community[community] for community in present):
         title, tags = insight.properties.get("title"), insight.properties.get("tags")
-        label = ", ".join(map(str, tags)) if isinstance(tags, list) and tags and not title else _label(view, insight)
+        label = (
+            ", ".join(map(str, tags)) if isinstance(tags, list) and tags and not title else item_label(view, insight)
+        )
         themes.append(GraphTheme(id=strawberry.ID(insight.id), label=label))
     return themes, [None if community is None else indexes.get(community) for community in node_communities]
 
 
-def _check_range(name: str, value: int, limit: str, maximum: int) -> None:
+def check_range(name: str, value: int, limit: str, maximum: int) -> None:
     """Raise `RefusedError` if the value of an argument is negative or exceeds a limit."""
     if value < 0:
         raise RefusedError(invalid("INVALID_VALUE", f"`{name}` can't be {value}", name, "0 or more"))

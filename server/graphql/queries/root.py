@@ -37,6 +37,7 @@ from server.graphql.queries.catalog import Catalog, read_catalog
 from server.graphql.queries.cluster import ClusterOverview, read_cluster
 from server.graphql.queries.diff import DEFAULT_ROWS, DIFF_RESULT, ItemDiffConnection, compare_items, compare_query
 from server.graphql.queries.documents import list_documents
+from server.graphql.queries.embedding_map import EmbeddingMap, read_embedding_map
 from server.graphql.queries.export import ExportPart, read_export
 from server.graphql.queries.grants import read_blocked_sharers, read_grants
 from server.graphql.queries.graph import DEFAULT_NODES, Graph, ItemPath, read_graph, read_shortest_paths
@@ -292,6 +293,12 @@ class Query:
         resolver=read_graph,
         description="A part of the tenant's graph with positions for a picture. The same request places the same nodes "
         "at the same positions, and what was recorded since beside them.",
+        directives=[Cost(weight=500, multipliers=["maxNodes"], assumed_size=DEFAULT_NODES)],
+    )
+    embedding_map: EmbeddingMap = strawberry.field(
+        resolver=read_embedding_map,
+        description="Memories with positions by the similarity of their embeddings, and a question and its hits among "
+        "them. It doesn't count as use. Without an embedder, the map is empty and `notices` says so.",
         directives=[Cost(weight=500, multipliers=["maxNodes"], assumed_size=DEFAULT_NODES)],
     )
     shortest_paths: list[ItemPath] = strawberry.field(

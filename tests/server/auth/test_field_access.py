@@ -385,6 +385,10 @@ QUERIES: Mapping[str, Sequence[str]] = {
             'query: "MATCH (m:Memory) RETURN m", hops: 0, relationKinds: ["ABOUT", "SUPPORTS"]',
         )
     ],
+    "embeddingMap": [
+        f"{{ embeddingMap({arguments}) {{ graph {{ {GRAPH} }} question {{ x y }} hits {{ id label }} notices }} }}"
+        for arguments in ("maxNodes: 3", 'question: "secret tea recipe", maxNodes: 99')
+    ],
     "shortestPaths": [
         f'{{ shortestPaths(from: "%{start}", to: "%{end}", first: 9) {{ items {{ id }} relations {{ id kind }} }} }}'
         for start, end in (("tea", "office"), ("said", "oslo"), ("tea", "private-recipe"), ("team", "tea"))

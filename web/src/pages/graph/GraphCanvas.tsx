@@ -24,6 +24,10 @@ interface GraphCanvasProps {
   hasNamedRelations: boolean;
   /** A CSS colour for each node. */
   colors: readonly string[];
+  /** A size for each node. By default it follows from the number of its relations. */
+  sizes?: readonly number[];
+  /** Whether the nodes that are not marked become pale instead of grey. */
+  keepsColors?: boolean;
   selected?: string;
   /** IDs of the items that stand out, such as those of a path; if there are none, all are shown alike. */
   marked: ReadonlySet<string>;
@@ -40,6 +44,7 @@ const [MIN_STRETCH, MAX_STRETCH] = [0.7, 1.7];
 /** More relations than these are thin and translucent, so that one sees where there are many, and they are drawn soon. */
 const MAX_THICK_RELATIONS = 3000;
 const THIN_OPACITY = 0.15;
+const PALE_OPACITY = 0.35;
 const ARROW_OPACITY = 0.55;
 const ARROW_PROGRAM = createEdgeArrowProgram({ lengthToThicknessRatio: 4, widenessToThicknessRatio: 3.5 });
 const THEME_COLORS = [
@@ -55,6 +60,8 @@ export function GraphCanvas({
   graph,
   hasNamedRelations,
   colors,
+  sizes,
+  keepsColors,
   selected,
   marked,
   onSelect,
@@ -117,7 +124,12 @@ export function GraphCanvas({
       nodeReducer: (id, data) =>
         isMarked(id)
           ? { ...data, highlighted: id === selected, zIndex: 1 }
-          : { ...data, color: color("var(--line)"), label: null, zIndex: 0 },
+          : {
+              ...data,
+              color: keepsColors ? fade(String(data.color), PALE_OPACITY) : color("var(--line)"),
+              label: null,
+              zIndex: 0,
+            },
       edgeReducer: (edge, data) => {
         const isStrong = marked.size > 0 && sigma.getGraph().extremities(edge).every(isMarked);
         return {
@@ -129,7 +141,7 @@ export function GraphCanvas({
       },
     });
     return () => void sigma.off("afterRender", draw);
-  }, [selected, marked, scheme]);
+  }, [selected, marked, keepsColors, scheme]);
 
   useEffect(() => {
     const theme = resolveColors(colors);
@@ -140,7 +152,7 @@ export function GraphCanvas({
       : 1;
     const drawing = new MultiDirectedGraph();
     graph.nodes.forEach(({ id, x, y, label, degree }, index) => {
-      const size = scale * Math.min((hasNamedRelations ? 4 : 2) + Math.sqrt(degree), 14);
+      const size = scale * (sizes?.[index] ?? Math.min((hasNamedRelations ? 4 : 2) + Math.sqrt(degree), 14));
       const place = pins.current.get(id) ?? { x: x * stretch, y };
       drawing.addNode(id, { ...place, label: shorten(label), size, color: theme.get(colors[index] ?? "") });
     });
@@ -151,7 +163,7 @@ export function GraphCanvas({
       drawing.addDirectedEdge(graph.nodes[source]?.id, graph.nodes[target]?.id, attributes);
     }
     renderer.current?.setSetting("hideEdgesOnMove", !hasNamedRelations).setCustomBBox(null).setGraph(drawing);
-  }, [graph, hasNamedRelations, colors, scheme]);
+  }, [graph, hasNamedRelations, colors, sizes, scheme]);
 
   function handleKey(event: KeyboardEvent) {
     const sigma = renderer.current;

@@ -9,9 +9,11 @@ import { Select } from "../../ui/Field";
 import { Page } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
 import { colorNodes } from "./colors";
+import { EmbeddingMapView } from "./EmbeddingMapView";
 import { EntityPanel } from "./EntityPanel";
 import { GraphCanvas } from "./GraphCanvas";
 import { GraphFilter, SizeSelect } from "./GraphFilter";
+import { GraphLegend } from "./GraphLegend";
 import { GraphTable } from "./GraphTable";
 import { NodePanel } from "./NodePanel";
 import { PathPanel } from "./PathPanel";
@@ -36,7 +38,11 @@ export function GraphPage() {
   const navigate = useNavigate({ from: "/graph" });
   const router = useRouter();
   const readTime = useReadTime();
-  const read = useRead(GraphView, { ...graphVariables(search), ...readTime });
+  const read = useRead(
+    GraphView,
+    { ...graphVariables(search), ...readTime },
+    { isEnabled: search.show !== "map" },
+  );
   const hasFacts = showsFacts(search);
   const content = graphContent(search);
   // A tenant that has only a graph of its own opens on that.
@@ -97,31 +103,35 @@ export function GraphPage() {
         </>
       }
     >
-      <Loaded read={read} lines={12}>
-        {({ graph }) =>
-          graph.nodes.length === 0 && hasFacts && !search.around ? (
-            <Empty title={text.noEntities}>
-              <p>{text.noEntitiesHint}</p>
-              <Button onPress={() => showContent("items")}>{text.showItems}</Button>
-            </Empty>
-          ) : graph.nodes.length === 0 ? (
-            <Empty title={text.empty}>
-              <p>
-                {isFiltered(search)
-                  ? text.emptyHint
-                  : content === "nodes"
-                    ? text.noNodesHint
-                    : text.emptyTenantHint}
-              </p>
-              {isFiltered(search) && (
-                <Button onPress={() => void navigate({ search: {} })}>{text.all}</Button>
-              )}
-            </Empty>
-          ) : (
-            <GraphContent graph={graph} search={search} show={show} />
-          )
-        }
-      </Loaded>
+      {content === "map" ? (
+        <EmbeddingMapView search={search} show={show} />
+      ) : (
+        <Loaded read={read} lines={12}>
+          {({ graph }) =>
+            graph.nodes.length === 0 && hasFacts && !search.around ? (
+              <Empty title={text.noEntities}>
+                <p>{text.noEntitiesHint}</p>
+                <Button onPress={() => showContent("items")}>{text.showItems}</Button>
+              </Empty>
+            ) : graph.nodes.length === 0 ? (
+              <Empty title={text.empty}>
+                <p>
+                  {isFiltered(search)
+                    ? text.emptyHint
+                    : content === "nodes"
+                      ? text.noNodesHint
+                      : text.emptyTenantHint}
+                </p>
+                {isFiltered(search) && (
+                  <Button onPress={() => void navigate({ search: {} })}>{text.all}</Button>
+                )}
+              </Empty>
+            ) : (
+              <GraphContent graph={graph} search={search} show={show} />
+            )
+          }
+        </Loaded>
+      )}
     </Page>
   );
 }
@@ -199,16 +209,10 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
           </aside>
         )}
       </div>
-      <footer className={styles.legend}>
-        {legend.map(({ key, label, color }) => (
-          <span key={key}>
-            <i style={{ background: color }} /> {label}
-          </span>
-        ))}
-        <span className={styles.size}>
-          {describeSize(graph.nodes.length, graph.nodeTotal, graph.relations.length, graph.relationTotal)}
-        </span>
-      </footer>
+      <GraphLegend
+        entries={legend}
+        size={describeSize(graph.nodes.length, graph.nodeTotal, graph.relations.length, graph.relationTotal)}
+      />
     </>
   );
 }

@@ -2,8 +2,11 @@ import { PLAIN_KIND } from "../../domain/kinds";
 
 /** What the page shows, as search parameters of its address. Lists are separated by commas. */
 export interface GraphSearch {
-  /** Entities and the facts between them, plain nodes, or items of all kinds. See `showsFacts` for the default. */
-  show?: "facts" | "nodes" | "items";
+  /** Entities and the facts between them, plain nodes, items of all kinds, or the map of embeddings. See `showsFacts`
+   * for the default. */
+  show?: "facts" | "nodes" | "items" | "map";
+  /** The question on the map. */
+  q?: string;
   /** The items whose neighbours are shown; without it, the strongest part of the tenant is. */
   around?: string;
   /** `0`: only the items of `around`, such as those of a path. */
@@ -23,7 +26,7 @@ export interface GraphSearch {
 
 export const SIZES = [40, 300, 1500, 5000] as const;
 /** A graph of facts has only as many entities as a screen can name. */
-const DEFAULT_SIZES = { facts: 40, nodes: 300, items: 1500 } as const;
+const DEFAULT_SIZES = { facts: 40, nodes: 300, items: 1500, map: 1500 } as const;
 /** Even a few entities can have many facts between them, which share their edges. */
 const MIN_RELATIONS = 1200;
 /** Steps of a path: relations, or facts, of which each has two relations. */
@@ -33,7 +36,8 @@ export function parseGraphSearch(search: Record<string, unknown>): GraphSearch {
   const text = (name: string) => (typeof search[name] === "string" ? search[name] || undefined : undefined);
   const minWeight = Number(search.minWeight);
   return {
-    show: (["facts", "nodes", "items"] as const).find((each) => each === search.show),
+    show: (["facts", "nodes", "items", "map"] as const).find((each) => each === search.show),
+    q: typeof search.q === "number" ? String(search.q) : text("q"),
     around: text("around"),
     hops: search.hops === 0 ? 0 : undefined,
     kinds: text("kinds"),

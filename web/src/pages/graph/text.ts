@@ -10,7 +10,19 @@ export const text = {
   factsSize: (nodes: number, allNodes: number, facts: number, allFacts: number) =>
     `${count(nodes, allNodes)} ${allNodes === 1 ? "entity" : "entities"}, ${count(facts, allFacts)} ${allFacts === 1 ? "fact" : "facts"} between them`,
   content: "Content",
-  contents: { facts: "Entities and facts", nodes: "Your own graph", items: "Memories and all items" },
+  contents: {
+    facts: "Entities and facts",
+    nodes: "Your own graph",
+    items: "Memories and all items",
+    map: "Map of embeddings",
+  },
+  question: "Question",
+  questionHint: "Ask a question to see where its hits lie",
+  showHits: "Show hits",
+  searching: "Searching…",
+  hits: (hits: number) =>
+    hits === 0 ? "No memory matches the question." : hits === 1 ? "1 hit" : `The ${String(hits)} best hits`,
+  mapSize: (nodes: number, all: number) => `${count(nodes, all)} ${all === 1 ? "memory" : "memories"}`,
   noEntities: "No entities are known",
   noEntitiesHint: "They come from the people, places and things that events name.",
   showItems: "Show memories and all items",
