@@ -64,3 +64,13 @@ def test_an_answer_that_cites_nothing_was_only_given_its_items(ann):
         query = f'{{ item(id: "{sources[0].id}") {{ answers({arguments}) {{ nodes {{ id citesNothing }} }} }} }}'
         nodes = ann.graphql(query)["item"]["answers"]["nodes"]
         assert nodes == [{"id": id_, "citesNothing": id_ == silent} for id_ in expected]
+
+
+def test_answer_that_cites_a_sentence_relies_on_its_fact_in_the_profile(ann):
+    ann.add("I live in Porto.")
+    context = ann.context("Where do I live?")
+    assert "[P1]" in str(context)
+    id_ = context.answered("In Porto [1].")
+    ann.add("I moved to Lisbon.")
+    assert "Lisbon" in str(ann.context("Where do I live?"))
+    assert [each.id for each in ann.answers(outdated=True)] == [id_]

@@ -87,11 +87,14 @@ def _find_sources(
         version = item.version if entry.version is None else entry.version
         label: dict[str, Value] = {"label": entry.label} if entry.label else {}
         sources.append(_Source(item, {**label, "cited": is_cited, "given_version": version}))
-    roots = {source.item.root for source in sources}
+    places = {source.item.root: index for index, source in enumerate(sources)}
     for source in [each for each in sources if each.properties["cited"]]:
         for fact in _find_told_facts(view, source.item):
-            if fact.root not in roots and _may_read(view, fact, principal):
-                roots.add(fact.root)
+            if fact.root in places:  # The profile gave it too, but the answer cites its sentence.
+                given = sources[places[fact.root]]
+                sources[places[fact.root]] = _Source(given.item, {**given.properties, "cited": True})
+            elif _may_read(view, fact, principal):
+                places[fact.root] = len(sources)
                 sources.append(_Source(fact, {**source.properties, "given_version": fact.version, "implied": True}))
     return sources
 
