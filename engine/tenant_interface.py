@@ -3,6 +3,7 @@
 import threading
 from collections.abc import Iterable, Sequence
 from contextlib import AbstractContextManager
+from pathlib import Path
 from typing import Protocol
 
 from engine.clock import Clock
@@ -32,6 +33,7 @@ class TenantInterface(Protocol):
     """The blocking methods of `Tenant`, which documents them, and the data that they read."""
 
     name: str
+    directory: Path
     clock: Clock
     limits: Limits
     embedder: Embedder | None

@@ -29,6 +29,7 @@ from engine.model.events import (
     RelationsErased,
     StateFolded,
     StatementExecuted,
+    TenantConfigured,
     Vector,
     VectorRecorded,
     VersionsErased,
@@ -264,6 +265,10 @@ CHANGES = (
     )),
     ChangeFormat("droppedIndex", IndexDropped, (Field("name", TEXT),)),
     ChangeFormat("catalog", CatalogSet, (Field("open", FLAG),)),
+    ChangeFormat("settings", TenantConfigured, (
+        Field("activation_half_life_days", INTEGER, 0), Field("default_ttl_days", INTEGER, 0),
+        Field("ttl_since", TIME, 0),
+    )),
     ChangeFormat("loss", LossAccepted, (
         Field("kept", INTEGER, name="lastKept"), Field("lost", INTEGER, name="lastLost"),
         Field("spoiled", POSITIONS, (), "damagedPositions"),

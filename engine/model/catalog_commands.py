@@ -71,3 +71,10 @@ class SetCatalog(Command):
     """Open or close the catalog. An open catalog accepts undeclared names; a closed one refuses them."""
 
     open: bool
+
+
+class ConfigureTenant(Command):
+    """Change the settings of a tenant. None keeps a value, and 0 unsets it."""
+
+    activation_half_life_days: int | None = None
+    default_ttl_days: int | None = None

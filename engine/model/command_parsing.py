@@ -7,6 +7,7 @@ from typing import Any
 from pydantic import ValidationError
 
 from engine.model.catalog_commands import (
+    ConfigureTenant,
     DeclareKind,
     DeclareLabel,
     DeclarePredicate,
@@ -55,6 +56,7 @@ COMMANDS: Mapping[str, type[Command]] = {
         OpenStream, RecordEvents, Remember, RememberFact, DeriveInsight, SetGoal, AddTask, NameEntity, Propose, AddItem,
         ReviseItem, SupersedeItem, RetireItem, AcceptProposal, RejectProposal, EraseItem, Relate, ReviseRelation,
         RetireRelation, DeclareKind, DeclareRelationKind, DeclareProperty, DeclareLabel, DeclarePredicate, SetCatalog,
+        ConfigureTenant,
         FoldState, Undo, RecordAnswer, RateAnswer, CreateGrant, RevokeGrant, AcceptGrant, BlockSharer, UnblockSharer,
     )
 }  # fmt: skip

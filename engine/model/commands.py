@@ -543,6 +543,8 @@ class RecordUse(FoldState):
 assert all(PROPERTY_NAME.match(name) for name in STATE)
 
 
+RETENTION_ID = "memql:retention"
+"""The id of the principal that applies the retention rules."""
 CONSOLIDATION_ID = "memql:consolidation"
 """The id of the principal that writes what is derived from events."""
 

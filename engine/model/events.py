@@ -12,6 +12,7 @@ from typing import ClassVar, TypeAlias
 from memql.catalog.catalog import COMMON_PROPERTIES, Catalog, Kind, Property, RelationKind
 from memql.catalog.indexes import IndexDefinition, IndexType
 from memql.catalog.predicates import Predicate
+from memql.catalog.tenant_settings import TenantSettings
 from memql.types.values import FOREVER, Value
 
 
@@ -244,6 +245,19 @@ class CatalogSet:
 
 
 @dataclass(slots=True)
+class TenantConfigured:
+    tag: ClassVar[str] = "settings"
+
+    activation_half_life_days: int
+    default_ttl_days: int
+    ttl_since: int
+
+    @property
+    def settings(self) -> TenantSettings:
+        return TenantSettings(self.activation_half_life_days, self.default_ttl_days, self.ttl_since)
+
+
+@dataclass(slots=True)
 class StateFolded:
     """State values of many items. `set` and `add` map the name of a state value to pairs of root and number."""
 
@@ -289,6 +303,7 @@ Event: TypeAlias = (
     ItemRecorded | VectorRecorded | ItemRetired | ItemErased | VersionsErased | RelationRecorded | RelationRetired
     | RelationsErased | KindDeclared | RelationKindDeclared | PropertyDeclared | LabelDeclared | PredicateDeclared
     | IndexDeclared | IndexDropped | CatalogSet | StateFolded | StatementExecuted | RecordUndone | LossAccepted
+    | TenantConfigured
 )  # fmt: skip
 
 EVENTS: Mapping[str, type[Event]] = {
@@ -297,13 +312,13 @@ EVENTS: Mapping[str, type[Event]] = {
         ItemRecorded, VectorRecorded, ItemRetired, ItemErased, VersionsErased,
         RelationRecorded, RelationRetired, RelationsErased,
         KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet, StateFolded,
-        IndexDeclared, IndexDropped, StatementExecuted, RecordUndone, LossAccepted,
+        IndexDeclared, IndexDropped, TenantConfigured, StatementExecuted, RecordUndone, LossAccepted,
     )
 }  # fmt: skip
 
 DECLARATION_EVENTS = (
     KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet,
-    IndexDeclared, IndexDropped,
+    IndexDeclared, IndexDropped, TenantConfigured,
 )  # fmt: skip
 """The events that change the catalog."""
 
@@ -328,6 +343,8 @@ def apply_declaration(catalog: Catalog, event: Event) -> Catalog:
             return catalog.with_indexes(*catalog.indexes, event.definition)
         case IndexDropped(name):
             return catalog.with_indexes(*(each for each in catalog.indexes if each.name != name))
+        case TenantConfigured():
+            return catalog.with_settings(event.settings)
         case CatalogSet(is_open):
             return catalog.with_open(is_open)
     return catalog

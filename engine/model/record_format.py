@@ -26,6 +26,7 @@ from engine.model.events import (
     RelationRecorded,
     RelationsErased,
     StateFolded,
+    TenantConfigured,
     Vector,
     VectorRecorded,
     VersionsErased,
@@ -37,7 +38,8 @@ from memql.types.values import FOREVER, Value, properties_from_json, properties_
 
 RECORD_VERSION = 5
 """Version 2 added the events `VersionsErased` and `RelationsErased`; version 3 added `RecordUndone`, and vectors of
-passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped` and plain nodes."""
+passages; version 4 added `VectorRecorded`; version 5 added `IndexDeclared`, `IndexDropped`, `TenantConfigured` and
+plain nodes."""
 GENESIS = bytes(32)
 """The previous hash of the first record."""
 
@@ -244,7 +246,7 @@ def _required_version(events: Iterable[Event]) -> int:
     """Return the oldest record version that can hold these events, so that an older MemQL refuses only the records that
     it would misread."""
     types = set(map(type, events))
-    if types & {IndexDeclared, IndexDropped} or any(
+    if types & {IndexDeclared, IndexDropped, TenantConfigured} or any(
         type(event) is ItemRecorded and event.kind == PLAIN_KIND for event in events
     ):
         return 5

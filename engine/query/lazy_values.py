@@ -13,6 +13,7 @@ import numpy as np
 from engine.journal import provenance
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.visibility import Numbers
+from engine.query.importance import find_importance_reasons
 from engine.read.activation import read_activation
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
@@ -155,6 +156,13 @@ class LazyGraph:
             if rows.any(axis=1).all():
                 return float(rows[0] @ rows[1])
         return None
+
+    def importance_reasons(self, node: Node) -> list[tuple[str, float]]:
+        self.check()
+        if self._is_past[node.time]:
+            hint = "it depends on the present use of the item: remove AS OF, or this function"
+            raise UndefinedResultError("Q307", "importance is not estimated AS OF an earlier time", hint)
+        return find_importance_reasons(self.views[node.time], node.state)
 
     def state_value(self, node: Node, name: str) -> int | float | datetime | None:
         if self._is_past[node.time]:

@@ -1,4 +1,4 @@
-"""The activation of an item: it grows with each use, and halves in `limits.activation_half_life_days`.
+"""The activation of an item: it grows with each use, and halves in the tenant's half-life, or else the server's.
 
 The state values `activation` and `activated_at` hold it as of its last change, so that decay needs no writes.
 """
@@ -17,4 +17,5 @@ def read_activation(view: ReadView, root: int) -> float:
     if not activation:
         return 0.0
     age = max(0.0, view.now - state.get("activated_at", {}).get(root, view.now))
-    return float(activation * 0.5 ** (age / (view.limits.activation_half_life_days * DAY)))
+    half_life_days = view.catalog.settings.activation_half_life_days or view.limits.activation_half_life_days
+    return float(activation * 0.5 ** (age / (half_life_days * DAY)))

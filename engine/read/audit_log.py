@@ -32,6 +32,7 @@ from engine.model.events import (
     RelationRetired,
     StateFolded,
     StatementExecuted,
+    TenantConfigured,
     VersionsErased,
 )
 from engine.model.record_format import GENESIS, Record, StoredRecord, chain_hash, decode_record
@@ -181,6 +182,8 @@ def _event_changes(event: Event) -> Iterator[AuditedChange]:
             yield AuditedChange("declared", name=event.name)
         case IndexDropped():
             yield AuditedChange("declared", name=f"dropped {event.name}")
+        case TenantConfigured():
+            yield AuditedChange("declared", name=event.settings.describe())
         case CatalogSet():
             yield AuditedChange("declared", name="open catalog" if event.open else "closed catalog")
         case StateFolded():

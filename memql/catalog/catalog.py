@@ -11,6 +11,7 @@ from types import MappingProxyType
 
 from memql.catalog.indexes import IndexDefinition
 from memql.catalog.predicates import PREDICATES, Predicate
+from memql.catalog.tenant_settings import TenantSettings
 from memql.types.plain_nodes import PLAIN_KIND, PlainNames, join_texts
 from memql.types.values import SCALARS
 
@@ -36,6 +37,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("DERIVED_FROM", "asserted_at"): "datetime", ("DERIVED_FROM", "essential"): "boolean",
     ("Event", "payload"): "string", ("Event", "consolidate"): "boolean", ("Memory", "payload"): "string",
     ("Memory", "role"): "string", ("ANSWERED_FROM", "left_unused"): "boolean",
+    ("RetentionRule", "erase_after_days"): "integer",
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
 another type, as it could then."""
@@ -288,7 +290,12 @@ KINDS = (
         None,
         "query",
         _create_properties(
-            name="string", query="string", description="string", all_owners="boolean", **_SOURCE_PROPERTIES
+            name="string",
+            query="string",
+            description="string",
+            all_owners="boolean",
+            erase_after_days="integer",
+            **_SOURCE_PROPERTIES,
         ),
         "a MemQL query whose results are forgotten, as soon as there are any",
     ),
@@ -505,6 +512,7 @@ class Catalog:
     """What one principal sees of plain nodes. None if it can have none, or if the catalog is nobody's in particular."""
     indexes: tuple[IndexDefinition, ...] = ()
     """The declared indexes, including the constraints."""
+    settings: TenantSettings = field(default_factory=TenantSettings)
 
     @property
     def constraints(self) -> tuple[IndexDefinition, ...]:
@@ -579,6 +587,9 @@ class Catalog:
 
     def with_indexes(self, *indexes: IndexDefinition) -> "Catalog":
         return replace(self, indexes=indexes, version=self.version + 1)
+
+    def with_settings(self, settings: TenantSettings) -> "Catalog":
+        return replace(self, settings=settings, version=self.version + 1)
 
     def with_open(self, is_open: bool) -> "Catalog":
         return replace(self, open=is_open, was_open=self.was_open or self.open, version=self.version + 1)

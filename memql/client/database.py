@@ -113,13 +113,17 @@ class AsyncDatabase(AsyncQueries):
         data = await self._connection.execute(operations.RETENTION_PREVIEW, {"rule": rule, "first": limit})
         return RetentionPreview.parse(data["result"], all_owners=all_owners)
 
-    async def add_retention_rule(self, name: str, preview: RetentionPreview) -> Item:
+    async def add_retention_rule(
+        self, name: str, preview: RetentionPreview, *, erase_after_days: int | None = None
+    ) -> Item:
         """Add the rule of a `preview`, under a `name` for people: from now on, the server forgets what it returns, by
-        default once an hour.
+        default once an hour. With `erase_after_days`, it erases the items for good that many days later.
 
         >>> db.add_retention_rule("idle", db.preview_retention("inactive", days=180))
         """
-        properties = {"name": name, "query": preview.query, "all_owners": preview.all_owners}
+        properties: dict[str, object] = {"name": name, "query": preview.query, "all_owners": preview.all_owners}
+        if erase_after_days is not None:
+            properties["erase_after_days"] = erase_after_days
         variables = {"input": {"kind": "RetentionRule", "properties": properties}}
         return Item.parse((await self._connection.execute(operations.REMEMBER_ITEM, variables))["result"]["item"])
 

@@ -7,7 +7,7 @@ Function names are case-insensitive. The binder, completion, the manual and the 
 from collections.abc import Mapping
 from types import MappingProxyType
 
-from memql.functions import aggregates, graphs, lists, numbers, texts, times, versions
+from memql.functions import aggregates, graphs, importance, lists, numbers, texts, times, versions
 from memql.functions.function import Aggregate, Function, UndefinedResultError
 
 __all__ = [
@@ -23,7 +23,15 @@ __all__ = [
     "find_function",
 ]
 
-_TABLES = (texts.FUNCTIONS, lists.FUNCTIONS, times.FUNCTIONS, graphs.FUNCTIONS, versions.FUNCTIONS, numbers.FUNCTIONS)
+_TABLES = (
+    texts.FUNCTIONS,
+    lists.FUNCTIONS,
+    times.FUNCTIONS,
+    graphs.FUNCTIONS,
+    versions.FUNCTIONS,
+    numbers.FUNCTIONS,
+    importance.FUNCTIONS,
+)
 """The tables in the order in which completion suggests their functions."""
 
 FUNCTIONS: Mapping[str, Function] = MappingProxyType(

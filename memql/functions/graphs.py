@@ -15,7 +15,7 @@ def _require_relation(name: str, value: Datum) -> Relation:
     return value if isinstance(value, Relation) else raise_type_error(name, "a relation", value)
 
 
-def _require_node(name: str, value: Datum) -> Node:
+def require_node(name: str, value: Datum) -> Node:
     return value if isinstance(value, Node) else raise_type_error(name, "a node", value)
 
 
@@ -24,7 +24,7 @@ def _require_path(name: str, value: Datum) -> Path:
 
 
 def _labels(value: Datum) -> list[str]:
-    check_not_deleted(_require_node("labels", value))
+    check_not_deleted(require_node("labels", value))
     return list_labels(value.kind, value.labels)
 
 
@@ -34,7 +34,7 @@ def _properties(value: Datum) -> dict[str, Datum]:
 
 def _provenance(graph: GraphAccess, value: Datum) -> dict[str, Datum]:
     """Return the events that a node was derived from, and who recorded it and when."""
-    node = _require_node("provenance", value)
+    node = require_node("provenance", value)
     events = graph.sources(node)
     return {
         "sources": [event.id for event in events],
@@ -71,10 +71,10 @@ FUNCTIONS = (
              lambda value: list(_require_path("relationships", value).relations)),
     Function("stream", ("node",), lambda arguments: Type("node", kinds=frozenset({"Stream"})),
              "the stream of an event, or of a memory that quotes one; also written `x.stream`",
-             lambda graph, value: graph.stream(_require_node("stream", value)), needs_graph=True),
+             lambda graph, value: graph.stream(require_node("stream", value)), needs_graph=True),
     Function("provenance", ("node",), lambda arguments: _PROVENANCE,
              "the events that the node was derived from, and who recorded it and when", _provenance, needs_graph=True),
     Function("similarity", ("node", "node"), "float", "the cosine similarity of two nodes' embeddings, from -1 to 1",
              lambda graph, left, right: graph.similarity(
-                 _require_node("similarity", left), _require_node("similarity", right)), needs_graph=True),
+                 require_node("similarity", left), require_node("similarity", right)), needs_graph=True),
 )  # fmt: skip

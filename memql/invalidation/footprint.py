@@ -224,6 +224,8 @@ class _FootprintBuilder:
             case ir.Call(function=function) if function in _NODE_FUNCTIONS:
                 self.add_read(expression.type, None)
                 self.add_reached_node(expression)
+            case ir.Call(function="estimated_importance" | "importance_reasons"):
+                self.reads_everything = True
             case ir.Call(function="provenance", arguments=arguments):
                 self.add_provenance()
                 self.add_expressions(arguments)

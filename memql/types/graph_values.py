@@ -140,6 +140,9 @@ class EmptyGraph:
     def similarity(self, left: Node, right: Node) -> float | None:
         return None
 
+    def importance_reasons(self, node: Node) -> list[tuple[str, float]]:
+        return []
+
     def state_value(self, node: Node, name: str) -> int | float | datetime | None:
         return None
 
@@ -181,6 +184,10 @@ class GraphAccess(Protocol):
 
     def similarity(self, left: Node, right: Node) -> float | None:
         """Return the cosine similarity of the embeddings of two nodes; None if one of them has no embedding."""
+        ...
+
+    def importance_reasons(self, node: Node) -> list[tuple[str, float]]:
+        """Return what makes a node important now, each with a weight from 0 to 1."""
         ...
 
     def state_value(self, node: Node, name: str) -> int | float | datetime | None:

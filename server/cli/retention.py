@@ -15,11 +15,11 @@ if TYPE_CHECKING:
 
 RULES_QUERY = """
     { items(kinds: ["RetentionRule"], first: 200) {
-        nodes { id owner recordedAt ... on RetentionRule { name query allOwners } }
+        nodes { id owner recordedAt ... on RetentionRule { name query allOwners eraseAfterDays } }
     } }
 """
 RULE_PAYLOAD = "... on RememberItemPayload { item { id } }"
-RESULT_PAYLOAD = "... on ApplyRetentionRulesPayload { isDone results { id name itemCount problem } }"
+RESULT_PAYLOAD = "... on ApplyRetentionRulesPayload { isDone results { id name itemCount erasedCount problem } }"
 TEMPLATES_QUERY = "{ retentionTemplates { name description query parameters { name default } } }"
 PREVIEW_QUERY = """
     query ($rule: RetentionPreviewInput!, $first: Int!) {
@@ -39,6 +39,10 @@ Template = Annotated[
 ]
 Days = Annotated[int | None, typer.Option("--days", help="The minimum age in days, for a ready rule.")]
 Threshold = Annotated[float | None, typer.Option("--threshold", help="The importance or activation, for a ready rule.")]
+EraseAfter = Annotated[
+    int | None,
+    typer.Option("--erase-after", min=1, help="Erase the items for good this many days after forgetting them."),
+]
 AllOwners = Annotated[
     bool, typer.Option("--all-owners", help="Apply it to the items of all owners. Only administrators can do this.")
 ]
@@ -93,7 +97,7 @@ def add_rule(
     connection: ConnectionOptions,
     name: Annotated[str, typer.Argument(metavar="NAME", help="Name of the rule, for people.")],
     query: RuleQuery = None, template: Template = None, days: Days = None, threshold: Threshold = None,
-    all_owners: AllOwners = False,
+    all_owners: AllOwners = False, erase_after: EraseAfter = None,
 ) -> None:  # fmt: skip
     """Add a rule: the server forgets what its query returns, once an hour.
 
@@ -109,6 +113,8 @@ def add_rule(
 
     async def run(client: "Client") -> "dict[str, Any] | Refusal":
         properties: dict[str, Any] = {"name": name, "query": query} | ({"all_owners": True} if all_owners else {})
+        if erase_after:
+            properties["erase_after_days"] = erase_after
         if template is not None:
             response = await client.execute(PREVIEW_QUERY, rule=rule, first=0)
             if not isinstance(response, dict):
@@ -151,11 +157,11 @@ def list_rules(connection: ConnectionOptions, output_format: FormatOption = "tab
         {
             "name": rule["name"], "owner": "all" if rule["allOwners"] else rule["owner"],
             "since": format_time(rule["recordedAt"]), "query": rule["query"], "id": rule["id"],
-        }
+        } | ({"erase after": rule["eraseAfterDays"]} if any(each["eraseAfterDays"] for each in rules) else {})
         for rule in rules
     ]  # fmt: skip
     if rows:
-        print_rows(rows, output_format, ("name", "owner", "since", "query", "id"))
+        print_rows(rows, output_format, tuple(rows[0]))
     else:
         print_note("there are no rules, so nothing is forgotten by itself; see memql retention templates")
 
@@ -177,8 +183,10 @@ def apply_rules(
             if not isinstance(payload, dict):
                 return payload
             for result in payload["results"]:
-                previous_count = results[result["id"]]["itemCount"] if result["id"] in results else 0
-                results[result["id"]] = result | {"itemCount": previous_count + result["itemCount"]}
+                previous = results.get(result["id"], {})
+                results[result["id"]] = result | {
+                    name: previous.get(name, 0) + result[name] for name in ("itemCount", "erasedCount")
+                }
             if payload["isDone"] or dry_run:
                 return results
 
@@ -188,12 +196,14 @@ def apply_rules(
         for result in results.values()
     ]
     print_rows(rows, output_format, ("rule", "items", "problem"))
+    if erased_count := sum(result["erasedCount"] for result in results.values()):
+        print_note(f"items {'to erase' if dry_run else 'erased'} after their period of grace: {erased_count:,}")
     if dry_run:
         print_note("nothing was forgotten")
 
 
 def remove_rule(connection: ConnectionOptions, name: RuleName) -> None:
-    """Remove a rule. What it has forgotten stays forgotten.
+    """Remove a rule. What it has forgotten stays forgotten, and is not erased.
 
     [bold]memql retention remove unused[/bold]
     """

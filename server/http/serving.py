@@ -13,6 +13,7 @@ import structlog
 import uvicorn
 
 from engine.clock import SystemClock
+from engine.tenant.idle_retention import IdleRetention
 from engine.tenant.pending_purges import PendingPurges
 from server import __version__
 from server.backup_schedule import BackupSchedule
@@ -131,6 +132,9 @@ def serve(
         threading.Thread(target=_load_embedder, args=(embedder,), name="embedder", daemon=True).start()
         if node is None:
             app.state.pending_purges = PendingPurges(app.state.tenants.registry)
+            app.state.idle_retention = IdleRetention(
+                app.state.tenants.registry, settings.limits.retention_interval_ms / 1000
+            )
         on_started(is_running)
 
     proxies = trusted_proxy_networks(settings.auth.trusted_proxies)

@@ -19,3 +19,8 @@ def test_previewed_rule_is_added_and_forgets_what_it_showed(memql_db, ann):
         memql_db.preview_retention("olde")
     with pytest.raises(ValueError, match="finite"):
         memql_db.preview_retention("inactive", threshold=float("nan"))
+
+
+def test_rule_can_have_a_period_of_grace(memql_db):
+    rule = memql_db.add_retention_rule("chats", memql_db.preview_retention("chats"), erase_after_days=7)
+    assert rule.properties["erase_after_days"] == 7

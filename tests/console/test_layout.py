@@ -52,6 +52,7 @@ PAGES: Mapping[str, tuple[str, ...]] = {
     "/operate?": ("Rebuild",),
     "/operate?tab=keys": ("Create a key", "Rotate", "Revoke"),
     "/operate?tab=accounts": ("Invite a person",),
+    "/operate?tab=memory": (),
     "/operate?tab=retention": ("Add a rule",),
     "/operate?tab=tenants": ("Create a tenant", "Delete"),
     "/operate?tab=settings": (),

@@ -34,16 +34,38 @@ def test_administrator_creates_and_revokes_a_key(page: Page) -> None:
     expect(row).to_have_count(0)
 
 
+def test_settings_and_instructions_change_without_a_restart(page: Page, example_server: ServerProcess) -> None:
+    settings = "{ catalog { settings { defaultTtlDays activationHalfLifeDays } } }"
+    page.goto("/operate?tenant=demo&tab=memory")
+    page.get_by_label("Time to live").fill("soon")
+    expect(page.get_by_role("button", name="Save")).to_be_disabled()
+    for ttl, half_life in ((400, 7), (None, None)):
+        page.get_by_label("Time to live").fill(str(ttl or ""))
+        page.get_by_label("Half-life").fill(str(half_life or ""))
+        page.get_by_role("button", name="Save").click()
+        expect(page.get_by_role("main")).to_contain_text("Saved.")
+        assert list(execute(example_server, settings)["catalog"]["settings"].values()) == [ttl, half_life]
+    page.get_by_label("New instruction").fill("Keep order numbers.")
+    page.get_by_role("button", name="Add the instruction").click()
+    row = page.get_by_role("row", name="Keep order numbers.")
+    expect(row).to_be_visible()
+    assert find_violations(page) == []
+    row.get_by_role("button", name="Remove").click()
+    page.get_by_role("dialog").get_by_role("button", name="Remove").click()
+    expect(row).to_have_count(0)
+
+
 def test_retention_rule_is_added_applied_and_removed(page: Page, example_server: ServerProcess) -> None:
     write(example_server, "remember", text="um, hold on")
     page.goto("/operate?tenant=demo&tab=retention")
-    expect(page.get_by_role("main")).to_contain_text("Nothing is forgotten by itself.")
+    expect(page.get_by_role("main")).to_contain_text("No rule forgets anything.")
     page.get_by_role("button", name="Add a rule").click()
     dialog = page.get_by_role("dialog", name="Add a rule")
     page.get_by_label("Minimum age in days").fill("36500")
     expect(dialog).to_contain_text("duration({days: 36500})")
     expect(dialog).to_contain_text("It would forget nothing now.")
     page.get_by_label("Name").fill("chatter")
+    page.get_by_label("Days until erasure").fill("14")
     assert find_violations(page) == []
     dialog.get_by_role("button", name="What to forget").click()
     page.get_by_role("option", name="What a query returns").click()
@@ -55,7 +77,7 @@ def test_retention_rule_is_added_applied_and_removed(page: Page, example_server:
     expect(dialog).to_contain_text("It would forget 1 item now.")
     dialog.get_by_role("button", name="Add a rule").click()
     row = page.get_by_role("row", name="chatter")
-    expect(row).to_be_visible()
+    expect(row.get_by_role("cell", name="14", exact=True)).to_be_visible()
     row.get_by_role("button", name="Forget now").click()
     dialog = page.get_by_role("dialog")
     dialog.get_by_role("button", name="Forget now").click()

@@ -78,10 +78,15 @@ export class Database extends Queries {
 
   /**
    * Adds the rule of a preview, under a `name` for people: from now on, the server forgets what it returns, by default
-   * once an hour.
+   * once an hour. With `eraseAfterDays`, it erases the items for good that many days later.
    */
-  async addRetentionRule(name: string, { query, allOwners }: RetentionPreview): Promise<Item> {
-    const input = { kind: "RetentionRule", properties: { name, query, all_owners: allOwners } };
+  async addRetentionRule(
+    name: string,
+    { query, allOwners }: RetentionPreview,
+    eraseAfterDays?: number,
+  ): Promise<Item> {
+    const properties = { name, query, all_owners: allOwners, erase_after_days: eraseAfterDays };
+    const input = { kind: "RetentionRule", properties };
     const { item } = await this.connection.execute<{ item: ItemJson }>(operations.rememberItem, { input });
     return parseItem(item);
   }

@@ -7,7 +7,8 @@ with `all_owners`, which only administrators can write, everything.
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
-from engine.model.commands import Curate, Principal, RetireItem
+from engine.lifecycle.retention.templates import IS_NO_DOCUMENT
+from engine.model.commands import CONSOLIDATION_ID, RETENTION_ID, Curate, Principal, RetireItem
 from engine.model.events import Event, ItemRetired
 from engine.model.state import ItemState
 from engine.query.queries import collect_items, compile_cached, execute
@@ -17,11 +18,10 @@ from engine.refusals import unwrap
 from engine.tenant_interface import TenantInterface
 from memql import ir
 from memql.catalog.catalog import RULE_KIND
+from memql.catalog.tenant_settings import TenantSettings
 from memql.planner import operators
 from memql.types.expression_types import INTEGER
-
-RETENTION_ID = "memql:retention"
-"""The id of the principal that applies the rules."""
+from memql.types.values import iso
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,15 +30,33 @@ class RetentionRule:
     name: str
     query: str
     principal: Principal
+    erase_after_days: int = 0
+    """The period of grace between forgetting an item and erasing it; 0 if the rule only forgets."""
 
-
-def has_rules(view: ReadView) -> bool:
-    return bool(view.scope.visible_of_kinds(RULE_KIND).any())
+    @property
+    def erasure_notice(self) -> str:
+        """The end of the reason that the rule gives for forgetting an item."""
+        return f" (to be erased by {self.id})" if self.erase_after_days else ""
 
 
 def read_rules(view: ReadView) -> list[RetentionRule]:
-    """Return the rules that the principal of the view may see, the oldest first."""
-    return [_parse_rule(item) for item in view.items(view.scope.visible_of_kinds(RULE_KIND).nonzero()[0].tolist())]
+    """Return the rules that the principal of the view may see, the oldest first. For administrators, the default time
+    to live is the last one."""
+    rules = [_parse_rule(item) for item in view.items(view.scope.visible_of_kinds(RULE_KIND).nonzero()[0].tolist())]
+    if view.catalog.settings.default_ttl_days and view.scope.principal.admin:
+        rules.append(_create_ttl_rule(view.catalog.settings))
+    return rules
+
+
+def _create_ttl_rule(settings: TenantSettings) -> RetentionRule:
+    """Return the time to live as a rule. A `validTo` on each write would not do: no insight is derived from events with
+    an end. The memories of events follow those, and a model's instructions are settings."""
+    query = (
+        f"MATCH (m:Event|Memory) WHERE m.recorded_at >= datetime('{iso(settings.ttl_since)}') "
+        f"AND m.recorded_at < datetime() - duration({{days: {settings.default_ttl_days}}}) AND m.valid_to IS NULL "
+        f"AND {IS_NO_DOCUMENT} AND m.owner <> '{CONSOLIDATION_ID}' AND (m:Event OR m.stream IS NULL) RETURN m"
+    )
+    return RetentionRule("default_ttl", "default time to live", query, rule_principal(RETENTION_ID, all_owners=True))
 
 
 def rule_principal(owner: str, *, all_owners: bool) -> Principal:
@@ -49,7 +67,11 @@ def rule_principal(owner: str, *, all_owners: bool) -> Principal:
 def _parse_rule(item: ItemState) -> RetentionRule:
     principal = rule_principal(item.owner, all_owners=bool(item.properties.get("all_owners")))
     name = item.properties.get("name") or item.id
-    return RetentionRule(item.id, str(name), str(item.properties.get("query", "")), principal)
+    days = item.properties.get("erase_after_days")
+    days = days if type(days) is int and days > 0 else 0
+    # Whoever wrote a rule that erases had that scope.
+    principal = replace(principal, has_erase_scope=bool(days))
+    return RetentionRule(item.id, str(name), str(item.properties.get("query", "")), principal, days)
 
 
 def find_items(tenant: TenantInterface, rule: RetentionRule) -> tuple[Sequence[ItemState], int]:
@@ -86,7 +108,7 @@ def apply_rule(tenant: TenantInterface, rule: RetentionRule) -> Iterator[int]:
 
 def create_command(rule: RetentionRule, items: Sequence[ItemState], position: int) -> Curate:
     """Return the command that forgets the items which a rule has found at a position."""
-    steps = tuple(RetireItem(id=item.id, reason=f"retention rule: {rule.name}") for item in items)
+    steps = tuple(RetireItem(id=item.id, reason=f"retention rule: {rule.name}{rule.erasure_notice}") for item in items)
     return Curate(statement=rule.query, read_at=position, read=tuple(item.id for item in items), steps=steps)
 
 

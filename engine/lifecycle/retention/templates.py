@@ -5,10 +5,12 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from engine.model.documents import DOCUMENT_ROLE
 from engine.refusals import RefusedError
+from memql.catalog.tenant_settings import MAX_DAYS
 from memql.errors import invalid, suggest_name
 
-_MAX_DAYS = 36_500
+IS_NO_DOCUMENT = f"coalesce(m.role, '') <> '{DOCUMENT_ROLE}'"
 
 
 @dataclass(frozen=True, slots=True)
@@ -22,13 +24,14 @@ class TemplateParameter:
 
 @dataclass(frozen=True, slots=True)
 class RetentionTemplate:
-    """A rule with parameters. `condition` is about the memory `m`, and has their names in braces."""
+    """A rule with parameters. `condition` is about the item `m`, and has their names in braces."""
 
     name: str
     title: str
     description: str
     parameters: tuple[TemplateParameter, ...]
     condition: str
+    kind: str = "Memory"
 
     def create_pattern(self, values: Mapping[str, float]) -> str:
         """Return the query without its RETURN. Raise `RefusedError` if a value is out of range or has no parameter."""
@@ -43,7 +46,7 @@ class RetentionTemplate:
             name: np.format_float_positional(float(values.get(name, parameter.default)), trim="-")
             for name, parameter in parameters.items()
         }
-        return f"MATCH (m:Memory) WHERE {self.condition.format(**literals)}"
+        return f"MATCH (m:{self.kind}) WHERE {self.condition.format(**literals)}"
 
     def create_query(self, values: Mapping[str, float]) -> str:
         """Return the query of the rule, with the defaults for missing values.
@@ -55,7 +58,7 @@ class RetentionTemplate:
 
 
 def _days(description: str, default: int) -> TemplateParameter:
-    return TemplateParameter("days", description, default, 1, _MAX_DAYS)
+    return TemplateParameter("days", description, default, 1, MAX_DAYS)
 
 
 _CUTOFF = "datetime() - duration({{days: {days}}})"
@@ -88,6 +91,21 @@ TEMPLATES = (
             ),
         ),
         f"m.activation < {{threshold}} AND m.recorded_at < {_CUTOFF}",
+    ),
+    RetentionTemplate(
+        "trivial",
+        "Memories that seem unimportant",
+        "Forget memories of low estimated importance above an age. The estimate reads English, and can be wrong.",
+        (_days(_AGE, 90), TemplateParameter("threshold", "Estimate below which it is forgotten.", 0.1, 0, 1)),
+        f"m.valid_from < {_CUTOFF} AND estimated_importance(m) < {{threshold}}",
+    ),
+    RetentionTemplate(
+        "chats",
+        "Old chats",
+        "Forget messages and other events above an age, with the facts that only they tell. Documents stay.",
+        (_days("Days since it was said.", 90),),
+        f"m.valid_from < {_CUTOFF} AND {IS_NO_DOCUMENT}",
+        "Event",
     ),
 )
 

@@ -3,13 +3,14 @@
 A new rule waits for the next run, so that there is time to see what it would forget.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 import structlog
 
 from engine.lifecycle.batch import WORKER
-from engine.lifecycle.retention.rules import apply_rule, has_rules, read_rules
-from engine.model.events import ItemRecorded
+from engine.lifecycle.retention.erasure import erase_due_items
+from engine.lifecycle.retention.rules import RetentionRule, apply_rule, read_rules
+from engine.model.events import ItemRecorded, TenantConfigured
 from engine.model.record_format import Record
 from engine.refusals import RefusedError, describe_for_log
 from engine.tenant_interface import TenantInterface
@@ -18,7 +19,9 @@ from memql.catalog.catalog import RULE_KIND
 
 log = structlog.get_logger(__name__)
 
-_START_SECONDS = 60.0
+DEADLINE_MARKER = "retention-deadlines"
+"""A file in the directory of a tenant whose rules must be applied even if nobody opens it."""
+START_SECONDS = 60.0
 """Time after the start before the first run, if that is less than the interval."""
 
 
@@ -33,18 +36,25 @@ class RetentionWorker(Worker):
 
     def notify(self, records: Sequence[Record]) -> None:
         """Start with the first rule."""
-        if any(isinstance(event, ItemRecorded) and event.kind == RULE_KIND for r in records for event in r.events):
+        for event in (event for record in records for event in record.events):
+            if isinstance(event, ItemRecorded) and event.kind == RULE_KIND:
+                has_deadline = bool(event.properties.get("erase_after_days"))
+            elif isinstance(event, TenantConfigured) and event.default_ttl_days:
+                has_deadline = True
+            else:
+                continue
+            if has_deadline:
+                _mark(self._tenant, has_deadlines=True)
             super().wake()
 
     def wake(self) -> None:
         """Start if the tenant has rules, or if that can't be read now."""
         try:
-            with self._tenant.read_view(WORKER) as view:
-                is_needed = has_rules(view)
+            is_needed = bool(_read_rules(self._tenant))
         except RefusedError:
             is_needed = True
         if is_needed:
-            self._next_run_seconds = min(_START_SECONDS, self._interval_seconds)
+            self._next_run_seconds = min(START_SECONDS, self._interval_seconds)
             super().wake()
 
     # The thread
@@ -55,20 +65,44 @@ class RetentionWorker(Worker):
                 if self._condition.wait_for(lambda: self._is_closing, self._next_run_seconds):
                     return
             self._next_run_seconds = self._interval_seconds
-            self._apply_rules()
+            apply_rules(self._tenant, lambda: self._is_closing)
 
-    def _apply_rules(self) -> None:
-        try:
-            with self._tenant.read_view(WORKER) as view:
-                rules = read_rules(view)
-        except RefusedError as error:  # The next run tries again.
-            log.warning("retention rules not read", problem=describe_for_log(error.refusal))
-            return
-        for rule in rules:
+
+def apply_rules(tenant: TenantInterface, is_closing: Callable[[], bool]) -> None:
+    """Forget and erase what the rules of a tenant say. What fails is logged, and the next run tries it again."""
+    try:
+        rules = _read_rules(tenant)
+    except RefusedError as error:
+        log.warning("retention rules not read", problem=describe_for_log(error.refusal))
+        return
+    for rule in rules:
+        for step, message in ((apply_rule, "items forgotten"), (erase_due_items, "items erased")):
             try:
-                for count in apply_rule(self._tenant, rule):
-                    log.info("items forgotten", rule=rule.name, items=count)
-                    if self._is_closing:
+                for count in step(tenant, rule):
+                    log.info(message, rule=rule.name, items=count)
+                    if is_closing():
                         return
-            except RefusedError as error:  # The next run tries again.
+            except RefusedError as error:
                 log.warning("retention rule not applied", rule=rule.name, problem=describe_for_log(error.refusal))
+
+
+def _read_rules(tenant: TenantInterface) -> list[RetentionRule]:
+    """Return all rules, and bring the marker up to date: a restored tenant has none."""
+    with tenant.read_view(WORKER) as view:
+        rules = read_rules(view)
+    _mark(
+        tenant,
+        has_deadlines=bool(tenant.catalog.settings.default_ttl_days) or any(rule.erase_after_days for rule in rules),
+    )
+    return rules
+
+
+def _mark(tenant: TenantInterface, *, has_deadlines: bool) -> None:
+    marker = tenant.directory / DEADLINE_MARKER
+    try:
+        if has_deadlines:
+            marker.touch()
+        elif marker.exists():
+            marker.unlink()
+    except OSError as error:
+        log.warning("retention marker not updated", problem=str(error))

@@ -4,6 +4,7 @@ import math
 from collections.abc import Mapping, Sequence
 
 from engine.model.catalog_commands import (
+    ConfigureTenant,
     DeclareKind,
     DeclareLabel,
     DeclarePredicate,
@@ -21,6 +22,7 @@ from engine.model.events import (
     PropertyDeclared,
     RelationKindDeclared,
     StateFolded,
+    TenantConfigured,
     apply_declaration,
 )
 from engine.refusals import RefusedError
@@ -41,7 +43,8 @@ from memql.catalog.catalog import (
     RelationKind,
 )
 from memql.catalog.predicates import FACT_CATEGORIES, PREDICATES
-from memql.errors import conflict, invalid, not_found, suggest_name
+from memql.catalog.tenant_settings import MAX_DAYS
+from memql.errors import conflict, forbidden, invalid, not_found, suggest_name
 from memql.types.values import PROPERTY_TYPES
 
 _RESERVED_PREFIXES = frozenset({"rel", "item"})
@@ -190,6 +193,24 @@ def declare_predicate(view: DecisionView, command: DeclarePredicate) -> Decision
     )
     is_known = apply_declaration(view.catalog, event).predicates == view.catalog.predicates
     return Decision(() if is_known else (event,))
+
+
+def configure_tenant(view: DecisionView, command: ConfigureTenant, principal: Principal) -> Decision:
+    if not principal.admin:
+        raise RefusedError(forbidden("FORBIDDEN", "only administrators change the settings of a tenant", "", "ask one"))
+
+    def choose_days(days: int | None, old_days: int, place: str) -> int:
+        if days is not None and not 0 <= days <= MAX_DAYS:
+            raise RefusedError(invalid("INVALID_VALUE", f"1 to {MAX_DAYS:,} days are expected", place, "0 unsets it"))
+        return old_days if days is None else days
+
+    old = view.catalog.settings
+    half_life = choose_days(
+        command.activation_half_life_days, old.activation_half_life_days, "activation_half_life_days"
+    )
+    ttl = choose_days(command.default_ttl_days, old.default_ttl_days, "default_ttl_days")
+    event = TenantConfigured(half_life, ttl, (old.ttl_since or view.recorded_at) if ttl else 0)
+    return Decision(() if event.settings == old else (event,))
 
 
 def set_catalog(view: DecisionView, command: SetCatalog) -> Decision:

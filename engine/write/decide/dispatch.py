@@ -5,6 +5,7 @@ from contextlib import suppress
 from dataclasses import replace
 
 from engine.model.catalog_commands import (
+    ConfigureTenant,
     DeclareIndex,
     DeclareKind,
     DeclareLabel,
@@ -167,6 +168,8 @@ def _decide_command(
             return indexes.declare_index(view, command, principal)
         case DropIndex():
             return indexes.drop_index(view, command, principal)
+        case ConfigureTenant():
+            return declarations.configure_tenant(view, command, principal)
         case SetCatalog():
             return declarations.set_catalog(view, command)
         case RecordAnswer():

@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from engine.model.commands import Principal
 from engine.refusals import RefusedError
 from engine.write.decide.validation import Validator
+from memql.catalog.tenant_settings import MAX_DAYS
 from memql.compiler import compile_query
 from memql.errors import Refusal, forbidden
 from memql.types.values import Value
@@ -22,6 +23,8 @@ def check_rule(validator: Validator, properties: Mapping[str, Value], owner: str
     if properties.get("all_owners") and not principal.admin:
         message = "only administrators can have a rule for the items of all owners"
         raise RefusedError(forbidden("FORBIDDEN", message, "properties.all_owners", "leave it out"))
+    if type(days := properties.get("erase_after_days")) is int:
+        _check_erasure(validator, days, principal)
     query = properties.get("query")
     if not isinstance(query, str) or not query.strip():
         return  # Reported as a missing text.
@@ -36,3 +39,13 @@ def check_rule(validator: Validator, properties: Mapping[str, Value], owner: str
     elif not any(column.type.name in ("node", "any") for column in compiled.columns):
         message = "the query of a rule returns items"
         validator.add_problem("INVALID_RULE", message, "query", "such as MATCH (m:Memory) WHERE … RETURN m")
+
+
+def _check_erasure(validator: Validator, days: int, principal: Principal) -> None:
+    place, hint = "properties.erase_after_days", "leave it out, and the rule only forgets"
+    if not (principal.admin or principal.has_erase_scope):
+        raise RefusedError(
+            forbidden("FORBIDDEN", "only curators and administrators can have a rule that erases", place, hint)
+        )
+    if not 1 <= days <= MAX_DAYS:
+        validator.add_problem("INVALID_VALUE", f"the period of grace is 1 to {MAX_DAYS:,} days", place, hint)

@@ -1,7 +1,10 @@
 """The mutation `applyRetentionRules`: forget what the retention rules select now, or show what that would be."""
 
+from collections.abc import Iterator
+
 import strawberry
 
+from engine.lifecycle.retention.erasure import erase_due_items, find_due_items
 from engine.lifecycle.retention.rules import (
     RetentionRule,
     apply_rule,
@@ -37,6 +40,10 @@ class RetentionResult:
         "`limits.retention_items` that the rule returns, and what was derived from them."
     )
     items: list[strawberry.ID] = field("In a dry run: the IDs of these items.")
+    erased_count: int = field(
+        "Number of items that it erased after their period of grace, with what was derived from them alone. A dry run "
+        "counts those that are due."
+    )
     problem: str | None = field("Why the rule could not be applied; null if it was.")
 
 
@@ -64,21 +71,33 @@ async def _apply_rules(info: ResolverInfo, input_: ApplyRetentionRulesInput) -> 
 
 
 def _apply_rule(tenant: Tenant, rule: RetentionRule, dry_run: bool, deadline: float) -> RetentionResult:
-    count, ids, problem = 0, list[strawberry.ID](), None
+    count, erased_count, ids, problem = 0, 0, list[strawberry.ID](), None
     try:
         if dry_run:
             items, position = find_items(tenant, rule)
             decision = unwrap(tenant.preview(create_command(rule, items, position), rule.principal))
             ids = list(map(strawberry.ID, list_retired_ids(decision.events)))
-            count = len(ids)
-        elif tenant.clock.monotonic() < deadline:
-            for forgotten in apply_rule(tenant, rule):
+            count, erased_count = len(ids), len(find_due_items(tenant, rule))
+        else:
+            for forgotten in _run_until(tenant, apply_rule(tenant, rule), deadline):
                 count += forgotten
-                if tenant.clock.monotonic() >= deadline:
-                    break
+            for erased in _run_until(tenant, erase_due_items(tenant, rule), deadline):
+                erased_count += erased
     except RefusedError as error:
         problem = str(error)
-    return RetentionResult(id=strawberry.ID(rule.id), name=rule.name, item_count=count, items=ids, problem=problem)
+    return RetentionResult(
+        id=strawberry.ID(rule.id),
+        name=rule.name,
+        item_count=count,
+        erased_count=erased_count,
+        items=ids,
+        problem=problem,
+    )
+
+
+def _run_until(tenant: Tenant, steps: Iterator[int], deadline: float) -> Iterator[int]:
+    while tenant.clock.monotonic() < deadline and (count := next(steps, None)) is not None:
+        yield count
 
 
 APPLY_RETENTION_RULES = create_mutation(

@@ -59,10 +59,21 @@ class CatalogPlainNames:
     relation_properties: list[str] = field("The properties of their relations, in alphabetical order.")
 
 
+@strawberry.type(description="The settings of a tenant, which `configureTenant` changes.")
+class TenantSettings:
+    activation_half_life_days: int | None = field(
+        "Days in which unused activation falls to half; null: `limits.activation_half_life_days`."
+    )
+    default_ttl_days: int | None = field(
+        "Days after which new events and memories without `validTo` are forgotten; null: never."
+    )
+
+
 @strawberry.type(description="The names that the queries of a tenant can use, built in and declared.")
 class Catalog:
     version: int = field("Version of the catalog; each declaration increases it.")
     open: bool = field("Whether the tenant also accepts names that were not declared.")
+    settings: TenantSettings = field("The settings of the tenant.")
     kinds: list[CatalogKind] = field("The kinds of items, built-in ones first.")
     labels: list[str] = field("The declared labels, in alphabetical order.")
     relations: list[CatalogRelation] = field("The kinds of relations, built-in ones first.")
@@ -86,6 +97,10 @@ def _to_graphql(catalog: TenantCatalog) -> Catalog:
     return Catalog(
         version=catalog.version,
         open=catalog.open,
+        settings=TenantSettings(
+            activation_half_life_days=catalog.settings.activation_half_life_days or None,
+            default_ttl_days=catalog.settings.default_ttl_days or None,
+        ),
         kinds=[
             CatalogKind(
                 name=kind.name, prefix=kind.prefix, layer=kind.layer, text=kind.text, description=kind.description,

@@ -313,6 +313,10 @@ class RetentionRule(Item):
     name: str | None = property_field("Name of the rule; null if it has none, or was erased.")
     query: str | None = property_field("The query, in MemQL: it returns the items to forget. Null if erased.")
     description: str | None = property_field("What the rule is for; null if there is no description.")
+    erase_after_days: int | None = property_field(
+        "Days after which it erases what it has forgotten; null: never.",
+        lambda days: days if type(days) is int else None,
+    )
     all_owners: bool = property_field(
         "Whether it applies to the items of all owners, instead of those that its owner may see. Only administrators "
         "can set it.",

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from typing import Any, NamedTuple
 
 from engine.model.catalog_commands import (
+    ConfigureTenant,
     DeclareKind,
     DeclareLabel,
     DeclarePredicate,
@@ -329,6 +330,14 @@ MUTATIONS: Sequence[MutationEntry] = (
     MutationEntry("declareLabel", DeclareLabel, "Declares a label.", scope=Scope.ADMIN),
     MutationEntry(
         "setCatalog", SetCatalog, "Sets whether the tenant accepts names that were not declared.", scope=Scope.ADMIN
+    ),
+    MutationEntry(
+        "configureTenant", ConfigureTenant, "Changes the settings of this tenant at once. Omitted ones stay.",
+        input_fields={
+            "activation_half_life_days": "Days in which unused activation falls to half; 0 for the server's setting.",
+            "default_ttl_days": "Days after which new events and memories without `validTo` are forgotten; 0: never.",
+        },
+        scope=Scope.ADMIN,
     ),
     MutationEntry(
         "createKey", None, "Creates an API key for this tenant and returns its secret, once.", scope=Scope.ADMIN

@@ -563,6 +563,7 @@ MUTATIONS: Mapping[str, Inputs] = {
     "declareProperty": [{"kind": "Memory", "name": "hidden", "type": "STRING"}],
     "declareLabel": [{"label": "Hidden"}],
     "declarePredicate": [{"name": "hides", "category": "attribute"}],
+    "configureTenant": [{"activationHalfLifeDays": 7}],
     "setCatalog": [{"open": False}],
     "createKey": [{"name": "own", "principal": "bob"}],
     "rotateKey": [{"id": "aaaaaaaaaaaaaaaa"}],

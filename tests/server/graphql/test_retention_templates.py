@@ -36,7 +36,13 @@ async def test_each_ready_rule_forgets_what_its_preview_shows(open_server: Calla
         previews = {each["name"]: await preview(caller, template=each["name"]) for each in templates}
         assert [each["query"] for each in templates] == [each["query"] for each in previews.values()]
         items = {name: each["items"] for name, each in previews.items()}
-        assert items == {"old": [trivial, cited], "unimportant": [trivial], "inactive": [trivial]}
+        assert items == {
+            "old": [trivial, cited],
+            "unimportant": [trivial],
+            "inactive": [trivial],
+            "trivial": [],
+            "chats": [],
+        }
         assert (await preview(caller, template="inactive", threshold=0.5))["itemCount"] == 2
         assert (await preview(caller, template="unimportant", threshold=1e-9, days=1))["itemCount"] == 0
         assert (await caller.ask(APPLY, input={}))["answer"]["results"] == []
@@ -74,3 +80,64 @@ async def test_preview_refuses_what_could_not_be_added(caller: Caller) -> None:
         (error,) = await client.errors(PREVIEW, rule=rule)
         problem = error["extensions"]["problems"][0]
         assert (problem["code"], problem["place"]) == (code, place)
+
+
+async def query_rows(caller: Caller, query: str) -> list[Any]:
+    document = "query ($query: String!) { memql(query: $query) { ... on MemqlResult { rows } } }"
+    return (await caller.ask(document, query=query))["memql"]["rows"]
+
+
+async def record_chat(caller: Caller) -> None:
+    events = [
+        {"content": "I am allergic to peanuts.", "role": "user", "author": "Ann"},
+        {"content": "What is the capital of Peru?", "role": "user", "author": "Ann"},
+        {"content": "Refunds are paid by bank transfer.", "role": "document"},
+    ]
+    await caller.do("recordEvents", stream={"key": "chat"}, events=events)
+    await caller.ask("{ memories(waitForMemories: true) { totalCount } }")
+
+
+@needs_owner
+async def test_old_chats_are_erased_with_what_they_tell(open_server: Callable[..., Any]) -> None:
+    clock = ManualClock()
+    apply = """mutation ($dry: Boolean!) { applyRetentionRules(input: {dryRun: $dry}) {
+        ... on ApplyRetentionRulesPayload { results { erasedCount problem } } } }"""
+    async with open_server(consolidate=True, clock=clock) as caller:
+        await record_chat(caller)
+        clock.time += 91 * DAY
+        allergy, question, _ = await query_rows(
+            caller, "MATCH (m:Memory) RETURN m.id, importance_reasons(m) ORDER BY m.id"
+        )
+        assert allergy[1][:2] == ["it is about health or diet (0.9)", "it tells a current fact (0.6)"]
+        assert (await preview(caller, template="trivial"))["items"] == [question[0]]
+        chats = await preview(caller, template="chats")
+        assert chats["itemCount"] == 2
+        await caller.do(
+            "rememberItem", kind="RetentionRule", properties={"query": chats["query"], "erase_after_days": 7}
+        )
+        for days, is_dry, is_due in ((0, False, False), (8, True, True), (0, False, True), (0, True, False)):
+            clock.time += days * DAY + 1000
+            (result,) = (await caller.ask(apply, dry=is_dry))["applyRetentionRules"]["results"]
+            assert (result["erasedCount"] > 0, result["problem"]) == (is_due, None)
+        left = str(await query_rows(caller, "MATCH (n) WITH HISTORY RETURN properties(n)"))
+        assert ("Refunds" in left, "peanuts" in left, "Peru" in left) == (True, False, False)
+
+
+@needs_owner
+async def test_settings_of_a_tenant_apply_at_once(open_server: Callable[..., Any]) -> None:
+    clock = ManualClock()
+    async with open_server(consolidate=True, clock=clock, limits={"usage_gather_ms": 0}) as caller:
+        (cited,) = await remember(caller, "Ada drinks tea")
+        clock.time += DAY
+        await answer(caller, "Tea [1].", cited)
+        await wait_for_usage(caller, cited, citeCount=1)
+        clock.time += 30 * DAY
+        activation = "MATCH (m:Memory) RETURN round(m.activation, 2)"
+        assert await query_rows(caller, activation) == [[0.5]]
+        await caller.do("configureTenant", activationHalfLifeDays=15, defaultTtlDays=10)
+        assert await query_rows(caller, activation) == [[0.25]]
+        await record_chat(caller)
+        clock.time += 11 * DAY
+        await caller.ask(APPLY, input={})
+        texts = await query_rows(caller, "MATCH (m:Memory) RETURN m.text ORDER BY m.text")
+        assert texts == [["Ada drinks tea"], ["Refunds are paid by bank transfer."]]

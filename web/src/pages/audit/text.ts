@@ -35,6 +35,7 @@ const commands: Readonly<Record<string, string>> = {
   declareProperty: "Declared a property",
   declarePredicate: "Declared a predicate",
   declareLabel: "Declared a label",
+  configureTenant: "Changed the settings",
   setCatalog: "Changed the catalog",
   recordUse: "Learned from answers",
   foldState: "Updated counts",

@@ -14,8 +14,9 @@ import {
 import { Button } from "../../ui/Button";
 import { Checkbox, Select, TextField } from "../../ui/Field";
 import { ItemList } from "../../ui/Item";
-import { Dialog } from "../../ui/Overlay";
-import { ErrorPanel, Loaded } from "../../ui/States";
+import { Dialog, DialogButtons } from "../../ui/Overlay";
+import { Loaded } from "../../ui/States";
+import { findDaysProblem } from "./days";
 import styles from "./operate.module.css";
 import { text } from "./text";
 
@@ -47,6 +48,8 @@ function RuleForm({ templates, onAdded }: { templates: readonly Template[]; onAd
   const [values, setValues] = useState<Readonly<Record<string, string>>>({});
   const [query, setQuery] = useState(EXAMPLE);
   const [allOwners, setAllOwners] = useState(false);
+  const [graceDays, setGraceDays] = useState("");
+  const graceProblem = findDaysProblem(graceDays);
   const template = templates.find((each) => each.name === choice);
   const parameters = (template?.parameters ?? []).map((parameter) => {
     const value = values[parameter.name] ?? String(parameter.default);
@@ -63,6 +66,7 @@ function RuleForm({ templates, onAdded }: { templates: readonly Template[]; onAd
         name: name.trim() || template?.title,
         query: previewedQuery,
         all_owners: allOwners,
+        erase_after_days: Number(graceDays) || undefined,
       };
       unwrap((await write.mutateAsync({ input: { kind: "RetentionRule", properties } })).rememberItem);
     },
@@ -74,7 +78,7 @@ function RuleForm({ templates, onAdded }: { templates: readonly Template[]; onAd
       className={styles.form}
       onSubmit={(event) => {
         event.preventDefault();
-        if (current) add.mutate(current.query);
+        if (current && !graceProblem) add.mutate(current.query);
       }}
     >
       <div>
@@ -123,8 +127,7 @@ function RuleForm({ templates, onAdded }: { templates: readonly Template[]; onAd
           </Loaded>
         </div>
       )}
-      {add.error && <ErrorPanel error={add.error} />}
-      <div className={styles.submit}>
+      <div className={styles.fields}>
         <TextField
           label={text.name}
           placeholder={template?.title}
@@ -132,10 +135,26 @@ function RuleForm({ templates, onAdded }: { templates: readonly Template[]; onAd
           onChange={setName}
           isRequired={!template}
         />
-        <Button type="submit" emphasis="primary" isPending={add.isPending} isDisabled={!current}>
+        <TextField
+          label={text.eraseAfter}
+          hint={text.eraseAfterHint}
+          inputMode="numeric"
+          value={graceDays}
+          problem={graceProblem}
+          validationBehavior="aria"
+          onChange={setGraceDays}
+        />
+      </div>
+      <DialogButtons error={add.error}>
+        <Button
+          type="submit"
+          emphasis="primary"
+          isPending={add.isPending}
+          isDisabled={!current || Boolean(graceProblem)}
+        >
           {text.addRule}
         </Button>
-      </div>
+      </DialogButtons>
     </Form>
   );
 }

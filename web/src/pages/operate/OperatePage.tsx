@@ -4,6 +4,7 @@ import { Page } from "../../ui/Page";
 import { Tabs } from "../../ui/Tabs";
 import { AccountsPanel } from "./AccountsPanel";
 import { KeysPanel } from "./KeysPanel";
+import { MemoryPanel } from "./MemoryPanel";
 import { RetentionPanel } from "./RetentionPanel";
 import { SettingsPanel } from "./SettingsPanel";
 import { StatePanel } from "./StatePanel";
@@ -15,9 +16,9 @@ export function OperatePage() {
   const { tab = "state" } = useSearch({ from: "/operate" });
   const navigate = useNavigate();
   const { caller } = useSession();
-  const { state, keys, accounts, retention } = text.tabs;
+  const { state, keys, accounts, memory, retention } = text.tabs;
   // Only administrators of all tenants see the others, and the settings.
-  const tabs = caller.tenant === null ? text.tabs : { state, keys, accounts, retention };
+  const tabs = caller.tenant === null ? text.tabs : { state, keys, accounts, memory, retention };
   const selected = tab in tabs ? tab : "state";
   return (
     <Page title={text.title}>
@@ -32,6 +33,7 @@ export function OperatePage() {
         {selected === "state" && <StatePanel />}
         {selected === "keys" && <KeysPanel />}
         {selected === "accounts" && <AccountsPanel />}
+        {selected === "memory" && <MemoryPanel />}
         {selected === "retention" && <RetentionPanel />}
         {selected === "tenants" && <TenantsPanel />}
         {selected === "settings" && <SettingsPanel />}

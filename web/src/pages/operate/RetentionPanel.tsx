@@ -26,7 +26,7 @@ export function RetentionPanel() {
               <p>{text.noRulesHint}</p>
             </Empty>
           ) : (
-            <Table columns={[text.name, text.appliesTo, text.query]} hasActions>
+            <Table columns={[text.name, text.appliesTo, text.eraseAfter, text.query]} hasActions>
               {items.nodes.map((rule) => (
                 <tr key={rule.id}>
                   <th scope="row">
@@ -35,6 +35,7 @@ export function RetentionPanel() {
                     </Link>
                   </th>
                   <td>{"allOwners" in rule && rule.allOwners ? text.everyone : rule.owner}</td>
+                  <td>{("eraseAfterDays" in rule ? rule.eraseAfterDays : null) ?? text.neverErased}</td>
                   <td>
                     <code>{"query" in rule ? rule.query : ""}</code>
                   </td>

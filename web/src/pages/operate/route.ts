@@ -2,7 +2,7 @@ import { createRoute } from "@tanstack/react-router";
 import { lazyPage } from "../../shell/lazyPage";
 import { rootRoute } from "../../shell/rootRoute";
 
-export const TABS = ["state", "keys", "accounts", "retention", "tenants", "settings"] as const;
+export const TABS = ["state", "keys", "accounts", "memory", "retention", "tenants", "settings"] as const;
 
 export interface OperateSearch {
   /** The open tab; the state by default. */

@@ -4,6 +4,7 @@ export const text = {
     state: "State",
     keys: "API keys",
     accounts: "Accounts",
+    memory: "Memory",
     retention: "Forgetting",
     tenants: "Tenants",
     settings: "Settings",
@@ -170,9 +171,34 @@ export const text = {
     "All of its data, API keys and accounts are deleted permanently. Only a backup can bring them back.",
   deleteConfirmation: "Type the name of the tenant",
 
+  periods: {
+    defaultTtlDays: {
+      label: "Time to live in days",
+      hint: "New messages and memories without an end are forgotten after this time. Empty: never.",
+    },
+    activationHalfLifeDays: {
+      label: "Half-life of activation in days",
+      hint: "How fast the use of a memory stops counting. Empty: as the server's settings say.",
+    },
+  },
+  saveSettings: "Save",
+  settingsSaved: "Saved.",
+  instructions: "Instructions for the language model",
+  instruction: "Instruction",
+  newInstruction: "New instruction",
+  instructionHint:
+    "What a model should keep or ignore in the messages that it reads from now on. Without a model, it has no effect.",
+  instructionsTooLong: (maximum: number) =>
+    `The model is given ${maximum.toLocaleString()} characters in all. Shorten or remove an instruction.`,
+  addInstruction: "Add the instruction",
+  removeInstructionTitle: "Remove the instruction?",
+  removeInstructionText: "The facts that were found with it stay.",
+  eraseAfter: "Days until erasure",
+  eraseAfterHint: "Erase the items for good this long after they are forgotten. Empty: never.",
+  neverErased: "Never",
   retentionHint:
-    "Once an hour, the server forgets what these queries return. The history stays, and an undo brings it back.",
-  noRules: "Nothing is forgotten by itself.",
+    "Once an hour, the server forgets what these queries return. An undo brings it back, until a rule erases it.",
+  noRules: "No rule forgets anything.",
   noRulesHint:
     "Add a rule if some memories stop to matter, such as those that no search has found for months.",
   appliesTo: "Items of",
@@ -180,10 +206,11 @@ export const text = {
   showItems: "Show what it returns",
   forgetNow: "Forget now",
   forgetNowTitle: "Forget now what the rule returns?",
-  forgetNowText: "Otherwise this happens within an hour. The audit log shows it, and you can undo it there.",
+  forgetNowText:
+    "Otherwise this happens within an hour. The audit log shows it, and you can undo it there. Items whose period of grace is over are erased.",
   removeRule: "Remove",
   removeRuleTitle: "Remove the rule?",
-  removeRuleText: "What it has forgotten stays forgotten.",
+  removeRuleText: "What it has forgotten stays forgotten, and is not erased.",
   addRule: "Add a rule",
   whatToForget: "What to forget",
   ownQuery: "What a query returns",

@@ -1,0 +1,131 @@
+"""Rules that erase after a period of grace, the settings of a tenant, and the estimate of importance."""
+
+from contextlib import closing
+
+import pytest
+
+from engine.environment import Environment
+from engine.lifecycle.retention.worker import DEADLINE_MARKER, apply_rules
+from engine.limits import Limits
+from engine.model.catalog_commands import ConfigureTenant
+from engine.model.commands import AddItem, Principal, Remember, RetireItem, ReviseItem, Undo
+from engine.query.queries import run
+from engine.refusals import unwrap
+from engine.tenant.idle_retention import IdleRetention
+from engine.tenant.registry import TenantRegistry
+from engine.text.time_expressions import DAY
+from tests.harness.fake_clock import ManualClock
+from tests.harness.waiting import wait_until
+
+ADA, ADMIN = Principal("usr_ada"), Principal("root", admin=True)
+CURATOR = Principal("usr_ada", has_erase_scope=True)
+
+
+@pytest.fixture
+def registry(tmp_path):
+    with closing(
+        TenantRegistry(tmp_path, Environment(ManualClock(), Limits(erased_items=2, wait_ms=30_000), consolidate=True))
+    ) as registry:
+        yield registry
+
+
+@pytest.fixture
+def tenant(registry):
+    with registry.use("acme") as tenant:
+        yield tenant
+
+
+def write(tenant, command, principal=CURATOR):
+    return next(iter(unwrap(tenant.write_sync(command, principal)).ids), None)
+
+
+def erasing_rule(days=7, query="MATCH (m:Memory) RETURN m"):
+    return AddItem(kind="RetentionRule", properties={"query": query, "erase_after_days": days})
+
+
+def pass_days(tenant, days):
+    tenant.clock.time += days * DAY + 1000  # While the clock stands still, each record is a microsecond ahead of it.
+    apply_rules(tenant, lambda: False)
+
+
+def states(tenant, *ids):
+    with tenant.read_view(ADMIN) as view:
+        items = [view.history(id_)[-1] for id_ in ids]
+    return ["erased" if item.erased else "forgotten" if item.retired else "current" for item in items]
+
+
+def test_rule_erases_only_what_it_forgot_and_only_after_the_grace(tenant):
+    rule = write(tenant, erasing_rule())
+    by_hand, *ids = [write(tenant, Remember(text=f"note {number}")) for number in range(6)]
+    private = write(tenant, Remember(text="not hers"), Principal("usr_ben"))
+    write(tenant, RetireItem(id=by_hand, reason=f"retention rule: x (to be erased by {rule})"))
+    pass_days(tenant, 0)
+    late = write(tenant, Remember(text="later"))
+    pass_days(tenant, 6)
+    assert states(tenant, *ids) == ["forgotten"] * 5
+    pass_days(tenant, 2)
+    assert states(tenant, *ids) == ["erased"] * 5  # More than fit into one erasure.
+    assert states(tenant, by_hand, late, private) == ["forgotten", "forgotten", "current"]
+    write(tenant, RetireItem(id=rule))
+    pass_days(tenant, 30)
+    assert states(tenant, late) == ["forgotten"]
+    assert not (tenant.directory / DEADLINE_MARKER).exists()
+
+
+def test_item_that_was_brought_back_is_not_erased(tenant):
+    write(tenant, erasing_rule(query="MATCH (m:Memory) WHERE m.importance IS NULL RETURN m"))
+    kept = write(tenant, Remember(text="keep me"))
+    pass_days(tenant, 0)
+    with tenant.read_view(ADMIN) as view:
+        position = view.history(kept)[-1].died
+    write(tenant, Undo(position=position), ADMIN)
+    write(tenant, ReviseItem(id=kept, set={"importance": 1.0}))
+    pass_days(tenant, 30)
+    assert states(tenant, kept) == ["current"]
+
+
+def test_deadlines_need_permission_and_a_sensible_period(tenant):
+    rule = write(tenant, erasing_rule())
+    for command, principal, code in (
+        (erasing_rule(), ADA, "FORBIDDEN"),
+        (ReviseItem(id=rule, set={"query": "MATCH (e:Event) RETURN e"}), ADA, "FORBIDDEN"),
+        (erasing_rule(0), ADMIN, "INVALID_VALUE"),
+        (ConfigureTenant(default_ttl_days=1), CURATOR, "FORBIDDEN"),
+        (ConfigureTenant(default_ttl_days=-1), ADMIN, "INVALID_VALUE"),
+    ):
+        assert tenant.write_sync(command, principal).problems[0].code == code
+
+
+def test_time_to_live_is_for_new_items_without_an_end(tenant):
+    earlier = write(tenant, Remember(text="earlier"))
+    pass_days(tenant, 1)
+    write(tenant, ConfigureTenant(default_ttl_days=30), ADMIN)
+    new = write(tenant, Remember(text="new"))
+    with_end = write(tenant, Remember(text="its own end", valid_to="2999-01-01T00:00:00Z"))
+    instruction = write(tenant, Remember(text="Keep dates.", owner="memql:consolidation", domain="agent"), ADMIN)
+    pass_days(tenant, 29)
+    write(tenant, ConfigureTenant(activation_half_life_days=7), ADMIN)
+    assert states(tenant, new) == ["current"]
+    pass_days(tenant, 2)
+    assert states(tenant, new, earlier, with_end, instruction) == ["forgotten", "current", "current", "current"]
+
+
+def test_closed_tenant_keeps_its_deadlines(registry):
+    with registry.use("acme") as tenant:
+        write(tenant, ConfigureTenant(default_ttl_days=1), ADMIN)
+        memory = write(tenant, Remember(text="brief"))
+    registry.create("other")
+    registry.close_unused(lambda tenant: True)
+    assert registry.open_names() == []
+    tenant.clock.time += 2 * DAY
+    with closing(IdleRetention(registry, 0.01)):
+        wait_until(lambda: registry.is_open("acme"))
+        with registry.use("acme") as tenant:
+            wait_until(lambda: states(tenant, memory) == ["forgotten"])
+    assert not registry.is_open("other")
+
+
+def test_importance_that_was_set_is_not_estimated(tenant):
+    write(tenant, Remember(text="I am allergic to nuts.", importance=0.25))
+    result = unwrap(run(tenant, "MATCH (m:Memory) RETURN estimated_importance(m), importance_reasons(m)", {}, ADA))
+    assert list(result.rows[0]) == [0.25, ["its importance was set (0.25)"]]
