@@ -19,6 +19,9 @@ from engine.model.record_format import GENESIS, StoredRecord
 
 SCHEMA_VERSION = 4
 """Version of the file's schema. A file of an older version is rebuilt from its records when it is opened."""
+MAX_FILE_VERSION = 5
+"""The same schema, once it holds a record of version 5. An older release reads only the last records when it opens a
+journal, so the file itself has to say that it is newer."""
 APPLICATION_ID = 0x4D656D51
 _CREATE = """
 CREATE TABLE meta (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
@@ -295,6 +298,9 @@ def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> N
     """Insert records into the open transaction."""
     rows = [(record.position, record.recorded_at, record.header, record.frames, record.hash) for record in records]
     db.executemany("INSERT INTO records VALUES (?, ?, ?, ?, ?)", rows)
+    has_version_5 = any(record.header.startswith(b'{"v":5,') for record in records)
+    if has_version_5 and db.execute("PRAGMA user_version").fetchone()[0] < MAX_FILE_VERSION:
+        db.execute(f"PRAGMA user_version = {MAX_FILE_VERSION}")
 
 
 def connect(path: Path) -> sqlite3.Connection:

@@ -21,6 +21,7 @@ from engine.journal.item_index import ItemIndex
 from engine.journal.journal import (
     APPLICATION_ID,
     JOURNAL_READ_ERRORS,
+    MAX_FILE_VERSION,
     SCHEMA_VERSION,
     AppendOutcome,
     Journal,
@@ -178,8 +179,8 @@ def inspect_journal(directory: Path) -> JournalDamage | bool | None:
         # This comes first: a newer file may have other tables, and must not be taken for an empty one.
         (application,) = db.execute("PRAGMA application_id").fetchone()
         (schema_version,) = db.execute("PRAGMA user_version").fetchone()
-        if application == APPLICATION_ID and schema_version > SCHEMA_VERSION:
-            details = f"journal.db has format {schema_version}; this MemQL reads up to {SCHEMA_VERSION}"
+        if application == APPLICATION_ID and schema_version > MAX_FILE_VERSION:
+            details = f"journal.db has format {schema_version}; this MemQL reads up to {MAX_FILE_VERSION}"
             return _describe_newer_journal(details, expected_position)
         if not db.execute("SELECT 1 FROM sqlite_schema WHERE name = 'meta'").fetchone():
             if expected_position:
@@ -210,7 +211,7 @@ def inspect_journal(directory: Path) -> JournalDamage | bool | None:
         is_index_valid = _check_last_records(db, position, expected_position)
         if isinstance(is_index_valid, JournalDamage):
             return is_index_valid
-        return is_index_valid and schema_version == SCHEMA_VERSION and not (directory / REPAIR_MARKER).exists()
+        return is_index_valid and schema_version >= SCHEMA_VERSION and not (directory / REPAIR_MARKER).exists()
 
 
 def _has_sqlite_header(path: Path) -> bool:

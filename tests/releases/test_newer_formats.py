@@ -13,7 +13,7 @@ from engine.backup.segments import read_segments, write_segment
 from engine.backup.storage import open_storage
 from engine.clock import SystemClock
 from engine.journal import recovery
-from engine.journal.journal import SCHEMA_VERSION
+from engine.journal.journal import MAX_FILE_VERSION
 from engine.model import record_format
 from engine.refusals import RefusedError
 from server.auth import credential_database
@@ -58,12 +58,24 @@ def check_message(message, code):
     assert "damage" not in message.lower()
 
 
+async def test_first_record_of_version_5_makes_the_file_newer(open_server, data):
+    async with open_server() as caller:
+        await caller.do("remember", text="before")
+        assert read_version(data / JOURNAL) == 4
+        await caller.do("configureTenant", activationHalfLifeDays=7)
+        await caller.do("remember", text="after")
+    assert read_version(data / JOURNAL) == 5
+    assert recovery.inspect_journal((data / JOURNAL).parent) is True
+    assert recovery.rebuild_index((data / JOURNAL).parent) is None
+    assert read_version(data / JOURNAL) == 5
+
+
 def raise_file_version(data):
-    execute(data / JOURNAL, f"PRAGMA user_version = {SCHEMA_VERSION + 1}")
+    execute(data / JOURNAL, f"PRAGMA user_version = {MAX_FILE_VERSION + 1}")
 
 
 def rename_tables(data):
-    execute(data / JOURNAL, f"ALTER TABLE meta RENAME TO facts; PRAGMA user_version = {SCHEMA_VERSION + 1}")
+    execute(data / JOURNAL, f"ALTER TABLE meta RENAME TO facts; PRAGMA user_version = {MAX_FILE_VERSION + 1}")
 
 
 def append_newer_record(data):
