@@ -483,6 +483,8 @@ def test_index_is_searched_if_many_vectors_in_memory_qualify(large_index: tuple[
     store.load()
     searches, search_table = [], Table.search
     monkeypatch.setattr(Table, "search", lambda *arguments: searches.append(1) or search_table(*arguments))
+    # Partitions are trained at random, so only a search of all finds each neighbour. Recall has its own test.
+    monkeypatch.setattr("engine.projections.vectors.snapshot.INITIAL_PROBES", 1_000)
     query, stored = vectors[30_200], dict(enumerate(vectors, 1))
     for step, search_count in ((5, 0), (2, 1)):
         mask = np.arange(len(vectors) + 1) % step == 1
