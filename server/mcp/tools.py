@@ -289,7 +289,9 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
             raise ToolError(describe_refusal(refusal))
         names = [column["name"] for column in answer["columns"]]
         rows = [dict(zip(names, row, strict=True)) for row in answer["rows"]]
-        notes = [*answer["notices"], _SHARED_NOTE] if rows and data["grants"]["totalCount"] else answer["notices"]
+        notes = list(map(reword, answer["notices"]))
+        if rows and data["grants"]["totalCount"]:
+            notes.append(_SHARED_NOTE)
         return to_result_with_json({"rows": rows, "notes": notes})
 
     server.tool(annotations=reads)(analytics.create_tool(request))

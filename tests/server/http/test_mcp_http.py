@@ -175,7 +175,7 @@ async def test_errors_name_only_what_a_model_can_call(admin):
         memory = (await model.call("remember", text="tea"))["memory"]["id"]
         for tool, arguments, expected in [
             ("query", {"memql": "MATCH (m:Memory) FORGET m"}, "use `remember`, `correct` or `forget`"),
-            ("query", {"memql": "MATCH (m:Note) RETURN m"}, "one of Stream, Event, Memory"),
+            ("query", {"memql": "MATCH (m:Memroy) RETURN m"}, "Memory"),
             ("correct", {"item": memory, "properties": {"colour": "red"}, "reason": "x"}, "properties.colour"),
             ("forget", {"item": "mem_1", "reason": "x"}, "item: "),
             ("remember", {"text": "x", "sources": ["mem_1"]}, "sources[0]"),
@@ -187,4 +187,7 @@ async def test_errors_name_only_what_a_model_can_call(admin):
             error = await model.fail(tool, **arguments)
             assert expected in error, error
             assert not re.search(r"\b[a-z]+[A-Z]|memql |\$input", error), error
+        (warning,) = (await model.call("query", memql="MATCH (m:Note) RETURN m"))["notes"]
+        assert "one of Stream, Event, Memory" in warning
+        assert not re.search(r"\b[a-z]+[A-Z]|memql ", warning), warning
         assert all(tool.output_schema for tool in tools)
