@@ -105,8 +105,8 @@ async def test_old_chats_are_erased_with_what_they_tell(open_server: Callable[..
     async with open_server(consolidate=True, clock=clock) as caller:
         await record_chat(caller)
         clock.time += 91 * DAY
-        allergy, question, _ = await query_rows(
-            caller, "MATCH (m:Memory) RETURN m.id, importance_reasons(m) ORDER BY m.id"
+        allergy, _, question = await query_rows(
+            caller, "MATCH (m:Memory) RETURN m.id, importance_reasons(m) ORDER BY m.text"
         )
         assert allergy[1][:2] == ["it is about health or diet (0.9)", "it tells a current fact (0.6)"]
         assert (await preview(caller, template="trivial"))["items"] == [question[0]]
