@@ -1,7 +1,7 @@
 """Apply retention rules: forget the items that their queries return.
 
-Forgotten items keep their history, and `undo` brings them back. A rule reads and forgets what its owner may see; one
-with `all_owners`, which only administrators can write, everything.
+Forgotten items keep their history, and `undo` brings them back, until a rule with a period of grace erases them. A rule
+reads and forgets what its owner may see; one with `all_owners`, which only administrators can write, everything.
 """
 
 from collections.abc import Iterator, Sequence
