@@ -38,7 +38,7 @@ def consolidate(
     connection: ConnectionOptions,
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Print the facts without recording them.")] = False,
     max_model_calls: Annotated[
-        int, typer.Option(min=0, help="Stop before a language model is called more often than this.")
+        int, typer.Option(min=0, help="Stop before reading the events takes more calls of a language model.")
     ] = DEFAULT_MODEL_CALLS,
     after: Annotated[
         str | None, typer.Option(metavar="EVENT", help="Continue after this event, where an earlier run has stopped.")

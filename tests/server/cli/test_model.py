@@ -16,7 +16,7 @@ from server.cli.main import app
 from server.cli.options import ExitCode
 from server.config.fact_extractor_choice import create_fact_extractor
 from server.config.settings import Settings
-from tests.harness.chat_api import Data, chat_response, fact, fact_of_event, serve_model
+from tests.harness.chat_api import Data, chat_response, fact, fact_of_event, read_data, serve_model
 from tests.harness.embedding_api import Api, status_response
 from tests.harness.manual.pages import read_examples
 from tests.harness.repository import ROOT
@@ -116,15 +116,20 @@ def test_consolidate_stops_before_it_calls_the_model_too_often(api: Api, tmp_pat
     def run(*words: str, options: tuple[str, ...] = ()) -> Result:
         return CliRunner().invoke(app, [*words, *directory, *options], env={"COLUMNS": "200"})
 
+    def list_sent_texts() -> list[list[str]]:
+        # The two homes are a doubtful pair, about which a worker may ask before the command ends.
+        batches = (data["events"] for data in map(read_data, api.requests) if "pairs" not in data)
+        return [[event["text"] for event in batch] for batch in batches]
+
     assert run("import", str(file), "--wait").exit_code == ExitCode.OK
     small_batches = (*model, "--set", "limits.consolidation_events=1")
     result = run("consolidate", "--max-model-calls", "1", options=small_batches)
-    assert (result.exit_code, len(api.requests)) == (ExitCode.FAILED, 1)
+    assert (result.exit_code, list_sent_texts()) == (ExitCode.FAILED, [["Ada wohnt in Porto."]])
     assert "Ada wohnt in Porto." in result.stdout
     assert "1 events read, 1 facts recorded, 1 calls of the language model" in result.stderr
     (command,) = re.findall(r"^memql: to continue: memql (.*)$", result.stderr, re.MULTILINE)
     result = run(*shlex.split(command), options=small_batches)
-    assert (result.exit_code, len(api.requests)) == (ExitCode.OK, 2)
+    assert (result.exit_code, list_sent_texts()) == (ExitCode.OK, [["Ada wohnt in Porto."], ["Ada wohnt in Lyon."]])
     assert "Ada wohnt in Lyon." in result.stdout
     api.default = chat_response({"facts": [fact("Ada wohnt in Porto.", object="Oslo")]})
     result = run("consolidate", "--dry-run", options=model)
