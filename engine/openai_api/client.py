@@ -6,14 +6,12 @@ backoff, unless the circuit breaker is open. The key is kept here and never show
 passed on.
 """
 
-import math
 import re
 import threading
 from collections.abc import Callable, Mapping
 from concurrent import futures
 from contextlib import AbstractContextManager
 from dataclasses import dataclass
-from email.utils import parsedate_to_datetime
 from typing import TYPE_CHECKING, Any, TypeVar
 
 import orjson
@@ -21,6 +19,7 @@ import orjson
 from engine.clock import Clock
 from engine.openai_api.circuit_breaker import CircuitBreaker, PauseRules
 from engine.openai_api.failure import ApiNames, Failure
+from engine.retry_after import parse_retry_after
 from memql.errors import Reason, Refusal
 
 if TYPE_CHECKING:
@@ -202,7 +201,9 @@ class ApiClient:
             with send(client, dict.fromkeys(omitted_headers, openai.omit)) as response:
                 return self._read_body(response, max_bytes, deadline)
         except openai.APIStatusError as error:
-            retry_after = _retry_after(error.response.headers, self._clock)
+            retry_after = parse_retry_after(
+                error.response.headers.get("retry-after", ""), self._clock, MAX_PAUSE_SECONDS
+            )
             is_bad_key = error.status_code == 400 and _blames_key(error.body)
             return self._explain_status(401 if is_bad_key else error.status_code, error.code, retry_after)
         except openai.APITimeoutError:
@@ -286,16 +287,3 @@ def _blames_key(body: object) -> bool:
         case [inner] | {"error": inner} | {"message": inner}:
             return _blames_key(inner)
     return isinstance(body, str) and _BAD_KEY.match(body) is not None
-
-
-def _retry_after(headers: Any, clock: Clock) -> float:
-    """Return the seconds that a response asks to wait, given as a number or as a date; 0 if it doesn't."""
-    value = str(headers.get("retry-after", ""))
-    try:
-        seconds = float(value)
-    except ValueError:
-        try:
-            seconds = parsedate_to_datetime(value).timestamp() - clock.now() / 1e6
-        except ValueError:
-            return 0.0
-    return min(seconds, MAX_PAUSE_SECONDS) if math.isfinite(seconds) and seconds > 0 else 0.0

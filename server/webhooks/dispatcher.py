@@ -119,6 +119,7 @@ class WebhookDispatcher:
     async def _deliver(self, tenant: str, id_: str, status: DeliveryStatus) -> None:
         """Send the requests of a webhook one after the other, and repeat each until it is accepted."""
         while True:
+            retry_after = 0.0
             try:
                 if not await self._deliver_batch(tenant, id_, status):
                     return
@@ -128,7 +129,7 @@ class WebhookDispatcher:
                     return
                 status.problem = str(error.refusal)
             except DeliveryError as error:
-                status.problem = str(error)
+                status.problem, retry_after = str(error), error.retry_after
             except Exception as error:  # Without a pause, each scan would run into it again.
                 log.error("a webhook can't be prepared", tenant=tenant, webhook=id_, **describe_bug(error))
                 status.problem = "the server has failed; its log has the reason"
@@ -136,7 +137,7 @@ class WebhookDispatcher:
             seconds = _RETRY_SECONDS[min(status.failures, len(_RETRY_SECONDS) - 1)]
             status.failures += 1
             # Up to a quarter less, so that the webhooks of one receiver don't all return at once.
-            await asyncio.sleep(seconds * (1 - self._registry.clock.entropy(1)[0] / 1024))
+            await asyncio.sleep(max(retry_after, seconds * (1 - self._registry.clock.entropy(1)[0] / 1024)))
 
     async def _deliver_batch(self, name: str, id_: str, status: DeliveryStatus) -> bool:
         """Send the next request, and wait for more changes. Return False if the tenant was closed without any."""

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
 from engine.clock import Clock
+from engine.retry_after import parse_retry_after
 from server import __version__
 
 if TYPE_CHECKING:
@@ -13,6 +14,8 @@ if TYPE_CHECKING:
 
 RESPONSE_SECONDS = 15
 """Time for a request, from the connection to the headers of the response."""
+MAX_RETRY_AFTER_SECONDS = 3_600
+"""Longest pause that a receiver can ask for."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +28,11 @@ class WebhookRequest:
 
 class DeliveryError(Exception):
     """The receiver has not accepted a request. The message has neither the URL nor anything from the response but its
-    status: it is logged, and shown to the tenant."""
+    status: it is logged, and shown to the tenant. `retry_after` has the seconds that the receiver asks to wait."""
+
+    def __init__(self, message: str, retry_after: float = 0.0) -> None:
+        super().__init__(message)
+        self.retry_after = retry_after
 
 
 def format_secret(key: bytes) -> str:
@@ -56,7 +63,7 @@ class WebhookSender:
             async with self._session.post(
                 request.url, data=request.body, headers=self._create_headers(request), allow_redirects=False
             ) as response:
-                status = response.status
+                status, retry_after = response.status, response.headers.get("retry-after", "")
         except TimeoutError:
             raise DeliveryError(f"the receiver did not respond within {RESPONSE_SECONDS} seconds") from None
         except aiohttp.ClientSSLError:
@@ -65,7 +72,8 @@ class WebhookSender:
             raise DeliveryError("the connection to the receiver failed") from None
         if not 200 <= status < 300:
             note = "; redirects are not followed" if 300 <= status < 400 else ""
-            raise DeliveryError(f"the receiver responded with status {status}{note}")
+            seconds = parse_retry_after(retry_after, self._clock, MAX_RETRY_AFTER_SECONDS)
+            raise DeliveryError(f"the receiver responded with status {status}{note}", seconds)
 
     def _create_headers(self, request: WebhookRequest) -> dict[str, str]:
         timestamp = str(self._clock.now() // 1_000_000)

@@ -1,5 +1,7 @@
 """A receiver misses no change, whether it is down itself, the server is killed, or another node takes over."""
 
+import subprocess
+import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
 
@@ -12,6 +14,9 @@ from tests.harness.servers.etcd_process import find_owner, requires_etcd, run_et
 from tests.harness.servers.server_process import ServerProcess
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
 from tests.harness.waiting import wait_until
+from tests.system.test_serve_tls import certificate
+
+__all__ = ["certificate"]
 
 REMEMBER = "mutation ($text: String!) { remember(input: {text: $text}) { ... on Receipt { ids } } }"
 
@@ -105,3 +110,25 @@ def test_next_owner_continues_after_a_failover(tmp_path):
         assert (count_values("whk_"), count_values(receiver.secret.removeprefix("whsec_"))) == (1, 0)
         survivor.execute('mutation { deleteTenant(input: {name: "default"}) { __typename } }')
         assert count_values("whk_") == 0
+
+
+class UnforkedServer(ServerProcess):
+    """Reads the trusted certificates anew, which happens when the HTTP library is imported."""
+
+    def _start_module(self, *arguments):
+        return subprocess.Popen([sys.executable, "-m", self.module, *arguments], stdout=subprocess.PIPE, text=True)
+
+
+def test_https_receiver_gets_nothing_until_its_certificate_is_trusted(tmp_path, certificate, monkeypatch):
+    with WebhookReceiver(certificate) as receiver, ExitStack() as stack:
+        server = UnforkedServer(tmp_path / "data", webhook_destinations=receiver.url)
+        stack.callback(server.stop)
+        server.start()
+        subscribe(server, receiver)
+        ids = write(server, 2)
+        wait_until(lambda: "SSL_CERT_FILE" in str(server.execute("{ webhooks { problem } }")))
+        assert not receiver.requests
+        server.stop()
+        monkeypatch.setenv("SSL_CERT_FILE", str(certificate[0]))
+        server.restart()
+        assert_complete(server, receiver, ids)

@@ -1,7 +1,10 @@
 """A receiver of webhooks on this machine. It verifies every request with the library of Standard Webhooks."""
 
+import ssl
 import threading
+import time
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 from typing import Any, NamedTuple, Self
 
 from standardwebhooks import Webhook
@@ -19,15 +22,18 @@ class ReceivedRequest(NamedTuple):
     headers: dict[str, str]
     body: bytes
     status: int
+    time: float
 
 
 class WebhookReceiver:
     """Responds with `status`; with 0, it closes the connection instead. After a restart it has the same URL."""
 
-    def __init__(self) -> None:
+    def __init__(self, certificate: tuple[Path, Path] | None = None) -> None:
+        self._certificate = certificate
         (self._port,) = find_free_ports(1)
-        self.url = f"http://127.0.0.1:{self._port}/hooks"
-        self.secret, self.status, self.location = "", 204, ""
+        self.url = f"{'https' if certificate else 'http'}://127.0.0.1:{self._port}/hooks"
+        self.secret, self.status = "", 204
+        self.response_headers: dict[str, str] = {}
         self.requests: list[ReceivedRequest] = []
 
     def __enter__(self) -> Self:
@@ -45,13 +51,18 @@ class WebhookReceiver:
                 size = int(self.headers["content-length"])
                 body, status = self.rfile.read(size), receiver.status
                 if len(body) == size:  # else the sender was killed
-                    receiver.requests.append(ReceivedRequest(dict(self.headers), body, status))
+                    receiver.requests.append(ReceivedRequest(dict(self.headers), body, status, time.monotonic()))
                 if status:
                     self.send_response_only(status)
-                    self.send_header("location", receiver.location)
+                    for name, value in receiver.response_headers.items():
+                        self.send_header(name, value)
                     self.end_headers()
 
         self._server = HTTPServer(("127.0.0.1", self._port), Handler)
+        if self._certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(*self._certificate)
+            self._server.socket = context.wrap_socket(self._server.socket, server_side=True)
         threading.Thread(target=self._server.serve_forever, args=(0.02,), daemon=True).start()
 
     def stop(self) -> None:
@@ -61,7 +72,7 @@ class WebhookReceiver:
     def changes(self) -> list[dict[str, Any]]:
         """Return the accepted changes in the order of their arrival. A repeated request is recognized by its id."""
         batches: dict[str, list[dict[str, Any]]] = {}
-        for headers, body, status in list(self.requests):
+        for headers, body, status, _ in list(self.requests):
             message = Webhook(self.secret).verify(body, headers)
             if status == 204:
                 batches.setdefault(headers["webhook-id"], message["data"]["changes"])

@@ -90,7 +90,7 @@ async def test_large_record_is_split_at_the_cursors_of_subscriptions(caller, rec
             'subscription ($c: String) { itemChanged(kinds: ["Event"], after: $c) { ... on ItemChanged { id } } }',
             c=receiver.changes()[60]["cursor"],
         )
-        assert (await socket.data())["id"] == receiver.ids()[61]
+        assert [(await socket.data())["id"] for _ in events[61:]] == receiver.ids()[61:]
 
 
 async def test_retry_keeps_its_id_and_loses_erased_text(caller, receiver):
@@ -107,9 +107,19 @@ async def test_retry_keeps_its_id_and_loses_erased_text(caller, receiver):
     assert [change.get("text") for change in receiver.changes()] == [None, None]
 
 
+@pytest.mark.parametrize(("header", "min_seconds"), [("1", 0.9), ("soon", 0), ("Mon, 01 Jan 2001 00:00:00 GMT", 0)])
+async def test_receiver_can_ask_for_a_pause(caller, receiver, header, min_seconds):
+    receiver.status, receiver.response_headers = 429, {"retry-after": header}
+    await create(caller, receiver)
+    await remember(caller)
+    await until(lambda: len(receiver.requests) > 1)
+    assert receiver.requests[1].time - receiver.requests[0].time >= min_seconds
+    assert (await caller.ask(LIST))["webhooks"][0]["problem"] == "the receiver responded with status 429"
+
+
 async def test_redirect_is_a_failure(caller, receiver):
     with WebhookReceiver() as other:
-        receiver.status, receiver.location = 307, other.url
+        receiver.status, receiver.response_headers = 307, {"location": other.url}
         id_ = await create(caller, receiver)
         await remember(caller)
         await until(lambda: len(receiver.requests) > 1)
