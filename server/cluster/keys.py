@@ -17,6 +17,7 @@
 | `purge/<uid>` | position of an erasure whose content may be left somewhere; `deleted` for a deleted tenant |
 | `use/<uid>/<node>` | how often searches of a copy on the node have found each item |
 | `webhook/<uid>/<name>` | the webhooks of a tenant with their progress, in a format with a number of its own |
+| `deadline/<uid>/<name>` | empty: the owner opens the tenant for its retention rules |
 | `credential/<table>/<id>` | an API key, an account, a login or a session, as the nodes have them in their files |
 | `credentials` | the number of changes of credentials, and the last of them |
 | `secret` | a digest by which nodes recognize that they have the same secret for credentials |
@@ -147,6 +148,14 @@ class ClusterKeys:
 
     def webhooks(self, uid: bytes, name: str) -> bytes:
         return self._key("webhook", uid.hex(), name)
+
+    @cached_property
+    def deadlines(self) -> bytes:
+        """The common prefix of the tenants whose retention rules have deadlines."""
+        return self._key("deadline", "")
+
+    def deadline(self, uid: bytes, name: str) -> bytes:
+        return self._key("deadline", uid.hex(), name)
 
     def trim_mark(self, uid: bytes) -> bytes:
         return self._key("trimmed", uid.hex())

@@ -33,6 +33,7 @@ from server.cluster.member_file import Member, find_member
 from server.cluster.membership import Membership
 from server.cluster.operations.administration import EtcdAdministration
 from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
+from server.cluster.retention import ClusterDeadlines
 from server.cluster.secure_connections import connect_to_etcd
 from server.cluster.status import ETCD_FULL, ClusterProblem, NodeReport, find_permission_problems
 from server.cluster.tenants import ClusterTenants
@@ -80,6 +81,7 @@ class ClusterNode:
         self.administration = EtcdAdministration(self.tenants, self._etcd.read_members)
         self.credentials = SharedCredentials(settings.data, clock, self._etcd, self._keys)
         self.webhooks = ClusterWebhooks(self.tenants)
+        self.deadlines = ClusterDeadlines(self.tenants)
         self._registry: TenantRegistry | None = None
         self._copies: OpenCopies | None = None
         self._is_disk_full = False
@@ -142,6 +144,7 @@ class ClusterNode:
             ("permissions", _PERMISSION_SECONDS, self._check_permissions),
             ("purge", 0.5, Purger(self.tenants, registry).run),
             ("copies", 5.0, Follower(self.tenants, registry).run),
+            ("deadlines", 1.0, lambda: self.deadlines.publish(registry)),
             ("usage", 60.0, UsageReports(self.tenants, registry).run),
         ):
             thread = threading.Thread(target=self._repeat, args=(seconds, action), name=f"cluster-{name}", daemon=True)

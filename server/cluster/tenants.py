@@ -220,7 +220,8 @@ class ClusterTenants:
     def _list_deletions(self, uid: bytes, name: str) -> list[Operation]:
         """Return the operations that end a tenant, apart from its name."""
         keys = self.keys
-        return [Delete(keys.trim_mark(uid)), Delete(keys.webhooks(uid, name)), Put(keys.purge(uid), DELETED)]
+        deleted_keys = keys.trim_mark(uid), keys.webhooks(uid, name), keys.deadline(uid, name)
+        return [*map(Delete, deleted_keys), Put(keys.purge(uid), DELETED)]
 
     def _wait_for_deletion(self, uid: bytes) -> None:
         copies, nodes = self.keys.copies(uid), self.keys.nodes

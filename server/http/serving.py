@@ -130,11 +130,12 @@ def serve(
     def on_listening(is_running: RunningCheck) -> None:
         # Load the model while the first requests are served: only a search has to wait for it.
         threading.Thread(target=_load_embedder, args=(embedder,), name="embedder", daemon=True).start()
+        registry, retention_seconds = app.state.tenants.registry, settings.limits.retention_interval_ms / 1000
         if node is None:
-            app.state.pending_purges = PendingPurges(app.state.tenants.registry)
-            app.state.idle_retention = IdleRetention(
-                app.state.tenants.registry, settings.limits.retention_interval_ms / 1000
-            )
+            app.state.pending_purges = PendingPurges(registry)
+        app.state.idle_retention = IdleRetention(
+            registry, retention_seconds, node.deadlines.list_names if node else tuple
+        )
         on_started(is_running)
 
     proxies = trusted_proxy_networks(settings.auth.trusted_proxies)

@@ -4,6 +4,7 @@ A new rule waits for the next run, so that there is time to see what it would fo
 """
 
 from collections.abc import Callable, Sequence
+from pathlib import Path
 
 import structlog
 
@@ -44,7 +45,7 @@ class RetentionWorker(Worker):
             else:
                 continue
             if has_deadline:
-                _mark(self._tenant, has_deadlines=True)
+                _mark(self._tenant, is_marked=True)
             super().wake()
 
     def wake(self) -> None:
@@ -86,21 +87,26 @@ def apply_rules(tenant: TenantInterface, is_closing: Callable[[], bool]) -> None
                 log.warning("retention rule not applied", rule=rule.name, problem=describe_for_log(error.refusal))
 
 
+def has_deadlines(directory: Path) -> bool:
+    """Return whether the tenant in this directory has rules that erase, or a time to live."""
+    return (directory / DEADLINE_MARKER).exists()
+
+
 def _read_rules(tenant: TenantInterface) -> list[RetentionRule]:
     """Return all rules, and bring the marker up to date: a restored tenant has none."""
     with tenant.read_view(WORKER) as view:
         rules = read_rules(view)
     _mark(
         tenant,
-        has_deadlines=bool(tenant.catalog.settings.default_ttl_days) or any(rule.erase_after_days for rule in rules),
+        is_marked=bool(tenant.catalog.settings.default_ttl_days) or any(rule.erase_after_days for rule in rules),
     )
     return rules
 
 
-def _mark(tenant: TenantInterface, *, has_deadlines: bool) -> None:
+def _mark(tenant: TenantInterface, *, is_marked: bool) -> None:
     marker = tenant.directory / DEADLINE_MARKER
     try:
-        if has_deadlines:
+        if is_marked:
             marker.touch()
         elif marker.exists():
             marker.unlink()
