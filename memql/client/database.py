@@ -85,7 +85,7 @@ class AsyncDatabase(AsyncQueries):
         return AsyncUser(self._connection, text, name)
 
     async def retention_templates(self) -> list[RetentionTemplate]:
-        """Return the ready retention rules: by age, by importance and by activation."""
+        """Return the ready retention rules, such as those for old chats or unused memories."""
         data = await self._connection.execute(operations.RETENTION_TEMPLATES, {})
         return [RetentionTemplate.parse(template) for template in data["result"]]
 

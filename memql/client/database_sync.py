@@ -86,7 +86,7 @@ class Database(Queries):
         return User(self._connection, text, name)
 
     def retention_templates(self) -> list[RetentionTemplate]:
-        """Return the ready retention rules: by age, by importance and by activation."""
+        """Return the ready retention rules, such as those for old chats or unused memories."""
         data = self._connection.execute(operations.RETENTION_TEMPLATES, {})
         return [RetentionTemplate.parse(template) for template in data["result"]]
 

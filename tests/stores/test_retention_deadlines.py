@@ -5,15 +5,29 @@ from contextlib import closing
 import pytest
 
 from engine.environment import Environment
+from engine.lifecycle.retention.rules import rule_principal
+from engine.lifecycle.retention.templates import find_template
 from engine.lifecycle.retention.worker import DEADLINE_MARKER, apply_rules
 from engine.limits import Limits
 from engine.model.catalog_commands import ConfigureTenant
-from engine.model.commands import AddItem, Principal, Remember, RetireItem, ReviseItem, Undo
+from engine.model.commands import (
+    AddItem,
+    EraseItem,
+    EventInput,
+    Principal,
+    RecordEvents,
+    Remember,
+    RetireItem,
+    ReviseItem,
+    Undo,
+)
+from engine.model.references import Reference
 from engine.query.queries import run
 from engine.refusals import unwrap
 from engine.tenant.idle_retention import IdleRetention
 from engine.tenant.registry import TenantRegistry
 from engine.text.time_expressions import DAY
+from memql.types.values import iso
 from tests.harness.fake_clock import ManualClock
 from tests.harness.waiting import wait_until
 
@@ -24,7 +38,10 @@ CURATOR = Principal("usr_ada", has_erase_scope=True)
 @pytest.fixture
 def registry(tmp_path):
     with closing(
-        TenantRegistry(tmp_path, Environment(ManualClock(), Limits(erased_items=2, wait_ms=30_000), consolidate=True))
+        TenantRegistry(
+            tmp_path,
+            Environment(ManualClock(), Limits(erased_items=2, retention_items=3, wait_ms=30_000), consolidate=True),
+        )
     ) as registry:
         yield registry
 
@@ -72,6 +89,50 @@ def test_rule_erases_only_what_it_forgot_and_only_after_the_grace(tenant):
     assert not (tenant.directory / DEADLINE_MARKER).exists()
 
 
+CHATS = find_template("chats").create_query({"days": 30})
+
+
+def say(tenant, principal=CURATOR, **fields):
+    events = (EventInput(content="Hello.", consolidate=False, **fields),)
+    ids = unwrap(tenant.write_sync(RecordEvents(stream=Reference(key="talk"), events=events), principal)).ids
+    return next(id_ for id_ in ids if id_.startswith("evt_"))
+
+
+def test_chats_that_ended_earlier_are_erased_on_the_same_day_as_the_others(tenant):
+    write(tenant, erasing_rule(query=CHATS))
+    plain, restored, *forgotten = [say(tenant) for _ in range(8)]
+    expired = say(tenant, valid_to=iso(tenant.clock.now() + DAY))
+    private = say(tenant, Principal("usr_ben"))
+    pass_days(tenant, 10)
+    younger = say(tenant)
+    for id_ in (*forgotten, private, younger, restored):
+        write(tenant, RetireItem(id=id_), ADMIN)
+    with tenant.read_view(ADMIN) as view:
+        position = view.history(restored)[-1].died
+    pass_days(tenant, 20)
+    pass_days(tenant, 6)
+    assert "erased" not in states(tenant, plain, expired, *forgotten)
+    write(tenant, Undo(position=position), ADMIN)
+    pass_days(tenant, 1)
+    assert states(tenant, plain, expired, *forgotten) == ["erased"] * 8
+    assert states(tenant, private, younger, restored) == ["forgotten"] * 3
+    pass_days(tenant, 10)
+    assert states(tenant, private, younger, restored) == ["forgotten", "erased", "erased"]
+
+
+@pytest.mark.parametrize("is_changed", [False, True])
+def test_new_or_changed_rule_erases_nothing_before_its_grace_is_over(tenant, is_changed):
+    rule = write(tenant, erasing_rule(query="MATCH (e:Event) WHERE e.role = 'tool' RETURN e"))
+    event = say(tenant)
+    write(tenant, RetireItem(id=event))
+    pass_days(tenant, 100)
+    write(tenant, ReviseItem(id=rule, set={"query": CHATS}) if is_changed else erasing_rule(query=CHATS))
+    pass_days(tenant, 6)
+    assert states(tenant, event) == ["forgotten"]
+    pass_days(tenant, 1)
+    assert states(tenant, event) == ["erased"]
+
+
 def test_item_that_was_brought_back_is_not_erased(tenant):
     write(tenant, erasing_rule(query="MATCH (m:Memory) WHERE m.importance IS NULL RETURN m"))
     kept = write(tenant, Remember(text="keep me"))
@@ -82,6 +143,9 @@ def test_item_that_was_brought_back_is_not_erased(tenant):
     write(tenant, ReviseItem(id=kept, set={"importance": 1.0}))
     pass_days(tenant, 30)
     assert states(tenant, kept) == ["current"]
+    for id_ in (kept, say(tenant, valid_to="2999-01-01T00:00:00Z")):  # As if the undo had come during a run.
+        refusal = tenant.write_sync(EraseItem(ids=(id_,)), rule_principal(ADMIN.id, all_owners=True))
+        assert refusal.problems[0].code == "NOT_FORGOTTEN"
 
 
 def test_deadlines_need_permission_and_a_sensible_period(tenant):
@@ -129,3 +193,8 @@ def test_importance_that_was_set_is_not_estimated(tenant):
     write(tenant, Remember(text="I am allergic to nuts.", importance=0.25))
     result = unwrap(run(tenant, "MATCH (m:Memory) RETURN estimated_importance(m), importance_reasons(m)", {}, ADA))
     assert list(result.rows[0]) == [0.25, ["its importance was set (0.25)"]]
+
+
+def test_importance_of_a_memory_that_the_statement_creates(tenant):
+    query = "CREATE (m:Memory {text: 'I am allergic to nuts.'}) SET m.importance = estimated_importance(m)"
+    assert unwrap(run(tenant, f"{query} RETURN m.importance", {}, ADA)).rows[0][0] > 0.3

@@ -55,7 +55,7 @@ export class Database extends Queries {
     return new User(this.connection, id, options.name);
   }
 
-  /** Returns the ready retention rules: by age, by importance and by activation. */
+  /** Returns the ready retention rules, such as those for old chats or unused memories. */
   retentionTemplates(): Promise<RetentionTemplate[]> {
     return this.connection.execute(operations.retentionTemplates, {});
   }

@@ -19,6 +19,7 @@ from engine.tenant_interface import TenantInterface
 from memql import ir
 from memql.catalog.catalog import RULE_KIND
 from memql.catalog.tenant_settings import TenantSettings
+from memql.compiler import CompiledQuery
 from memql.planner import operators
 from memql.types.expression_types import INTEGER
 from memql.types.values import iso
@@ -84,15 +85,19 @@ def find_items(tenant: TenantInterface, rule: RetentionRule) -> tuple[Sequence[I
 def find_first_items(tenant: TenantInterface, rule: RetentionRule) -> tuple[Sequence[ItemState], int, bool]:
     """Return what `find_items` does, and whether these are certainly all items. Rows may repeat an item, so a short
     list does not show that."""
-    compiled = unwrap(compile_cached(rule.query, tenant.catalog))
-    max_rows = ir.Constant(tenant.limits.retention_items, type=INTEGER)
-    compiled = replace(compiled, plan=operators.Page(compiled.plan, None, max_rows))
+    compiled = limit_rows(unwrap(compile_cached(rule.query, tenant.catalog)), tenant.limits.retention_items)
     options = ReadOptions(stores=compiled.required_stores, at_least=tenant.position)
     with tenant.read_view(rule.principal, options) as view:
         result = unwrap(execute(view, compiled, {}, clock=tenant.clock))
         current = [item for item in collect_items(result.rows) if not item.retired and not item.erased]
         limit = tenant.limits.retention_items
         return current[:limit], view.position, len(result.rows) < limit and len(current) <= limit
+
+
+def limit_rows(compiled: CompiledQuery, limit: int, skip: int = 0) -> CompiledQuery:
+    """Return the query for one page of another's rows."""
+    skipped_rows = ir.Constant(skip, type=INTEGER) if skip else None
+    return replace(compiled, plan=operators.Page(compiled.plan, skipped_rows, ir.Constant(limit, type=INTEGER)))
 
 
 def apply_rule(tenant: TenantInterface, rule: RetentionRule) -> Iterator[int]:

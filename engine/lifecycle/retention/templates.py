@@ -1,4 +1,4 @@
-"""Ready retention rules: by age, by importance and by activation. Each makes the query of an ordinary rule."""
+"""Ready retention rules. Each makes the query of an ordinary rule."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

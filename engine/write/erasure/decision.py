@@ -4,7 +4,7 @@ from collections.abc import Iterator, Set
 
 import numpy as np
 
-from engine.model.commands import EraseItem, Principal
+from engine.model.commands import RETENTION_ID, EraseItem, Principal
 from engine.model.events import (
     Event,
     ItemErased,
@@ -24,7 +24,7 @@ from engine.write.erasure.planner import plan_erasure
 from engine.write.erasure.selection import select_items
 from engine.write.erasure.stored_items import StoredItems
 from memql.catalog.catalog import ANSWER_KIND
-from memql.errors import Problem, Reason, Refusal, forbidden
+from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 
 
 def decide_erasure(
@@ -40,6 +40,8 @@ def decide_erasure(
         plan = plan_erasure(data, command, principal, view.limits.erased_items)
     except RefusedError as error:
         return error.refusal
+    if principal.id == RETENTION_ID and (refusal := _check_ended(data, command, view.recorded_at)):
+        return refusal
     if not plan.erased and (refusal := _check_selection(data, command, principal)):
         return refusal
     events = tuple(_create_events(view, data, plan, command.reason or ""))
@@ -47,6 +49,14 @@ def decide_erasure(
     # Whether others got answers from an item is not for its owner to know.
     ids = (item.id for item in items if item.kind != ANSWER_KIND or principal.can_see(item.owner, item.domain))
     return Decision(events, tuple(ids))
+
+
+def _check_ended(data: StoredItems, command: EraseItem, now: int) -> Refusal | None:
+    """Refuse the erasure of a retention rule if an item has come back since the rule found it."""
+    for item in filter(None, map(data.index.item, command.ids)):
+        if not (item.retired or item.erased or (item.kind == "Event" and item.valid_to <= now)):
+            return conflict("NOT_FORGOTTEN", f"`{item.id}` was just brought back", "ids", "apply the rule again")
+    return None
 
 
 def _check_selection(data: StoredItems, command: EraseItem, principal: Principal) -> Refusal | None:

@@ -4,13 +4,13 @@ from dataclasses import dataclass
 
 import numpy as np
 
-from engine.model.commands import RETENTION_ID, EraseItem, Principal
+from engine.model.commands import EraseItem, Principal
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.refusals import RefusedError
 from engine.write.erasure.stored_items import StoredItems
-from memql.errors import conflict, forbidden, invalid, not_found
+from memql.errors import forbidden, invalid, not_found
 
 _SELECTORS = ("id", "ids", "author", "owner", "derived_from_erased")
 
@@ -68,8 +68,6 @@ def _find_item(data: StoredItems, id_: str, principal: Principal, place: str) ->
     if not item.erased and not principal.can_erase(item.owner, item.domain):
         message = f"`{id_}` is not yours, and erasure is permanent"
         raise RefusedError(forbidden("NOT_YOURS", message, place, "forget it, or ask a curator to erase it"))
-    if principal.id == RETENTION_ID and not item.retired:
-        raise RefusedError(conflict("NOT_FORGOTTEN", f"`{id_}` was just brought back", place, "apply the rule again"))
     return item
 
 

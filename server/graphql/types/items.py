@@ -314,7 +314,7 @@ class RetentionRule(Item):
     query: str | None = property_field("The query, in MemQL: it returns the items to forget. Null if erased.")
     description: str | None = property_field("What the rule is for; null if there is no description.")
     erase_after_days: int | None = property_field(
-        "Days after which it erases what it has forgotten; null: never.",
+        "Days after which it erases what it has forgotten, and matching events that had ended before; null: never.",
         lambda days: days if type(days) is int else None,
     )
     all_owners: bool = property_field(

@@ -36,7 +36,10 @@ def test_ready_rule_is_previewed_and_added(memql: CommandLine) -> None:
     assert "would forget 1 item now" in preview.stderr
     for arguments in ((), ("--template", "old", "--threshold", "nan"), ("--template", "olde")):
         assert memql.run("retention", "add", "rule", *arguments, *OPTIONS).exit_code != ExitCode.OK
-    assert memql.run("retention", "add", "rule", "--template", "old", "--days", "30", *OPTIONS).exit_code == ExitCode.OK
+    rule_options = "--template", "old", "--days", "30", "--erase-after", "7"
+    assert memql.run("retention", "add", "rule", *rule_options, *OPTIONS).exit_code == ExitCode.OK
+    days = memql.run("query", "MATCH (r:RetentionRule) RETURN r.erase_after_days AS days", "--format", "json", *OPTIONS)
+    assert json.loads(days.stdout)["rows"] == [{"days": 7}]
     (rule,) = json.loads(memql.run("retention", "list", "--format", "json", *OPTIONS).stdout)
     assert "{days: 30}" in rule["query"]
     assert rule["query"] in preview.stderr

@@ -129,7 +129,7 @@ def _create_query(rule: RetentionPreviewInput) -> tuple[str, str | None]:
 
 
 RETENTION_TEMPLATES = strawberry.field(
-    resolver=_list_templates, description="The ready retention rules: by age, by importance and by activation."
+    resolver=_list_templates, description="The ready retention rules, such as those for old chats or unused memories."
 )
 RETENTION_PREVIEW = strawberry.field(
     resolver=_read_preview,

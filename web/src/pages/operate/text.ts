@@ -194,7 +194,8 @@ export const text = {
   removeInstructionTitle: "Remove the instruction?",
   removeInstructionText: "The facts that were found with it stay.",
   eraseAfter: "Days until erasure",
-  eraseAfterHint: "Erase the items for good this long after they are forgotten. Empty: never.",
+  eraseAfterHint:
+    "Erase the items for good this long after they are forgotten, also matching messages that were forgotten before. Empty: never.",
   neverErased: "Never",
   retentionHint:
     "Once an hour, the server forgets what these queries return. An undo brings it back, until a rule erases it.",
