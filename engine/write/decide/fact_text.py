@@ -5,6 +5,7 @@ from collections.abc import Mapping
 
 from engine.model.commands import RememberFact
 from memql.catalog.predicates import PREDICATES
+from memql.types.values import Value
 
 _PHRASES: Mapping[str, str] = {
     "allergic_to": "is allergic to", "born_in": "was born in", "decides": "decides:",
@@ -21,6 +22,8 @@ _NOUNS = frozenset(
 _QUALIFIED_NOUNS = _NOUNS - {"favorite"}
 """Those that say less than their qualifier: "Ada's sister" instead of "Ada's family: sister"."""
 _VERB = re.compile(r"(\w+)(.*)")
+_LAST_ARTICLE = re.compile(r"(?<!\S)(?:an?|the|some) $")
+_DETERMINER = re.compile(r"(?:an?|the|some|another|no|my|his|her|our|their) ", re.IGNORECASE)
 
 
 def describe_fact(subject: str, command: RememberFact, object_text: str) -> str:
@@ -33,6 +36,18 @@ def describe_fact(subject: str, command: RememberFact, object_text: str) -> str:
     if qualifier:
         return f"{subject}: {'not ' if command.negated else ''}{words} {qualifier}: {object_text}"
     return " ".join(filter(None, (subject, _negate(words) if command.negated else words, object_text)))
+
+
+def adapt_fact_text(old: Mapping[str, Value], new: Mapping[str, Value]) -> str:
+    """Return the text of a fact whose object may have changed. The new object replaces the old one."""
+    text, old_object, new_object = str(old.get("text", "")), str(old.get("object", "")), str(new.get("object", ""))
+    matches = list(re.finditer(rf"(?<!\w){re.escape(old_object)}(?!\w)", text)) if old_object else []
+    if not matches or new_object == old_object:
+        return text
+    before, after = text[: matches[-1].start()], text[matches[-1].end() :]
+    if _DETERMINER.match(new_object):  # Extracted objects lack their article, but people type one.
+        before = _LAST_ARTICLE.sub("", before)
+    return before + new_object + after
 
 
 def _negate(phrase: str) -> str:

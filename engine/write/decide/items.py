@@ -1,6 +1,5 @@
 """Decide commands on items: create, revise, retire and supersede."""
 
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cache
@@ -30,6 +29,7 @@ from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, create_version, find_owner, neighbours
 from engine.write.decide.external_keys import find_key_holder
+from engine.write.decide.fact_text import adapt_fact_text
 from engine.write.decide.replacement import replace_item
 from engine.write.decide.retention_rules import check_rule
 from engine.write.decide.staged_view import StagedView
@@ -383,7 +383,7 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
     )
     properties = {k: v for k, v in {**item.properties, **changes}.items() if v is not None}
     if item.kind == "Fact" and "text" in properties and "text" not in changes:
-        properties["text"] = _adapt_fact_text(item.properties, properties)
+        properties["text"] = adapt_fact_text(item.properties, properties)
     labels = (
         item.labels if command.labels is None else validator.check_labels(command.labels, "labels", is_plain=is_plain)
     )
@@ -410,15 +410,6 @@ def revise_item(view: DecisionView, command: ReviseItem, principal: Principal) -
         reason=command.reason or "",
     )  # fmt: skip
     return Decision((version,), (item.id,))
-
-
-def _adapt_fact_text(old: Mapping[str, Value], new: Mapping[str, Value]) -> str:
-    """Return the text of a fact whose object may have changed. The new object replaces the old one."""
-    text, old_object = str(old.get("text", "")), str(old.get("object", ""))
-    matches = list(re.finditer(rf"(?<!\w){re.escape(old_object)}(?!\w)", text)) if old_object else []
-    if not matches:
-        return text
-    return text[: matches[-1].start()] + str(new.get("object", "")) + text[matches[-1].end() :]
 
 
 def retire_item(view: DecisionView, command: RetireItem, principal: Principal) -> Decision:

@@ -153,6 +153,22 @@ def test_text_follows_a_corrected_object(ada: Ledger) -> None:
     assert facts(ada)[-1].properties["text"] == "Ada moved north"
 
 
+@pytest.mark.parametrize(
+    ("text", "new_object", "expected"),
+    [
+        ("Ada has a cat", "dog", "Ada has a dog"),
+        ("Ada has a cat", "an iguana", "Ada has an iguana"),
+        ("Ada feeds the cat daily", "her hens", "Ada feeds her hens daily"),
+        ("Ada has a cat", "theremin", "Ada has a theremin"),
+        ("Ada calls Mina cat", "a lion", "Ada calls Mina a lion"),
+    ],
+)
+def test_corrected_object_has_one_article(ada: Ledger, text: str, new_object: str, expected: str) -> None:
+    (id_,) = ada.write(RememberFact(subject="Ada", predicate="has", object="cat", text=text)).ids
+    ada.write(ReviseItem(id=id_, set={"object": new_object}))
+    assert facts(ada)[-1].properties["text"] == expected
+
+
 def test_predicates_are_declared(ada: Ledger) -> None:
     ada.write(DeclarePredicate(name="captain_of", category="attribute", functional=True, inverse="captain"))
     for ship in ("Argo", "Beagle"):
