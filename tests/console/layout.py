@@ -19,3 +19,12 @@ def find_layout_faults(page: Page, screenshots: Path | None = None) -> list[str]
             page.screenshot(path=screenshots / f"{width}.png")
         faults += [f"at {width}: {fault}" for fault in page.evaluate(_FIND_FAULTS)]
     return faults
+
+
+def confirm(page: Page, action: str) -> None:
+    """Check the layout of the open dialog, and press its button."""
+    button = page.get_by_role("dialog").get_by_role("button", name=action, exact=True)
+    expect(button).to_be_enabled()
+    expect(page.get_by_role("listbox")).to_have_count(0)  # The list of a select fades out above the buttons.
+    assert find_layout_faults(page) == []
+    button.click()

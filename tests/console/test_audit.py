@@ -3,6 +3,7 @@
 from playwright.sync_api import Page, expect
 
 from tests.console.api import write
+from tests.console.layout import confirm
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
 
@@ -26,7 +27,7 @@ def test_change_is_found_read_and_undone(page: Page, example_server: ServerProce
     page.get_by_role("button", name="Undo…").click()
     dialog = page.get_by_role("dialog")
     expect(dialog.locator("ins")).to_have_text("eight")
-    dialog.get_by_role("button", name="Undo").click()
+    confirm(page, "Undo")
     expect(page.get_by_text("Undone.")).to_be_visible()
 
     # New records are counted, and the list stays as it is until they are asked for.

@@ -5,7 +5,7 @@ from pathlib import Path
 import httpx
 from playwright.sync_api import Browser, expect
 
-from tests.console.layout import find_layout_faults
+from tests.console.layout import confirm, find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.etcd_process import find_owner, requires_etcd, run_etcd
 from tests.harness.servers.server_process import ServerProcess
@@ -63,10 +63,10 @@ def test_administrator_drains_a_node(browser: Browser, tmp_path: Path) -> None:
         expect(page.locator("dl")).to_contain_text("Leadernode-1")
         assert find_violations(page) + find_layout_faults(page) == []
         row.get_by_role("button", name="Drain").click()
-        page.get_by_role("dialog").get_by_role("button", name="Drain").click()
+        confirm(page, "Drain")
         expect(row).to_contain_text("Giving its shards away")
         row.get_by_role("button", name="Resume").click()
-        page.get_by_role("dialog").get_by_role("button", name="Resume").click()
+        confirm(page, "Resume")
         expect(row).to_contain_text("Serving")
         page.context.close()
         node.stop()
@@ -87,10 +87,10 @@ def test_administrator_moves_a_tenant(browser: Browser, tmp_path: Path) -> None:
         row.get_by_role("button", name="Move").click()
         page.get_by_role("dialog").get_by_role("button", name="Node").click()
         page.get_by_role("option", name="node-2").click()
-        page.get_by_role("dialog").get_by_role("button", name="Move").click()
+        confirm(page, "Move")
         expect(row.get_by_role("cell", name="node-2")).to_have_count(2)
         assert find_owner(nodes) is nodes[1]
         row.get_by_role("button", name="Unpin").click()
-        page.get_by_role("dialog").get_by_role("button", name="Unpin").click()
+        confirm(page, "Unpin")
         expect(row.get_by_role("button", name="Unpin")).to_have_count(0)
         page.context.close()

@@ -3,6 +3,7 @@
 from playwright.sync_api import Page, expect
 
 from tests.console.api import execute, write
+from tests.console.layout import confirm
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
 
@@ -46,7 +47,7 @@ def test_forgotten_item_is_restored_from_its_page(page: Page, example_server: Se
     expect(page.get_by_text("Forgotten.")).to_be_visible()
     assert read_text(example_server, memory) is None
     choose(page, memory, "Restore…")
-    page.get_by_role("button", name="Restore", exact=True).click()
+    confirm(page, "Restore")
     expect(page.get_by_text("Restored.")).to_be_visible()
     assert read_text(example_server, memory) == "The kettle is broken."
 

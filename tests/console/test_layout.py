@@ -52,8 +52,8 @@ PAGES: Mapping[str, tuple[str, ...]] = {
     "/operate?": ("Rebuild",),
     "/operate?tab=keys": ("Create a key", "Rotate", "Revoke"),
     "/operate?tab=accounts": ("Invite a person",),
-    "/operate?tab=memory": (),
-    "/operate?tab=retention": ("Add a rule",),
+    "/operate?tab=memory": ("Remove",),
+    "/operate?tab=retention": ("Add a rule", "Forget now", "Remove"),
     "/operate?tab=tenants": ("Create a tenant", "Delete"),
     "/operate?tab=settings": (),
 }
@@ -76,6 +76,10 @@ def items(example_server: ServerProcess) -> Mapping[str, str]:
         user.share(f"other_{USER}", conversation=TITLE, name=TITLE)
         user.put_document(LINK, f"# {TITLE}\n\n{ANSWER}", title=TITLE, source=LINK)
         fact = next(fact for fact in user.facts() if "shellfish" in fact.text)
+        db.add_retention_rule(TITLE, db.preview_retention(template="chats"), erase_after_days=7)
+    instruction = {"text": QUESTION, "owner": "memql:consolidation", "domain": "AGENT"}
+    remember = "mutation ($input: RememberInput!) { remember(input: $input) { __typename } }"
+    execute(example_server, remember, tenant=TENANT, input=instruction)
     proposal = "mutation ($input: ProposeInput!) { propose(input: $input) { __typename } }"
     fields = {"text": QUESTION, "command": "forgetItem", "input": {"id": memory.id}}
     assert execute(example_server, proposal, tenant=TENANT, input=fields)["propose"]["__typename"] == "ProposePayload"
@@ -160,3 +164,13 @@ def test_conversation_and_the_dialogs_of_keys(page: Page, layout: LayoutCheck, i
         expect(page.get_by_role("dialog", name=title)).to_be_visible()
         page.keyboard.type("dinner")
         layout.check_dialog(title)
+
+
+@pytest.mark.usefixtures("items")
+def test_dialogs_of_an_account(page: Page, layout: LayoutCheck, example_server: ServerProcess) -> None:
+    name = "maximiliane.featherstonehaugh@customers.larkfield.example"
+    execute(example_server, f'mutation {{ inviteAccount(input: {{name: "{name}"}}) {{ __typename }} }}', tenant=TENANT)
+    layout.open("/operate?tab=accounts")
+    for button in ("New link", "Change", "Disable", "Delete"):
+        page.get_by_role("row", name=name).get_by_role("button", name=button).click()
+        layout.check_dialog(button)

@@ -6,6 +6,7 @@ from playwright.sync_api import Browser, Page, expect
 
 import memql
 from server.config.auth_settings import ADMIN_KEY
+from tests.console.layout import find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.servers.server_process import ServerProcess
 
@@ -51,6 +52,8 @@ def confirm(page: Page, action: str, option: str = "") -> None:
     page.get_by_role("button", name=action).click()
     if option:
         page.get_by_text(option).click()
+    expect(page.get_by_role("dialog")).to_be_visible()
+    assert find_layout_faults(page) == []
     page.get_by_role("dialog").get_by_role("button", name=action).click()
 
 

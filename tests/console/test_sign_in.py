@@ -103,6 +103,7 @@ def test_person_is_invited_and_changes_the_password(page: Page, site: Site) -> N
     press(page, "Invite")
     link = page.get_by_role("dialog").locator("pre").inner_text()
     assert link.startswith(f"{site.url}#invitation=")
+    assert find_layout_faults(page) == []
     press(page, "Close")
     expect(page.get_by_role("row", name="ada")).to_contain_text("Invited")
 
@@ -113,6 +114,7 @@ def test_person_is_invited_and_changes_the_password(page: Page, site: Site) -> N
     expect(page.get_by_role("dialog")).to_contain_text("adamember")
     press(page, "Change password")
     page.get_by_label("Current password").fill(PASSWORD)
+    assert find_layout_faults(page) == []
     choose_password(page, NEW_PASSWORD)
     expect(page.get_by_role("status")).to_contain_text("Your password was changed")
     sign_in(page, "ada", NEW_PASSWORD)

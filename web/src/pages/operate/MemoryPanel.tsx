@@ -107,7 +107,7 @@ function Instructions({ instructions }: { instructions: MemorySettingsQuery["mem
         <Table columns={[text.instruction]} hasActions>
           {instructions.map(({ id, text: instruction }) => (
             <tr key={id}>
-              <td>
+              <td className={styles.instruction}>
                 <Link to="/item/$id" params={{ id }}>
                   {instruction}
                 </Link>
