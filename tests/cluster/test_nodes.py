@@ -384,3 +384,17 @@ def test_eight_clients_merge_without_duplicates(servers: list[ServerProcess]) ->
     for server in servers:
         result = execute(server, "query ($q: String!) { memql(query: $q) { ... on MemqlResult { rows } } }", q=query)
         assert result["memql"]["rows"] == [[15, 3, 15, 120]]
+
+
+def test_next_owner_enforces_a_constraint(servers: list[ServerProcess]) -> None:
+    write = "mutation ($text: String!) { memqlWrite(input: {statement: $text}) { ... on Error { problems { code } } } }"
+    create = "CREATE (:Ship {name: 'Argo'})"
+    for text in ("CREATE CONSTRAINT FOR (s:Ship) REQUIRE s.name IS UNIQUE", create):
+        assert execute(servers[0], write, text=text)["memqlWrite"] == {}
+    owner = find_owner(servers)
+    (other,) = (server for server in servers if server is not owner)
+    owner.stop()
+    try:
+        assert execute(other, write, text=create)["memqlWrite"] == {"problems": [{"code": "NOT_UNIQUE"}]}
+    finally:
+        owner.start()

@@ -4,6 +4,7 @@ import asyncio
 import shutil
 import sys
 from datetime import date
+from functools import cache
 
 import pytest
 
@@ -39,9 +40,14 @@ def test_schema_has_what_was_released(release):
     check_no_breaks(release, "GraphQL", breaks)
 
 
+@cache
+def list_current_names(subject):
+    return tuple(interfaces.LISTS[subject]())
+
+
 @pytest.mark.parametrize("subject", interfaces.LISTS)
 def test_released_names_exist(release, subject):
-    check_list(release, subject, list(interfaces.LISTS[subject]()))
+    check_list(release, subject, list(list_current_names(subject)))
 
 
 async def test_released_mcp_tools_exist(release):

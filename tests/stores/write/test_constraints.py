@@ -6,7 +6,7 @@ import pytest
 
 from engine.export.journal_export import export_everything, read_part
 from engine.export.journal_import import import_journal
-from engine.model.catalog_commands import DeclareIndex, DeclareKind, DeclareLabel, PropertyInput
+from engine.model.catalog_commands import ConfigureTenant, DeclareIndex, DeclareKind, DeclareLabel, PropertyInput
 from engine.model.commands import CommandRequest, Principal, Remember, RetireItem, ReviseItem, Undo
 from engine.query.queries import QueryRequest, open_result, run
 from engine.refusals import RefusedError
@@ -107,7 +107,8 @@ def test_declarations_survive_a_restart(tmp_path):
     second.close()
 
 
-def test_export_has_constraints_and_plain_nodes(tenant, tmp_path):
+def test_export_has_constraints_settings_and_plain_nodes(tenant, tmp_path):
+    tenant.write_sync(ConfigureTenant(default_ttl_days=30), ADMIN)
     for statement in (UNIQUE, "DROP CONSTRAINT title", UNIQUE, f"{UP}-[:`made by` {{id: 1}}]->({{id: 2, `a b`: 3}})"):
         execute(tenant, statement)
     with tenant.read_view(ADMIN) as view:
@@ -117,6 +118,7 @@ def test_export_has_constraints_and_plain_nodes(tenant, tmp_path):
     copy = open_tenant(tmp_path / "copy")
     assert execute(copy, "CALL db.schema()").rows == execute(tenant, "CALL db.schema()").rows
     assert refuse(copy, UP).code == "NOT_UNIQUE"
+    assert (copy.catalog.settings, copy.catalog.settings.default_ttl_days) == (tenant.catalog.settings, 30)
     copy.close()
 
 
