@@ -443,9 +443,9 @@ class GraphStore:
         self._unsealed_rows = self._unsealed_versions = 0
 
     def _add_columns(self, buffer: WriteBuffer) -> None:
-        """Add the columns that the buffered rows need and the file does not have yet."""
-        column_sets = buffer.columns.values() if buffer.declarations else ()
-        for name in sorted({name for columns in column_sets for name in columns} - self._columns):
+        """Add the columns that the buffered rows need and the file does not have yet: those of declarations, and
+        in the file of an earlier release those of new built-in properties."""
+        for name in sorted({name for columns in buffer.columns.values() for name in columns} - self._columns):
             self._file.execute(cypher.add_column(name))
             self._file.clear_statements()
             self._columns.add(name)

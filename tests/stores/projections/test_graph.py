@@ -177,6 +177,25 @@ def test_records_are_applied_once(open_graph: GraphFactory) -> None:
     assert graph.dump() == world.expected_dump
 
 
+def test_file_of_an_earlier_release_gets_the_column_of_a_new_property(open_graph, monkeypatch) -> None:
+    def create_earlier_schema(file, columns):
+        file_copy.create_schema(file, [name for name in columns if name != "priority:integer"])
+
+    world = World(1)
+    world.record(world.write_item("Memory"))
+    with monkeypatch.context() as patch:
+        patch.setattr(projection, "create_schema", create_earlier_schema)
+        patch.setattr(GraphStore, "_add_columns", lambda *_: None)
+        with closing(open_graph(world)) as earlier:
+            earlier.apply(world.records)
+    world.record(*(world.write_item("Task") for _ in range(10)))
+    graph = open_graph(world)
+    assert graph.position == 1
+    graph.apply(world.records)
+    graph.settle()
+    assert graph.dump() == world.expected_dump
+
+
 def test_only_declared_scalars_have_columns(open_graph: GraphFactory) -> None:
     """With one name for two types, names that differ only in case, and an undeclared property."""
     world = World(1)
