@@ -133,6 +133,15 @@ def test_new_or_changed_rule_erases_nothing_before_its_grace_is_over(tenant, is_
     assert states(tenant, event) == ["erased"]
 
 
+def test_query_that_fails_on_the_history_holds_up_no_other_erasure(tenant):
+    failing, plain = say(tenant, role="tool"), say(tenant, role="assistant")
+    write(tenant, RetireItem(id=failing))
+    write(tenant, erasing_rule(query="MATCH (e:Event) WHERE 10 / (size(e.role) - 4) > 0 RETURN e"))
+    pass_days(tenant, 0)
+    pass_days(tenant, 8)
+    assert states(tenant, failing, plain) == ["forgotten", "erased"]
+
+
 def test_item_that_was_brought_back_is_not_erased(tenant):
     write(tenant, erasing_rule(query="MATCH (m:Memory) WHERE m.importance IS NULL RETURN m"))
     kept = write(tenant, Remember(text="keep me"))

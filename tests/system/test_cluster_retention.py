@@ -34,7 +34,8 @@ def test_node_without_the_files_of_a_tenant_applies_its_rules(tmp_path):
 
         second._settings["limits.retention_interval_ms"] = 1_000
         second.start()
-        wait_until((second.data / "tenants/acme/retention-deadlines").exists)  # No request has opened it.
+        for name in rules:  # No request has opened them.
+            wait_until((second.data / "tenants" / name / "retention-deadlines").exists)
         wait_until(lambda: second.execute("{ memories { totalCount } }", "acme")["memories"]["totalCount"] == 0)
 
         forget = "mutation ($id: ID!) { forgetItem(input: {id: $id}) { __typename } }"

@@ -28,11 +28,15 @@ from memql.errors import Refusal
 
 def find_due_items(tenant: TenantInterface, rule: RetentionRule) -> list[str]:
     """Return the ids of the items whose period of grace is over."""
-    if not rule.erase_after_days:
-        return []
-    cutoff = tenant.clock.now() - rule.erase_after_days * DAY
-    ids = [*_find_forgotten_items(tenant, rule, tenant.position_at(cutoff)), *_find_ended_events(tenant, rule, cutoff)]
-    return list(dict.fromkeys(ids))
+    return list(dict.fromkeys(id_ for ids in _find_due_groups(tenant, rule) for id_ in ids))
+
+
+def _find_due_groups(tenant: TenantInterface, rule: RetentionRule) -> Iterator[list[str]]:
+    """Yield what the rule forgot before running its query, whose failure must not hold up those erasures."""
+    if rule.erase_after_days:
+        cutoff = tenant.clock.now() - rule.erase_after_days * DAY
+        yield _find_forgotten_items(tenant, rule, tenant.position_at(cutoff))
+        yield list(dict.fromkeys(_find_ended_events(tenant, rule, cutoff)))
 
 
 def _find_forgotten_items(tenant: TenantInterface, rule: RetentionRule, last_position: int) -> list[str]:
@@ -88,10 +92,11 @@ def _select_ended_events(view: ReadView, rule: RetentionRule, cutoff: int) -> se
 
 
 def erase_due_items(tenant: TenantInterface, rule: RetentionRule) -> Iterator[int]:
-    """Erase those items with what was derived from them alone. Yield the number of items of each record."""
-    ids, size = find_due_items(tenant, rule), tenant.limits.retention_items
-    for start in range(0, len(ids), size):
-        command = EraseItem(ids=tuple(ids[start : start + size]), reason=f"retention rule: {rule.name}")
-        # A record erases at most `limits.erased_items`, and the same command continues with the rest.
-        while erased_ids := unwrap(tenant.write_sync(command, rule.principal)).ids:
-            yield len(erased_ids)
+    """Erase the due items with what was derived from them alone. Yield the number of items of each record."""
+    size = tenant.limits.retention_items
+    for ids in _find_due_groups(tenant, rule):
+        for start in range(0, len(ids), size):
+            command = EraseItem(ids=tuple(ids[start : start + size]), reason=f"retention rule: {rule.name}")
+            # A record erases at most `limits.erased_items`, and the same command continues with the rest.
+            while erased_ids := unwrap(tenant.write_sync(command, rule.principal)).ids:
+                yield len(erased_ids)
