@@ -44,20 +44,28 @@ class FactPlanner:
         self._resolved: list[_ResolvedFact] = []
         self._doubtful: list[_ResolvedFact] = []
 
-    def resolve_entities(self, facts: Sequence[ExtractedFact], recorded: Sequence[RecordedFact]) -> list[EntityRef]:
-        """Find or create the entities of those facts that aren't recorded yet, and return them without the speaker's.
-        Relations come first, since they say who is meant by a name."""
-        new_facts = [fact for fact in facts if self._begins_in_time(fact) and not self._is_recorded(fact, recorded)]
+    def resolve_entities(
+        self, facts: Sequence[ExtractedFact], recorded: Sequence[RecordedFact], *, has_memory: bool
+    ) -> list[EntityRef]:
+        """Find or create the entities of the facts, and return them without the speaker's. Relations come first, since
+        they say who is meant by a name.
+
+        Facts that are `recorded` get no command. They are still resolved for an event without a memory, whose commands
+        were interrupted: the others need their entities."""
+        facts = [fact for fact in facts if self._begins_in_time(fact)]
+        new_facts = [fact for fact in facts if not self._is_recorded(fact, recorded)]
+        numbered = enumerate(new_facts if has_memory else facts)
         resolved = {
             number: result
-            for number, fact in sorted(enumerate(new_facts), key=lambda entry: not _introduces_somebody(entry[1]))
+            for number, fact in sorted(numbered, key=lambda entry: not _introduces_somebody(entry[1]))
             if (result := self._resolve(fact))
         }
-        self._resolved = [resolved[number] for number in sorted(resolved) if not _read_doubt(resolved[number].fact)]
-        self._doubtful = [each for each in resolved.values() if _read_doubt(each.fact)]
+        certain = [resolved[number] for number in sorted(resolved) if not _read_doubt(resolved[number].fact)]
+        self._resolved = [each for each in certain if each.fact in new_facts]
+        self._doubtful = [each for each in resolved.values() if _read_doubt(each.fact) and each.fact in new_facts]
         speaker = find_speaker(self._event)
-        subjects = [each.subject for each in self._resolved if each.fact.subject != speaker]
-        return [*subjects, *(each.object_entity for each in self._resolved if each.object_entity)]
+        subjects = [each.subject for each in certain if each.fact.subject != speaker]
+        return [*subjects, *(each.object_entity for each in certain if each.object_entity)]
 
     def create_commands(self) -> tuple[RememberFact, ...]:
         """Return the commands. Call it once the names in the text are entities."""

@@ -29,9 +29,14 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
     limits, rejections = context.tenant.limits, Counter[str]()
     plans = []
     for event in batch.events_with_memories:
-        linker = EntityLinker(event, names, limits, batch.own_names.get(event.owner, ()))
+        # The commands of a written event are dropped: they would give it the names that later events have introduced.
+        is_written = event.id in batch.written
+        event_names = BatchNames(context.state.gazetteer) if is_written else names
+        linker = EntityLinker(event, event_names, limits, batch.own_names.get(event.owner, ()))
         planner = FactPlanner(event, linker, rejections)
-        of_facts = planner.resolve_entities(batch.facts.get(event.id, ()), batch.recorded_facts.get(event.id, ()))
+        of_facts = planner.resolve_entities(
+            batch.facts.get(event.id, ()), batch.recorded_facts.get(event.id, ()), has_memory=event.id not in pending
+        )
         entities = {each.identity: each for each in (*linker.link_mentions(batch.mentions[event.id]), *of_facts)}
         memory = None
         if event.id in pending:
@@ -40,7 +45,8 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
             memory = _remember_command(pending[event.id], links, instant(known_from(event)), limits)
             last_memories[event.stream] = event.id
         facts = planner.create_commands()
-        plans.append(EventPlan(event, tuple(linker.commands), memory, linker.names, facts, planner.create_proposals()))
+        plan = EventPlan(event, tuple(linker.commands), memory, linker.names, facts, planner.create_proposals())
+        plans.append(EventPlan(event, (), None, linker.names) if is_written else plan)
     batch.plans = plans
     batch.rejections += rejections
 

@@ -67,15 +67,16 @@ def read_batch(context: StepContext, max_events: int, only: Set[str] | None, exc
         events = state.next_events(view, max_events, only, excluded)
         state.update_streams(view, events)
         remembered_ids = state.find_remembered(view, events)
-    for event in events:
-        if event.id in remembered_ids:
-            state.set_last_memory(event)
+        remembered = [event for event in events if event.id in remembered_ids]
+        written_ids = state.find_written(view, remembered)
+    for event in remembered:
+        state.set_last_memory(event)
     pending = [
         PendingEvent(event, without_links=state.attempts[event.id] >= MAX_ATTEMPTS - 1)
         for event in events
         if event.id not in remembered_ids
     ]
-    return Batch(events, pending, remembered_ids, recent_vectors=recent_vectors)
+    return Batch(events, pending, remembered_ids, written_ids, recent_vectors=recent_vectors)
 
 
 def consolidate(context: StepContext, batch: Batch) -> InTurns[None]:
