@@ -128,7 +128,9 @@ def delete_replaced_files(storage: BackupStorage, folder: str, number: int, file
 
 
 def _list_documents(storage: BackupStorage, folder: str) -> list[str]:
-    return [name for name in storage.list_files(folder) if name.endswith(SUFFIX)]
+    """Return the names by their numbers: a continuous backup can outgrow their eight digits."""
+    names = (name for name in storage.list_files(folder) if name.endswith(SUFFIX) and _NUMBERED_FILE.search(name))
+    return sorted(names, key=_number_of)
 
 
 def _number_of(name: str) -> int:

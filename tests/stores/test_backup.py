@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from obstore.store import MemoryStore
 
-from engine.backup.manifest import read_manifest, write_document
+from engine.backup.manifest import read_document, read_manifest, write_document
 from engine.backup.storage import BackupStorage, DirectoryStorage, ObjectStorage
 from engine.backup.tenant_backup import TenantBackup, back_up_tenant
 from engine.backup.tenant_restore import RestoredJournal, RestoreSource, restore_journal
@@ -277,3 +277,12 @@ def test_backup_of_another_history_is_kept(open_ledger: Callable[..., Ledger], s
     manifest = read_manifest(storage, "t")
     assert manifest
     assert manifest.position == 1
+
+
+def test_numbers_of_manifests_can_outgrow_their_eight_digits(tmp_path: Path) -> None:
+    """A continuous backup writes up to ten in a second."""
+    storage = DirectoryStorage(tmp_path)
+    for number in (99_999_999, 100_000_000):
+        write_document(storage, "tenants/t", number, {})
+    document = read_document(storage, "tenants/t")
+    assert document and document[0] == 100_000_000
