@@ -1,6 +1,7 @@
 """Forgetting: how often searches find an item, and the rules that say what is forgotten."""
 
 from collections.abc import Iterator
+from contextlib import closing
 from pathlib import Path
 from typing import Any
 
@@ -8,13 +9,16 @@ import pytest
 
 from engine.clock import SystemClock
 from engine.environment import Environment
+from engine.lifecycle.retention.preview import preview_rule
 from engine.lifecycle.retention.rules import apply_rule, find_items, read_rules
 from engine.limits import Limits
-from engine.model.commands import AddItem, Principal, Remember, ReviseItem, Undo
+from engine.model.commands import AddItem, EventInput, Principal, RecordEvents, Remember, ReviseItem, Undo
 from engine.model.events import ItemRetired
 from engine.model.record_format import Receipt
+from engine.model.references import Reference
 from engine.query.queries import run
 from engine.read.read_options import ReadOptions
+from engine.refusals import RefusedError, unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from tests.harness.waiting import wait_until
@@ -167,3 +171,20 @@ def test_rules_are_applied_in_the_background(tmp_path: Path) -> None:
     tenant = open_tenant(tmp_path, retention_interval_ms=1_000)
     wait_until(lambda: texts(tenant) == [])
     tenant.close()
+
+
+def test_rule_forgets_fewer_items_at_once_if_too_much_depends_on_them(tmp_path: Path) -> None:
+    def talk(key: str, count: int) -> None:
+        events = (EventInput(content="Hello.", consolidate=False),) * count
+        unwrap(tenant.write_sync(RecordEvents(stream=Reference(key=key), events=events), ADA))
+
+    query = "MATCH (s:Stream) RETURN s"
+    with closing(open_tenant(tmp_path, dependent_items=5)) as tenant:
+        for key in "abcde":
+            talk(key, 2)
+        assert preview_rule(tenant, query, None, ADA, all_owners=False).count == 5
+        add_rule(tenant, query)
+        assert apply_all(tenant) == [6, 6, 3]
+        talk("too long", 6)
+        with pytest.raises(RefusedError, match="dependent_items"):
+            apply_all(tenant)

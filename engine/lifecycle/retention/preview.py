@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
-from engine.lifecycle.retention.rules import RetentionRule, create_command, find_first_items, rule_principal
+from engine.lifecycle.retention.rules import RetentionRule, find_first_items, forget_batch, rule_principal
 from engine.model.commands import AddItem, Principal
 from engine.model.state import ItemState
 from engine.query.queries import run
@@ -33,7 +33,7 @@ def preview_rule(
     items, position, is_exact = find_first_items(tenant, rule)
     if not items:
         return RulePreview((), 0, True)
-    unwrap(tenant.preview(create_command(rule, items, position), rule.principal))
+    forget_batch(tenant.preview, rule, items, position)
     count = len(items)
     if pattern and not is_exact:
         total = unwrap(run(tenant, f"{pattern} RETURN count(m)", {}, rule.principal)).rows[0][0]

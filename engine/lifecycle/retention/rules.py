@@ -4,8 +4,9 @@ Forgotten items keep their history, and `undo` brings them back, until a rule wi
 reads and forgets what its owner may see; one with `all_owners`, which only administrators can write, everything.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, replace
+from typing import TypeVar
 
 from engine.lifecycle.retention.templates import IS_NO_DOCUMENT
 from engine.model.commands import CONSOLIDATION_ID, RETENTION_ID, Curate, Principal, RetireItem
@@ -20,9 +21,12 @@ from memql import ir
 from memql.catalog.catalog import RULE_KIND
 from memql.catalog.tenant_settings import TenantSettings
 from memql.compiler import CompiledQuery
+from memql.errors import Reason, Refusal
 from memql.planner import operators
 from memql.types.expression_types import INTEGER
 from memql.types.values import iso
+
+T = TypeVar("T")
 
 
 @dataclass(frozen=True, slots=True)
@@ -102,16 +106,31 @@ def limit_rows(compiled: CompiledQuery, limit: int, skip: int = 0) -> CompiledQu
 
 def apply_rule(tenant: TenantInterface, rule: RetentionRule) -> Iterator[int]:
     """Forget what the rule returns, in several records if necessary. Yield the number of items of each record."""
+    size = tenant.limits.retention_items
     while True:
         items, position = find_items(tenant, rule)
         if not items:
             return
-        receipt = unwrap(tenant.write_sync(create_command(rule, items, position), rule.principal))
+        receipt, count = forget_batch(tenant.write_sync, rule, items[:size], position)
+        if count < len(items):  # Other writers also wait for the attempts that are refused.
+            size = count
         record = tenant.record(receipt.position)
-        yield len(list_retired_ids(record.events)) if record else len(items)
+        yield len(list_retired_ids(record.events)) if record else count
 
 
-def create_command(rule: RetentionRule, items: Sequence[ItemState], position: int) -> Curate:
+def forget_batch(
+    submit: Callable[[Curate, Principal], T | Refusal], rule: RetentionRule, items: Sequence[ItemState], position: int
+) -> tuple[T, int]:
+    """Write or preview the command that forgets the first items, as many as fit into a record with what depends on
+    them. Return the result of `submit`, and their number. Raise `RefusedError` if it is refused."""
+    while True:
+        result = submit(_create_command(rule, items, position), rule.principal)
+        if not (isinstance(result, Refusal) and result.reason is Reason.LIMIT and len(items) > 1):
+            return unwrap(result), len(items)
+        items = items[: len(items) // 2]
+
+
+def _create_command(rule: RetentionRule, items: Sequence[ItemState], position: int) -> Curate:
     """Return the command that forgets the items which a rule has found at a position."""
     steps = tuple(RetireItem(id=item.id, reason=f"retention rule: {rule.name}{rule.erasure_notice}") for item in items)
     return Curate(statement=rule.query, read_at=position, read=tuple(item.id for item in items), steps=steps)

@@ -8,12 +8,12 @@ from engine.lifecycle.retention.erasure import erase_due_items, find_due_items
 from engine.lifecycle.retention.rules import (
     RetentionRule,
     apply_rule,
-    create_command,
     find_items,
+    forget_batch,
     list_retired_ids,
     read_rules,
 )
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.context import ResolverInfo
@@ -75,7 +75,7 @@ def _apply_rule(tenant: Tenant, rule: RetentionRule, dry_run: bool, deadline: fl
     try:
         if dry_run:
             items, position = find_items(tenant, rule)
-            decision = unwrap(tenant.preview(create_command(rule, items, position), rule.principal))
+            decision, _ = forget_batch(tenant.preview, rule, items, position)
             ids = list(map(strawberry.ID, list_retired_ids(decision.events)))
             count, erased_count = len(ids), len(find_due_items(tenant, rule))
         else:
