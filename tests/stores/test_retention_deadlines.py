@@ -15,6 +15,7 @@ from engine.model.commands import (
     EraseItem,
     EventInput,
     Principal,
+    RecordAnswer,
     RecordEvents,
     Remember,
     RetireItem,
@@ -118,6 +119,23 @@ def test_chats_that_ended_earlier_are_erased_on_the_same_day_as_the_others(tenan
     assert states(tenant, private, younger, restored) == ["forgotten"] * 3
     pass_days(tenant, 10)
     assert states(tenant, private, younger, restored) == ["forgotten", "erased", "erased"]
+
+
+def test_answers_without_a_message_are_erased_as_chats(tenant):
+    """They were given nothing, so no erasure of another item reaches their question."""
+
+    def answer():
+        return write(tenant, RecordAnswer(question="What cures gout?", content="Rest."))
+
+    write(tenant, erasing_rule(query=CHATS))
+    plain, forgotten = answer(), answer()
+    write(tenant, RetireItem(id=forgotten))
+    pass_days(tenant, 10)
+    younger = answer()
+    pass_days(tenant, 20)
+    assert states(tenant, plain, forgotten, younger) == ["forgotten", "forgotten", "current"]
+    pass_days(tenant, 7)
+    assert states(tenant, plain, forgotten, younger) == ["erased", "erased", "current"]
 
 
 @pytest.mark.parametrize("is_changed", [False, True])

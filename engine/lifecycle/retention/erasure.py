@@ -3,9 +3,9 @@
 The journal says what is due: such a rule names itself in the reason of each item that it forgets. So an item that was
 brought back is not erased, and removing the rule cancels its pending erasures.
 
-A rule can't forget an event that was already forgotten or has expired. It finds those in the history: otherwise the
-very chats that a user wanted gone would be stored for ever. Other kinds are left, since merging and compression forget
-them while their content lives on in an item that would be erased with them.
+A rule can't forget an event or an answer that was already forgotten or has expired. It finds those in the history:
+otherwise the very chats that a user wanted gone would be stored for ever. Other kinds are left, since merging and
+compression forget them while their content lives on in an item that would be erased with them.
 """
 
 from collections.abc import Iterator
@@ -23,6 +23,7 @@ from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.tenant_interface import TenantInterface
 from engine.text.time_expressions import DAY
+from memql.catalog.catalog import ANSWER_KIND
 from memql.errors import Refusal
 
 
@@ -58,7 +59,7 @@ def _find_forgotten_items(tenant: TenantInterface, rule: RetentionRule, last_pos
 
 
 def _find_ended_events(tenant: TenantInterface, rule: RetentionRule, cutoff: int) -> Iterator[str]:
-    """Yield the events that the rule would have forgotten by the time `cutoff`, had they not ended before."""
+    """Yield the events and answers that the rule would have forgotten by `cutoff`, had they not ended before."""
     compiled = compile_cached(f"WITH HISTORY {rule.query}", tenant.catalog)
     if isinstance(compiled, Refusal):  # The query names a time of its own, or has a path that the history lacks.
         return
@@ -80,12 +81,13 @@ def _find_ended_events(tenant: TenantInterface, rule: RetentionRule, cutoff: int
 
 
 def _select_ended_events(view: ReadView, rule: RetentionRule, cutoff: int) -> set[int]:
-    """Return the last versions of the events that have been forgotten or expired since `cutoff` or longer. There are
-    none for a rule that was written or changed later: a mistake in it gets the same period of grace."""
+    """Return the last versions of the events and answers that had ended at `cutoff`. There are none for a rule that
+    was written or changed later: a mistake in it gets the same period of grace."""
     scope, position, item = view.scope, view.position_at(cutoff), view.item(rule.id)
     if item is None or item.born > position:
         return set()
-    versions = scope.list_versions(scope.remove_erased(scope.of_kinds(scope.accessible_mask, "Event")))
+    kinds = ("Event",) if view.catalog.is_declared(ANSWER_KIND) else ("Event", ANSWER_KIND)
+    versions = scope.list_versions(scope.remove_erased(scope.of_kinds(scope.accessible_mask, *kinds)))
     root, born, died, valid_to = (scope.columns.column(name)[versions] for name in ("root", "born", "died", "valid_to"))
     has_ended = (died <= position) | ((valid_to <= cutoff) & (born <= position))
     return set(versions[has_ended & (scope.last_known_versions(root) == versions)].tolist())

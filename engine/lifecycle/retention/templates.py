@@ -7,6 +7,7 @@ import numpy as np
 
 from engine.model.documents import DOCUMENT_ROLE
 from engine.refusals import RefusedError
+from memql.catalog.catalog import ANSWER_KIND
 from memql.catalog.tenant_settings import MAX_DAYS
 from memql.errors import invalid, suggest_name
 
@@ -102,10 +103,10 @@ TEMPLATES = (
     RetentionTemplate(
         "chats",
         "Old chats",
-        "Forget messages and other events above an age, with the facts that only they tell. Documents stay.",
+        "Forget messages, other events and answers above an age, with the facts that only they tell. Documents stay.",
         (_days("Days since it was said.", 90),),
         f"m.valid_from < {_CUTOFF} AND {IS_NO_DOCUMENT}",
-        "Event",
+        f"Event|{ANSWER_KIND}",
     ),
 )
 

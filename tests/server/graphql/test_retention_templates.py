@@ -27,7 +27,7 @@ async def test_each_ready_rule_forgets_what_its_preview_shows(open_server: Calla
         (cited,) = await remember(caller, "Ada drinks tea", validFrom=LONG_AGO)
         clock.time += DAY
         assert (await preview(caller, template="inactive"))["itemCount"] == 0  # They had no time to be used.
-        await answer(caller, "Tea [1].", cited)
+        old_answer = await answer(caller, "Tea [1].", cited)
         await wait_for_usage(caller, cited, citeCount=1)
         clock.time += 100 * DAY
         await remember(caller, "It rains", importance=0.1)
@@ -41,7 +41,7 @@ async def test_each_ready_rule_forgets_what_its_preview_shows(open_server: Calla
             "unimportant": [trivial],
             "inactive": [trivial],
             "trivial": [],
-            "chats": [],
+            "chats": [old_answer],
         }
         assert (await preview(caller, template="inactive", threshold=0.5))["itemCount"] == 2
         assert (await preview(caller, template="unimportant", threshold=1e-9, days=1))["itemCount"] == 0
