@@ -138,6 +138,16 @@ def test_answers_without_a_message_are_erased_as_chats(tenant):
     assert states(tenant, plain, forgotten, younger) == ["erased", "erased", "current"]
 
 
+def test_name_of_a_rule_does_not_hand_its_items_to_one_that_erases(tenant):
+    rule = write(tenant, erasing_rule(query=CHATS))
+    memory = write(tenant, Remember(text="of everybody", domain="organization"))
+    properties = {"name": f"old (to be erased by {rule})", "query": "MATCH (m:Memory) RETURN m"}
+    write(tenant, AddItem(kind="RetentionRule", properties=properties), Principal("usr_ben"))
+    pass_days(tenant, 0)
+    pass_days(tenant, 8)
+    assert states(tenant, memory) == ["forgotten"]
+
+
 @pytest.mark.parametrize("is_changed", [False, True])
 def test_new_or_changed_rule_erases_nothing_before_its_grace_is_over(tenant, is_changed):
     rule = write(tenant, erasing_rule(query="MATCH (e:Event) WHERE e.role = 'tool' RETURN e"))

@@ -28,6 +28,8 @@ from memql.types.values import iso
 
 T = TypeVar("T")
 
+_NOTICE = "to be erased by"
+
 
 @dataclass(frozen=True, slots=True)
 class RetentionRule:
@@ -41,7 +43,12 @@ class RetentionRule:
     @property
     def erasure_notice(self) -> str:
         """The end of the reason that the rule gives for forgetting an item."""
-        return f" (to be erased by {self.id})" if self.erase_after_days else ""
+        return f" ({_NOTICE} {self.id})" if self.erase_after_days else ""
+
+    @property
+    def reason(self) -> str:
+        """Why it forgets an item. Its name can't imitate a notice, or another rule would erase the item."""
+        return f"retention rule: {self.name.replace(f'({_NOTICE}', f'[{_NOTICE}')}{self.erasure_notice}"
 
 
 def read_rules(view: ReadView) -> list[RetentionRule]:
@@ -132,7 +139,7 @@ def forget_batch(
 
 def _create_command(rule: RetentionRule, items: Sequence[ItemState], position: int) -> Curate:
     """Return the command that forgets the items which a rule has found at a position."""
-    steps = tuple(RetireItem(id=item.id, reason=f"retention rule: {rule.name}{rule.erasure_notice}") for item in items)
+    steps = tuple(RetireItem(id=item.id, reason=rule.reason) for item in items)
     return Curate(statement=rule.query, read_at=position, read=tuple(item.id for item in items), steps=steps)
 
 
