@@ -285,4 +285,5 @@ def test_numbers_of_manifests_can_outgrow_their_eight_digits(tmp_path: Path) -> 
     for number in (99_999_999, 100_000_000):
         write_document(storage, "tenants/t", number, {})
     document = read_document(storage, "tenants/t")
-    assert document and document[0] == 100_000_000
+    assert document
+    assert document[0] == 100_000_000
