@@ -16,7 +16,11 @@ RESERVED_KEYWORDS = frozenset(
     "MATCH OPTIONAL WHERE WITH RETURN UNWIND UNION AS DISTINCT AND OR XOR NOT IN IS NULL TRUE FALSE "
     "CASE WHEN THEN ELSE END CONTAINS".split()
 )
-"""Reserved keywords. A variable with such a name needs backquotes; properties, labels and map keys do not."""
+"""Reserved keywords. They name a variable only if the statement declares it, so that a missing operand is reported as
+such. Properties, labels and map keys can always have these names."""
+_NEVER_VARIABLES = frozenset({"NULL", "TRUE", "FALSE", "NOT", "DISTINCT", "WHERE"})
+"""They can stand where a variable can, so a variable with such a name needs backquotes."""
+_DECLARABLE_KEYWORDS = RESERVED_KEYWORDS - _NEVER_VARIABLES
 WRITE_KEYWORDS = frozenset("REMEMBER CORRECT SUPERSEDE LINK FORGET SET FROM BECAUSE VALID TO".split())
 """Keywords of clauses that write. Elsewhere they are names without backquotes, since `link`, `from` and `to` are common
 names."""
@@ -130,6 +134,12 @@ class Token:
     start: int
     line: int
     column: int
+    is_declared: bool = False
+    """Whether it is a reserved keyword that the statement declares as a variable, as `end` in `MATCH (end:Stop)`."""
+
+    @property
+    def may_be_variable(self) -> bool:
+        return self.is_declared or self.type in SOFT_KEYWORDS
 
     @property
     def end(self) -> int:
@@ -166,6 +176,7 @@ def tokenize(text: str) -> list[Token] | Problem:
     _mark_schema_keywords(result)
     result = _join_pairs(text, result)
     result.append(Token("$END", "", len(text.rstrip()), *_end_position(text)))
+    _mark_declared_keywords(result)
     return _resolve_brackets(result)
 
 
@@ -223,6 +234,31 @@ def _mark_schema_keywords(tokens: list[Token]) -> None:
     for token in tokens:
         if (word := token.text.upper()) in SCHEMA_KEYWORDS or word == "EXISTS":
             token.type = word
+
+
+def _mark_declared_keywords(tokens: list[Token]) -> None:
+    """Find the reserved keywords that a pattern or AS declares as variables, and mark each token of that spelling."""
+    names = {
+        token.text
+        for index, token in enumerate(tokens)
+        if token.type in _DECLARABLE_KEYWORDS and index and _is_declaration(tokens[index - 1], tokens[index + 1])
+    }
+    if not names:
+        return
+    last_when = max((index for index, token in enumerate(tokens) if token.type == "WHEN"), default=-1)
+    for index, token in enumerate(tokens):
+        if token.text in names:
+            token.is_declared = True
+            # The parser can't tell: an expression can begin with either.
+            if token.type == "CASE" and (index > last_when or tokens[index + 1].type in _AFTER_VARIABLE):
+                token.type = "IDENT"
+
+
+def _is_declaration(before: Token, after: Token) -> bool:
+    return before.type == "AS" or (before.type in ("(", "[") and after.type in (":", "{", ")", "]"))
+
+
+_AFTER_VARIABLE = frozenset({".", ",", ":", ")", "]", "}", "AS"})
 
 
 def _join_pairs(text: str, tokens: list[Token]) -> list[Token]:
@@ -371,7 +407,7 @@ def _is_pattern_start(tokens: list[Token], closing: dict[int, int], index: int, 
     inside = tokens[index + 1 : end]
     if inside and inside[0].type not in (":", "{", "PARAMETER"):
         is_node_like = len(inside) == 1 or inside[1].type in (":", "{", "PARAMETER", "WHERE")
-        if not is_node_like or not (inside[0].type in ("IDENT", "QUOTED") or inside[0].type in SOFT_KEYWORDS):
+        if not is_node_like or not (inside[0].type in ("IDENT", "QUOTED") or inside[0].may_be_variable):
             return False
     position = end + 1
     if tokens[position].type == "REPEATED":

@@ -281,7 +281,7 @@ def resolve_terminal(row: StateRow, token: Token) -> str | None:
         return token.type
     if token.type in ("PATTERN", "REPEATED"):
         return "(" if "(" in row else None
-    if token.type in SOFT_KEYWORDS and "IDENT" in row:
+    if token.may_be_variable and "IDENT" in row:
         return "IDENT"
     if (token.type in SOFT_KEYWORDS or token.type in RESERVED_KEYWORDS) and "WORD" in row:
         return "WORD"

@@ -237,11 +237,39 @@ def test_soft_keywords_can_be_names(word: str) -> None:
 
 @pytest.mark.parametrize("word", sorted(RESERVED_KEYWORDS))
 def test_reserved_keywords_can_be_property_names(word: str) -> None:
-    """They are also allowed after a colon and AS, and as keys of maps. A variable needs backquotes."""
+    """They are also allowed after a colon and AS, and as keys of maps."""
     name = word.lower()
     parse_valid(f"MATCH (m:{name}) RETURN m.{name} AS {name}, {{{name}: 1}} AS map")
     parse_valid(f"MATCH (`{name}`) RETURN `{name}`.text AS x")
-    assert parse_invalid(f"MATCH ({name}) RETURN 1").hint
+    assert parse_invalid(f"MATCH (m) RETURN m.size + {name}.size + {name} {name}").hint
+
+
+AMBIGUOUS_KEYWORDS = {"NULL", "TRUE", "FALSE", "NOT", "DISTINCT", "WHERE"}
+
+
+@pytest.mark.parametrize("word", sorted(RESERVED_KEYWORDS - AMBIGUOUS_KEYWORDS))
+@pytest.mark.parametrize(
+    "template",
+    [
+        "MATCH (start:Stop), (_:Stop {id: 1}) CREATE (start)-[r:TO]->(_) SET _.seen = true RETURN _, _.id AS id",
+        "MATCH (a)-[_:HAS]->(b) WHERE _.since > 1 WITH a, _ MATCH (a) RETURN type(_) AS type ORDER BY _.since",
+        "MATCH (_) WHERE (_)-->() RETURN CASE WHEN _.open THEN _.id ELSE _.name END AS name",
+        "UNWIND [1, 2] AS _ RETURN 1 + _ AS next",
+    ],
+)
+def test_declared_keyword_means_the_same_as_in_backquotes(word: str, template: str) -> None:
+    """Neo4j's exports call the ends of a relation `start` and `end`."""
+    name = word.lower()
+    assert parse_valid(template.replace("_", name)) == parse_valid(template.replace("_", f"`{name}`"))
+
+
+@pytest.mark.parametrize("word", sorted(AMBIGUOUS_KEYWORDS))
+def test_ambiguous_keyword_needs_backquotes(word: str) -> None:
+    assert parse_invalid(f"MATCH ({word.lower()}) RETURN 1").hint
+
+
+def test_case_with_a_map_is_no_declaration() -> None:
+    parse_valid("RETURN (CASE {a: 1} WHEN 1 THEN 2 END) AS x, 1 AS case")
 
 
 @pytest.mark.parametrize(
