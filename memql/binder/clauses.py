@@ -94,7 +94,7 @@ def _bind_part(
             case _ if is_nested:
                 hint = "write in the enclosing query, for each row that the subquery returns"
                 context.add_problem("Q312", "a subquery cannot write", clause.span, hint)
-                return ir.Part(tuple(clauses), columns)
+                return ir.Part(tuple(clauses), ())
             case _ if isinstance(clause, ast.UpdateClause):
                 update, scope = bind_update(context, scope, clause)
                 clauses.append(update)

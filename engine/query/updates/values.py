@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from engine.model.references import DOMAINS
 from engine.query.draft import query_error
 from engine.query.updates.draft_graph import DraftGraph, Entity
-from memql.catalog.catalog import RESERVED, WORK_KINDS, Catalog, Property
+from memql.catalog.catalog import COMMON_PROPERTIES, RESERVED, WORK_KINDS, Catalog, Property
 from memql.errors import Span
 from memql.functions.function import describe_value
 from memql.ir.updates import NodeTemplate, SetLabels
@@ -58,6 +58,8 @@ def set_properties(
         elif value is None:
             properties.pop(name, None)
         else:
+            if is_node and is_plain:
+                _check_common_property(name, value, span)
             properties[name] = _convert(name, value, declarations, span, is_plain=is_plain)
     if isinstance(entity, Relation) and (replaces or "weight" in values):
         weight = properties.get("weight") if is_plain else properties.pop("weight", None)
@@ -79,6 +81,13 @@ def convert_declared(name: str, value: Datum, declarations: Mapping[str, Propert
     """Return the value as the declared type of the property, such as a time for a text; unchanged if it is none."""
     converted = convert_value(value, declarations[name].type) if name in declarations else value
     return value if isinstance(converted, ValueMismatch) else converted
+
+
+def _check_common_property(name: str, value: Datum, span: Span) -> None:
+    """Refuse a value that doesn't fit a property which plain nodes share with all other items."""
+    if name in COMMON_PROPERTIES and isinstance(convert_value(value, COMMON_PROPERTIES[name].type), ValueMismatch):
+        message = f"`{name}` is a built-in {COMMON_PROPERTIES[name].type}, and cannot be {describe_value(value)}"
+        raise query_error("Q213", message, span, f"give a property of your own another name, such as `my_{name}`")
 
 
 def _convert(name: str, value: Datum, declarations: Mapping[str, Property], span: Span, *, is_plain: bool) -> Value:

@@ -104,6 +104,8 @@ def test_unknown_label_is_a_warning_until_it_is_used(harbour):
     ("CREATE (:Site {domain: 'example.org'})", "domain_name"),
     ("CREATE (b:Boat) SET b += {owner: 'usr_bo'}", "owner_name"),
     ("CREATE (:Boat {size: {length: 9}})", "metadata"),
+    ("CREATE (:Boat {metadata: 'wooden'})", "my_metadata"),
+    ("CREATE (:Boat {external_key: 7})", "my_external_key"),
     ("CREATE (b:Boat) SET b = null", "{}"),
     ("MERGE (:Task {title: 'Paint', part_of: 'refit'})", "relation"),
     ("MERGE (:Boat {id: null})", "WHERE"),
