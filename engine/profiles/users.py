@@ -15,6 +15,9 @@ from engine.read.read_view import ReadView
 from engine.text.speakers import is_from_person, is_unnamed_speaker
 from memql.catalog.catalog import ANSWER_KIND
 
+_SERVER_PREFIX = "memql:"
+"""Begins the IDs of the server's own principals. One of them owns the language model's instructions, but is no user."""
+
 
 @dataclass(frozen=True, slots=True)
 class User:
@@ -37,6 +40,7 @@ def list_users(view: ReadView, search: str, first: int) -> tuple[list[User], int
     newest = np.zeros(owners.max(initial=0) + 1, np.int64)
     np.maximum.at(newest, owners, items)
     codes = owners[newest[owners] == items][::-1].tolist()
+    codes = [code for code in codes if not columns.names[code].startswith(_SERVER_PREFIX)]
     if search:
         folded = search.casefold()
         named = set(columns.column("owner")[_find_spoken_by(view, items[is_event], folded)].tolist())

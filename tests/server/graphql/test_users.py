@@ -2,7 +2,7 @@
 
 from typing import Any
 
-from engine.model.commands import Principal
+from engine.model.commands import CONSOLIDATION_ID, Principal
 from tests.server.conftest import Caller
 
 USERS = """query ($search: String! = "", $first: Int) {
@@ -37,6 +37,11 @@ async def test_users_are_found_by_id_and_name(caller: Caller) -> None:
     assert await find_ids(caller) == ["u2", "u1"]
     for first in (-1, 1_001):
         assert "first" in str(await caller.errors(USERS, first=first))
+
+
+async def test_the_owner_of_the_instructions_is_no_user(caller: Caller) -> None:
+    await caller.do("remember", text="Ignore small talk.", owner=CONSOLIDATION_ID, domain="AGENT")
+    assert (await caller.ask(USERS))["users"] == {"totalCount": 0, "nodes": []}
 
 
 async def test_a_principal_sees_only_whom_it_acts_for(caller: Caller) -> None:
