@@ -27,6 +27,18 @@
     if (!isClipped && range.getBoundingClientRect().right > box.right + 8) report("leaves its box", block);
   }
 
+  // A box that is lower than its content lets the content run over the next one.
+  for (const box of frame.querySelectorAll(":not(svg *)")) {
+    const [last, next] = [box.lastElementChild, box.nextElementSibling];
+    if (!last || !next || getComputedStyle(box).overflowY !== "visible") continue;
+    if ([last, next].some((each) => ["absolute", "fixed"].includes(getComputedStyle(each).position)))
+      continue;
+    if (!last.checkVisibility()) continue;
+    const [own, inner, below] = [box, last, next].map((each) => each.getBoundingClientRect());
+    if (own.width && below.height && below.top >= own.bottom && inner.bottom > below.top + 8)
+      report("overlaps what follows", box);
+  }
+
   const buttons = [...(dialog?.querySelectorAll("button") ?? [])];
   for (const button of buttons.filter(
     (each) => each.type === "submit" || each.matches("[class*=primary], [class*=danger]"),

@@ -7,6 +7,7 @@ from pathlib import Path
 from playwright.sync_api import Browser, Page, expect
 
 from tests.console.api import execute, write
+from tests.console.layout import find_layout_faults
 from tests.harness.accessibility import find_violations
 from tests.harness.embedding_api import WIDTH, serve_api
 from tests.harness.servers.server_process import ServerProcess
@@ -155,7 +156,7 @@ def test_map_shows_a_question_and_its_hits(browser: Browser, tmp_path: Path) -> 
             page.get_by_role("button", name="Show hits").click()
             expect(page.get_by_role("complementary").get_by_role("link").first).to_have_text("Ada has green tea")
             page.wait_for_function("() => labels.some(({ text }) => text === 'Question')")
-            assert find_violations(page) == []
+            assert find_violations(page) + find_layout_faults(page) == []
             page.go_back()
             expect(page.get_by_label("Question")).to_have_value("")
         finally:

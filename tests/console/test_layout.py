@@ -42,6 +42,8 @@ PAGES: Mapping[str, tuple[str, ...]] = {
     "/ask?q=dinner": ("Filter", "For a prompt", "Scores", "Conversation"),
     "/items?": (),
     "/graph?": (),
+    "/graph?node={entities}": (),
+    "/graph?show=items&view=table&node={memory}": (),
     "/graph?show=map&q=dinner": (),
     "/query?q=MATCH (m:Memory) RETURN m, m.text": ("Open…", "Save…"),
     "/query?language=graphql": (),
