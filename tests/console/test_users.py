@@ -75,6 +75,21 @@ def test_a_wrong_line_of_a_context_is_corrected(page: Page, db: Database) -> Non
     expect(find_section(page, "Outdated answers")).to_contain_text("Anywhere without shellfish")
 
 
+def test_a_dialog_stays_while_the_user_goes_on_chatting(page: Page, db: Database) -> None:
+    user = db.user("talkative")
+    user.add("I work at Larkfield.")
+    assert user.facts()
+    page.goto(f"{USERS}&user=talkative")
+    latest = find_section(page, "New and corrected facts")
+    latest.get_by_role("button", name="Edit").click()
+    page.get_by_role("menuitem", name="Correct…").click()
+    page.get_by_label("Object", exact=True).fill("Northgate")
+    user.add([f"I like {thing}." for thing in ("jazz", "chess", "tea", "hiking", "cats", "sushi", "tennis")])
+    expect(latest).not_to_contain_text("Larkfield")
+    page.get_by_role("dialog").get_by_role("button", name="Correct").click()
+    expect(latest).to_contain_text("works at Northgate")
+
+
 def test_looking_is_no_use(page: Page, db: Database, example_server: ServerProcess) -> None:
     page.goto(f"{USERS}&user=nora&q=coffee")
     assert read_context(page) == db.user("nora").context("coffee").text

@@ -1,5 +1,5 @@
 import { Pencil } from "lucide-react";
-import { useState, type ComponentType } from "react";
+import { createContext, use, useState, type ComponentType, type ReactNode } from "react";
 import { Menu, MenuItem, MenuTrigger, Popover } from "react-aria-components";
 import { useRead } from "../api/hooks";
 import { ItemToCurate, type CuratedItemFragment } from "../api/operations";
@@ -7,6 +7,7 @@ import { useSession } from "../shell/session";
 import { useReadTime } from "../shell/useReadTime";
 import { Button } from "../ui/Button";
 import controls from "../ui/controls.module.css";
+import { Dialog } from "../ui/Overlay";
 import { ErrorPanel } from "../ui/States";
 import { availableActions, type Action } from "./actions";
 import { CorrectDialog } from "./CorrectDialog";
@@ -69,29 +70,50 @@ export function ItemActions({ id }: { id: string }) {
 
 const LINE_ACTIONS = ["correct", "validity", "forget"] as const satisfies Action[];
 
-/** A small menu for a current fact or memory in a list. Lists are long, so the item is read only after a choice. */
-export function LineActions({ id, title }: { id: string; title: string }) {
-  const [action, setAction] = useState<Action>();
+interface LineChoice {
+  id: string;
+  action: Action;
+}
+
+const OpenLineDialog = createContext<((choice: LineChoice) => void) | null>(null);
+
+/** Show the dialogs of the `LineActions` inside. A dialog outlasts its line, which new items may push out of its list. */
+export function LineDialogs({ children }: { children: ReactNode }) {
+  const [choice, setChoice] = useState<LineChoice>();
   return (
-    <>
-      <MenuTrigger>
-        <Button emphasis="quiet" aria-label={`${text.actions}: ${title}`}>
-          <Pencil size={14} aria-hidden />
-        </Button>
-        <ActionMenu actions={LINE_ACTIONS} onAction={setAction} />
-      </MenuTrigger>
-      {action && <ActionDialog id={id} action={action} onClose={() => setAction(undefined)} />}
-    </>
+    <OpenLineDialog value={setChoice}>
+      {children}
+      {choice && <ActionDialog key={choice.id} {...choice} onClose={() => setChoice(undefined)} />}
+    </OpenLineDialog>
   );
 }
 
-function ActionDialog({ id, action, onClose }: { id: string; action: Action; onClose: () => void }) {
+/** A small menu for a current fact or memory in a list. Lists are long, so the item is read only after a choice. */
+export function LineActions({ id, title }: { id: string; title: string }) {
+  const open = use(OpenLineDialog);
+  if (!open) throw new Error("LineActions is used outside of LineDialogs");
+  return (
+    <MenuTrigger>
+      <Button emphasis="quiet" aria-label={`${text.actions}: ${title}`}>
+        <Pencil size={14} aria-hidden />
+      </Button>
+      <ActionMenu actions={LINE_ACTIONS} onAction={(action) => open({ id, action })} />
+    </MenuTrigger>
+  );
+}
+
+function ActionDialog({ id, action, onClose }: LineChoice & { onClose: () => void }) {
   const { data, error, isFetching, isFetchedAfterMount } = useRead(ItemToCurate, { id });
   const ItemDialog = DIALOGS[action];
   // A cached version may be from before the last correction.
   if (isFetching && !isFetchedAfterMount) return null;
   if (data?.item) return <ItemDialog item={data.item} onClose={onClose} />;
-  return error && <ErrorPanel error={error} />;
+  if (!error) return null;
+  return (
+    <Dialog title={text.actions} isOpen onOpenChange={onClose}>
+      <ErrorPanel error={error} />
+    </Dialog>
+  );
 }
 
 function ActionMenu({

@@ -4,6 +4,7 @@ import { UserExport, UserProfile, type UserExportQuery, type UserProfileQuery } 
 import { actingFor, request } from "../../api/request";
 import { useTenant } from "../../api/tenant";
 import { EraseDialog } from "../../curation/EraseDialog";
+import { LineDialogs } from "../../curation/ItemActions";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
@@ -30,20 +31,22 @@ export function UserPage({ user }: { user: string }) {
   const name = read.data?.users.nodes[0]?.name;
   return (
     <Page title={name && name !== user ? `${name} (${user})` : user} actions={<UserActions user={user} />}>
-      <Loaded read={read} lines={12}>
-        {({ users, profile }) => (
-          <div className={styles.columns}>
-            <div className={styles.column}>
-              {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
-              <ContextPreview user={user} />
-              <ProfileSections profile={profile} />
+      <LineDialogs>
+        <Loaded read={read} lines={12}>
+          {({ users, profile }) => (
+            <div className={styles.columns}>
+              <div className={styles.column}>
+                {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
+                <ContextPreview user={user} />
+                <ProfileSections profile={profile} />
+              </div>
+              <div className={styles.column}>
+                <UserRecords user={user} />
+              </div>
             </div>
-            <div className={styles.column}>
-              <UserRecords user={user} />
-            </div>
-          </div>
-        )}
-      </Loaded>
+          )}
+        </Loaded>
+      </LineDialogs>
     </Page>
   );
 }
