@@ -90,6 +90,17 @@ def test_a_dialog_stays_while_the_user_goes_on_chatting(page: Page, db: Database
     expect(latest).to_contain_text("works at Northgate")
 
 
+@pytest.mark.usefixtures("db")
+def test_a_context_is_not_shown_below_another_request(page: Page) -> None:
+    page.goto(f"{USERS}&user=ravi&q=dinner")
+    assert read_context(page)
+    page.evaluate("() => { window.fetch = () => new Promise(() => {}); }")  # No further answer arrives.
+    page.get_by_label("Request of the user").fill("weekly update")
+    page.keyboard.press("Enter")
+    expect(page.locator("samp")).to_have_count(0)
+    expect(page.get_by_label("Request of the user")).to_be_focused()
+
+
 def test_looking_is_no_use(page: Page, db: Database, example_server: ServerProcess) -> None:
     page.goto(f"{USERS}&user=nora&q=coffee")
     assert read_context(page) == db.user("nora").context("coffee").text

@@ -51,7 +51,8 @@ export function ContextPreview({ user }: { user: string }) {
         onSubmit={(request) => show({ q: request || undefined })}
       />
       {q ? (
-        <Loaded read={read} lines={8}>
+        // The context of the request before would pass for that of this one.
+        <Loaded read={{ ...read, data: read.isPlaceholderData ? undefined : read.data }} lines={8}>
           {({ promptContext }) => <ContextText context={promptContext} />}
         </Loaded>
       ) : (
