@@ -101,6 +101,16 @@ def test_a_context_is_not_shown_below_another_request(page: Page) -> None:
     expect(page.get_by_label("Request of the user")).to_be_focused()
 
 
+@pytest.mark.parametrize("id_", ["1234567890123456789", "1e3", "true"])
+def test_an_id_that_looks_like_json_stays_as_it_is(page: Page, db: Database, id_: str) -> None:
+    db.user(id_).remember("Prefers tea.")
+    page.goto(f"{USERS}&as={id_}&user={id_}")
+    expect(page.get_by_role("heading", level=1)).to_have_text(id_)
+    page.get_by_role("link", name="Home").click()
+    page.reload()
+    expect(page.get_by_text(f"This is what {id_} may see")).to_be_visible()
+
+
 def test_looking_is_no_use(page: Page, db: Database, example_server: ServerProcess) -> None:
     page.goto(f"{USERS}&user=nora&q=coffee")
     assert read_context(page) == db.user("nora").context("coffee").text

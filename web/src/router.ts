@@ -1,4 +1,4 @@
-import { createRouter } from "@tanstack/react-router";
+import { createRouter, parseSearchWith } from "@tanstack/react-router";
 import { analyticsRoute } from "./pages/analytics/route";
 import { answersRoute, consequencesRoute } from "./pages/answers/route";
 import { askRoute } from "./pages/ask/route";
@@ -41,10 +41,15 @@ const routeTree = rootRoute.addChildren([
   clusterRoute,
 ]);
 
+/** Parse a search parameter that the router wrote as JSON: an object, a list or a quoted text. Other values stay texts, or
+ * `1e3` and an ID of nineteen digits would be other numbers. The router converts those that lose nothing by itself. */
+const parseValue = (value: string): unknown => (/^["[{]/.test(value) ? JSON.parse(value) : value);
+
 export const router = createRouter({
   routeTree,
   // The server may serve the console below another path than `/`.
   basepath: new URL(document.baseURI).pathname,
+  parseSearch: parseSearchWith(parseValue),
   defaultPreload: "intent",
   // In the place of the page only, so that the navigation stays.
   defaultErrorComponent: Failure,

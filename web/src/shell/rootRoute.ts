@@ -25,5 +25,5 @@ export const rootRoute = createRootRoute({
 
 /** Return a search parameter as text, or undefined if it is empty or no text. */
 export function optionalText(value: unknown): string | undefined {
-  return typeof value === "string" || typeof value === "number" ? String(value) || undefined : undefined;
+  return ["string", "number", "boolean"].includes(typeof value) ? String(value) || undefined : undefined;
 }
