@@ -111,6 +111,20 @@ def test_an_id_that_looks_like_json_stays_as_it_is(page: Page, db: Database, id_
     expect(page.get_by_text(f"This is what {id_} may see")).to_be_visible()
 
 
+def test_a_private_memory_names_its_user(page: Page, db: Database, example_server: ServerProcess) -> None:
+    db.user("usr_nameless").remember("Collects barometers.")
+    page.goto(f"/?tenant={CHATS_TENANT}")
+    memory = find_section(page, "Latest memories").get_by_role("listitem").filter(has_text="barometers")
+    expect(memory).to_contain_text("usr_nameless")
+    instruction = 'text: "Ignore barometers.", owner: "memql:consolidation", domain: AGENT'
+    execute(example_server, f"mutation {{ remember(input: {{{instruction}}}) {{ __typename }} }}", tenant=CHATS_TENANT)
+    page.goto(f"/ask?tenant={CHATS_TENANT}&q=barometers")
+    expect(page.get_by_role("link", name="Ignore barometers.")).to_be_visible()
+    expect(page.get_by_role("link", name="memql:consolidation")).to_have_count(0)
+    page.get_by_role("link", name="usr_nameless").click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("usr_nameless")
+
+
 def test_looking_is_no_use(page: Page, db: Database, example_server: ServerProcess) -> None:
     page.goto(f"{USERS}&user=nora&q=coffee")
     assert read_context(page) == db.user("nora").context("coffee").text

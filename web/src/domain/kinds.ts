@@ -73,6 +73,11 @@ export function itemText(item: ItemSummaryFragment): string {
   }
 }
 
+/** Return the user whose private item this is. A shared one says who shared it instead, and the server is no user. */
+export function privateOwner({ domain, owner, sharedBy }: ItemSummaryFragment): string | undefined {
+  return domain === "ORGANIZATION" || sharedBy || owner.startsWith("memql:") ? undefined : owner;
+}
+
 /** Return the property that says most about an item of a kind that the tenant declared. */
 function mainText(properties: unknown): string | undefined {
   const texts = Object.entries(properties as Record<string, unknown>).filter(

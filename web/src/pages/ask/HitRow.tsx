@@ -1,6 +1,6 @@
 import { Link, getRouteApi } from "@tanstack/react-router";
 import { useState, type ReactNode } from "react";
-import { itemText } from "../../domain/kinds";
+import { itemText, privateOwner } from "../../domain/kinds";
 import { markWords } from "../../domain/marks";
 import { Button } from "../../ui/Button";
 import { ItemLink, KindMark } from "../../ui/Item";
@@ -64,9 +64,10 @@ export function HitRow({ hit, question, fullBar }: { hit: Hit; question: string;
   );
 }
 
-/** Who said it, when and where. The author and the stream restrict the search. */
+/** Who said it, whose it is, when and where. The author and the stream restrict the search. */
 function Origin({ hit: { node, sources } }: { hit: Hit }) {
   const author = "author" in node ? node.author : null;
+  const owner = privateOwner(node);
   const [source] = sources;
   return (
     <>
@@ -74,6 +75,14 @@ function Origin({ hit: { node, sources } }: { hit: Hit }) {
         <FilterLink filter={{ author }} label={text.onlyAuthor(author)}>
           {author}
         </FilterLink>
+      )}
+      {owner && (
+        <span className={styles.owner}>
+          {text.privateTo}{" "}
+          <Link to="/users" search={{ user: owner }} className={styles.filterLink}>
+            {owner}
+          </Link>
+        </span>
       )}
       {node.sharedBy && <strong>{text.sharedBy(node.sharedBy)}</strong>}
       <Time value={node.validFrom} />

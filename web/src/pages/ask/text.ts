@@ -38,6 +38,7 @@ export const text = {
   any: "Any",
   removeFilter: (filter: string) => `${filter}, remove this filter`,
   sharedBy: (owner: string) => `shared by ${owner}`,
+  privateTo: "private to",
   onlyAuthor: (author: string) => `Only from ${author}`,
   onlyStream: (stream: string) => `Only in ${stream}`,
   filters: {

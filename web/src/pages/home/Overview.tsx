@@ -1,6 +1,6 @@
 import { Link } from "@tanstack/react-router";
-import type { HomeQuery } from "../../api/operations";
-import { kindStyle } from "../../domain/kinds";
+import type { HomeQuery, ItemSummaryFragment } from "../../api/operations";
+import { kindStyle, privateOwner } from "../../domain/kinds";
 import { useScope } from "../../shell/session";
 import { AnswerList } from "../../ui/Answer";
 import { ButtonLink } from "../../ui/Button";
@@ -41,10 +41,8 @@ export function Overview({ home, isPast }: { home: HomeQuery; isPast: boolean })
               <UserList users={users.nodes} />
             </Section>
           )}
-          {facts.nodes.length > 0 && <NewFacts facts={facts.nodes} />}
-          <Section title={text.latest}>
-            <ItemList items={memories.nodes} />
-          </Section>
+          {facts.nodes.length > 0 && <NewItems title={text.facts} items={facts.nodes} />}
+          <NewItems title={text.latest} items={memories.nodes} />
         </div>
         <div className={styles.column}>
           {proposals.totalCount > 0 && (
@@ -80,16 +78,19 @@ export function Overview({ home, isPast }: { home: HomeQuery; isPast: boolean })
   );
 }
 
-/** The latest facts. A private one names its owner, since its text may only say "the user". */
-function NewFacts({ facts }: { facts: HomeQuery["facts"]["nodes"] }) {
+/** The latest facts or memories. A private one without an author names its owner: its text may only say "the user". */
+function NewItems({ title, items }: { title: string; items: readonly ItemSummaryFragment[] }) {
   return (
-    <Section title={text.facts}>
+    <Section title={title}>
       <ul className={styles.list}>
-        {facts.map((fact) => (
-          <ItemRow key={fact.id} item={fact}>
-            {fact.domain !== "ORGANIZATION" && !fact.sharedBy && <span>{fact.owner}</span>}
-          </ItemRow>
-        ))}
+        {items.map((item) => {
+          const owner = "author" in item && item.author ? undefined : privateOwner(item);
+          return (
+            <ItemRow key={item.id} item={item}>
+              {owner && <span>{owner}</span>}
+            </ItemRow>
+          );
+        })}
       </ul>
     </Section>
   );
