@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import re
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
@@ -123,6 +124,13 @@ def test_a_private_memory_names_its_user(page: Page, db: Database, example_serve
     expect(page.get_by_role("link", name="memql:consolidation")).to_have_count(0)
     page.get_by_role("link", name="usr_nameless").click()
     expect(page.get_by_role("heading", level=1)).to_have_text("usr_nameless")
+
+
+@pytest.mark.usefixtures("db")
+def test_the_list_does_not_wait_for_the_code_of_dialogs(page: Page) -> None:
+    page.route(re.compile("/assets/(UserPage|ItemActions)-"), lambda route: None)  # They never arrive.
+    page.goto(USERS)
+    expect(page.get_by_role("link", name="Ravi")).to_be_visible()
 
 
 def test_looking_is_no_use(page: Page, db: Database, example_server: ServerProcess) -> None:

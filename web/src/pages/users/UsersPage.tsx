@@ -1,5 +1,5 @@
 import { getRouteApi, Link } from "@tanstack/react-router";
-import { useState } from "react";
+import { useEffect, useState } from "react";
 import { useRead } from "../../api/hooks";
 import { Users } from "../../api/operations";
 import { useSession } from "../../shell/session";
@@ -9,11 +9,13 @@ import { TextField } from "../../ui/Field";
 import { Page } from "../../ui/Page";
 import { Loaded } from "../../ui/States";
 import { UserList } from "../../ui/UserList";
-import { UserPage } from "./UserPage";
+import { UserPage } from "./route";
 import { text } from "./text";
 import styles from "./users.module.css";
 
 const LIST_SIZE = 50;
+/** How long after the list the code of one user's page is loaded. At once, it would delay the painting of the list. */
+const PRELOAD_DELAY_MS = 200;
 
 const route = getRouteApi("/users");
 
@@ -30,6 +32,11 @@ function UserSearch() {
   const search = typed.trim();
   const isService = useSession().caller.role === "SERVICE";
   const read = useRead(Users, { search, first: LIST_SIZE, ...useReadTime() });
+  useEffect(() => {
+    if (!read.isSuccess) return;
+    const timer = setTimeout(() => void UserPage.preload?.(), PRELOAD_DELAY_MS);
+    return () => clearTimeout(timer);
+  }, [read.isSuccess]);
   function find(value: string) {
     setTyped(value);
     void navigate({ search: { find: value || undefined }, replace: true });

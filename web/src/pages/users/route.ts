@@ -14,6 +14,9 @@ interface UsersSearch {
   tokens?: number;
 }
 
+/** Loaded apart from the list, which would otherwise wait for the code of all dialogs. */
+export const UserPage = lazyPage(() => import("./UserPage"), "UserPage");
+
 export const usersRoute = createRoute({
   getParentRoute: () => rootRoute,
   path: "/users",
@@ -23,5 +26,6 @@ export const usersRoute = createRoute({
     q: optionalText(search.q),
     tokens: TOKEN_COUNTS.find((count) => count === search.tokens),
   }),
+  beforeLoad: ({ search }) => (search.user ? UserPage.preload?.() : undefined),
   component: lazyPage(() => import("./UsersPage"), "UsersPage"),
 });
