@@ -2,17 +2,17 @@
 
     python -m bench.console [--data DIRECTORY]
 
-The tenant has 10,000 memories, 2,000 events and 80,000 relations. Times until something appears are the shortest of
-several attempts. Those of frames are the CPU time of the page's main thread from one frame to the next, as Chromium's
-trace has it, so other programs on the machine don't affect them. Graphics are drawn by software. The exit code is 1 if
-a limit is exceeded. `--data` keeps the tenant for the next time.
+One tenant has 10,000 memories, 2,000 events and 80,000 relations; another has 3,000 users with thirty messages each.
+Times until something appears are the shortest of several attempts. Those of frames are the CPU time of the page's main
+thread from one frame to the next, as Chromium's trace has it, so other programs on the machine don't affect them.
+Graphics are drawn by software. The exit code is 1 if a limit is exceeded. `--data` keeps the tenants for the next time.
 """
 
 import argparse
 import gzip
 import json
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, replace
 from itertools import pairwise
@@ -24,12 +24,14 @@ import httpx
 import numpy as np
 from playwright.sync_api import Browser, Page, Request, sync_playwright
 
+from bench import users
 from bench.harness.measure import print_line, temporary_directory
 from bench.harness.sample_databases import create_tenant, generate_content
 from tests.harness.servers.server_process import ServerProcess
 
 CHROMIUM = "/usr/bin/chromium"
 MEMORIES, LINKS, TOPICS, EVENTS = 10_000, 8, 50, 2_000
+USER_COUNT, USERS_TENANT = 3_000, "users"
 ATTEMPTS = 3
 QUERY = "MATCH (m:Memory) RETURN m, m.text AS text, m.importance AS importance LIMIT 10000"
 ROUTES = {
@@ -92,6 +94,8 @@ def start_server(directory: Path) -> Iterator[ServerProcess]:
     is_new = not directory.exists()
     if is_new:
         create_data(directory)
+    if not (users_path := directory / "tenants" / USERS_TENANT).exists():
+        users.create_tenant(users_path, USER_COUNT)
     server = ServerProcess(directory)
     server.start()
     try:
@@ -109,12 +113,12 @@ class Console:
         self._browser = browser
         self._origin = server.url.removesuffix("/graphql")
 
-    def open(self, address: str, on_request: Any = None) -> Page:
+    def open(self, address: str, on_request: Any = None, tenant: str = "bench") -> Page:
         """Open an address in a new browser profile."""
         page = self._browser.new_context(viewport={"width": 1280, "height": 800}).new_page()
         if on_request:
             page.on("request", on_request)
-        page.goto(f"{self._origin}{address}{'&' if '?' in address else '?'}tenant=bench")
+        page.goto(f"{self._origin}{address}{'&' if '?' in address else '?'}tenant={tenant}")
         return page
 
     def measure_code(self, address: str, sample: str) -> dict[str, float]:
@@ -137,6 +141,18 @@ class Console:
         with closing(self.open(address)) as page:
             page.get_by_text(text).first.wait_for()
             return float(page.evaluate("performance.now()")) / 1000
+
+    def measure_users(self) -> dict[str, float]:
+        """Go from Home to the list of users, search it, and open a user. Return the milliseconds of each step."""
+        with closing(self.open("/", tenant=USERS_TENANT)) as page:
+            page.get_by_text("Latest memories").wait_for()
+            menu_entry = page.get_by_role("navigation").get_by_role("link", name="Users")
+            search, user = page.get_by_label("Find by name or ID"), page.get_by_role("link", name="usr_1234")
+            return {
+                "their list": measure_step(page, menu_entry.click, f"of {USER_COUNT:,} users"),
+                "a search": measure_step(page, lambda: search.fill("usr_1234"), "1 user"),
+                "one user": measure_step(page, user.click, "Conversations"),
+            }
 
     def measure_scrolling(self, address: str, text: str) -> float:
         """Scroll down and up, and return the longest frame in milliseconds."""
@@ -176,6 +192,31 @@ FINISH_PICTURE = """() => {
 """Return the seconds from the end of the longest answer until now, when the picture is complete."""
 
 
+WATCH_STEP = """(text) => {
+    let start;
+    for (const type of ["click", "input"])
+        addEventListener(type, (event) => (start ??= event.timeStamp), { capture: true, once: true });
+    window.step = new Promise((resolve) => {
+        const check = () => {
+            // A timer that is set in a frame runs after the frame is painted.
+            if (document.querySelector("main").textContent.includes(text))
+                setTimeout(() => resolve(performance.now() - start));
+            else requestAnimationFrame(check);
+        };
+        check();
+    });
+}"""
+"""Set `window.step` to a promise of the milliseconds from the next click or input until a text is painted."""
+
+
+def measure_step(page: Page, act: Callable[[], None], text: str) -> float:
+    """Return the milliseconds from an action until a text appears, without the time that Playwright takes."""
+    page.evaluate(WATCH_STEP, text)
+    act()
+    page.get_by_text(text).first.wait_for()
+    return float(page.evaluate("window.step"))
+
+
 def frame_times(events: list[dict[str, Any]]) -> list[float]:
     """Return the CPU time of the busiest page's main thread from each frame to the next, in milliseconds."""
     threads = {
@@ -204,6 +245,9 @@ def measure(console: Console, sample: str, report: Report) -> None:
     pictures = [console.measure_picture() for _ in range(ATTEMPTS)]
     report.print("graph of 5,000 items, after the server's answer", min(seconds for seconds, _ in pictures), 4, "s")
     print_line(f"  {'memory of its page and its graphics':46} {min(memory for _, memory in pictures):7.0f} MB")
+    visits = [console.measure_users() for _ in range(ATTEMPTS)]
+    for step in visits[0]:
+        report.print(f"{USER_COUNT:,} users: {step}", min(visit[step] for visit in visits), 300, "ms")
     print_line("longest frame while scrolling")
     for name, address, text in (
         ("home", ROUTES["home"], "Latest memories"), ("ask", ROUTES["ask"], "20 of"),
@@ -214,7 +258,7 @@ def measure(console: Console, sample: str, report: Report) -> None:
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--data", type=Path, help="directory in which the tenant is kept")
+    parser.add_argument("--data", type=Path, help="directory in which the tenants are kept")
     options = parser.parse_args()
     report = Report([])
     with (
