@@ -74,3 +74,13 @@ def test_answer_that_cites_a_sentence_relies_on_its_fact_in_the_profile(ann):
     ann.add("I moved to Lisbon.")
     assert "Lisbon" in str(ann.context("Where do I live?"))
     assert [each.id for each in ann.answers(outdated=True)] == [id_]
+
+
+def test_answer_without_citations_relies_on_the_facts_of_its_sentences(ann):
+    ann.add("I live in Porto.")
+    (memory,) = (hit.item for hit in ann.search("Porto") if hit.item.kind == "Memory")
+    id_ = ann.record_answer("In Porto.", [memory])
+    assert not ann.answers(outdated=True)
+    ann.add("I moved to Lisbon.")
+    assert "Lisbon" in str(ann.context("Where do I live?"))
+    assert [(each.id, each.cites_nothing) for each in ann.answers(outdated=True)] == [(id_, True)]

@@ -76,7 +76,8 @@ def record_answer(view: DecisionView, command: RecordAnswer, principal: Principa
 def _find_sources(
     view: DecisionView, entries: Sequence[GivenItem], citations: Sequence[str], principal: Principal
 ) -> list[_Source]:
-    """Return the given items with the properties of their relations, and then the facts that the cited ones tell."""
+    """Return the given items with the properties of their relations, and then the facts that those tell on which
+    the answer relies: the cited ones, or all if it cites none."""
     sources: list[_Source] = []
     for index, entry in enumerate(entries):
         place = f"given_items[{index}]"
@@ -88,11 +89,12 @@ def _find_sources(
         label: dict[str, Value] = {"label": entry.label} if entry.label else {}
         sources.append(_Source(item, {**label, "cited": is_cited, "given_version": version}))
     places = {source.item.root: index for index, source in enumerate(sources)}
-    for source in [each for each in sources if each.properties["cited"]]:
+    for source in [each for each in sources if each.properties["cited"]] or list(sources):
         for fact in _find_told_facts(view, source.item):
-            if fact.root in places:  # The profile gave it too, but the answer cites its sentence.
+            if fact.root in places:  # The profile gave it too, but the answer relies on its sentence.
                 given = sources[places[fact.root]]
-                sources[places[fact.root]] = _Source(given.item, {**given.properties, "cited": True})
+                cited = source.properties["cited"]
+                sources[places[fact.root]] = _Source(given.item, {**given.properties, "cited": cited})
             elif _may_read(view, fact, principal):
                 places[fact.root] = len(sources)
                 sources.append(_Source(fact, {**source.properties, "given_version": fact.version, "implied": True}))

@@ -25,7 +25,7 @@ class AnswerSource:
     label: str | None = field("How the answer could cite it: `2` for `[2]`. Null if it had no label.")
     cited: bool = field("Whether the answer cites it.")
     relied_on: bool = field("Whether the answer cites it, or cites nothing, so that it may have used anything.")
-    implied: bool = field("Whether it is a fact that a cited memory tells, and was not given by itself.")
+    implied: bool = field("Whether it is a fact of a memory on which the answer relies, and was not given by itself.")
     item: Item = field("The item in the version that was given.")
     current: Item = field("The item in its last version, also if it was forgotten or superseded.")
     change: ChangeAction | None = field(
