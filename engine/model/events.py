@@ -316,6 +316,10 @@ EVENTS: Mapping[str, type[Event]] = {
     )
 }  # fmt: skip
 
+FOLLOWED_SOURCE = "its source was forgotten or corrected"
+"""The reason of a change that follows from that of a source. It is stored, and tells these changes from those that a
+person chose."""
+
 DECLARATION_EVENTS = (
     KindDeclared, RelationKindDeclared, PropertyDeclared, LabelDeclared, PredicateDeclared, CatalogSet,
     IndexDeclared, IndexDropped, TenantConfigured,

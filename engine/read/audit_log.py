@@ -14,6 +14,7 @@ import orjson
 from engine.journal.journal import JournalError
 from engine.journal.provenance import RECORDS_WITH_PREVIOUS_HASH
 from engine.model.events import (
+    FOLLOWED_SOURCE,
     CatalogSet,
     Event,
     IndexDeclared,
@@ -82,7 +83,8 @@ class AuditEntry:
 
     @property
     def reason(self) -> str:
-        return next((change.reason for change in self.changes if change.reason), "")
+        """The reason that the caller gave."""
+        return next((change.reason for change in self.changes if change.reason not in ("", FOLLOWED_SOURCE)), "")
 
 
 def find_positions(

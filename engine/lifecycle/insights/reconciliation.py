@@ -24,11 +24,11 @@ from engine.model.commands import (
     ReviseItem,
     ReviseRelation,
 )
+from engine.model.events import FOLLOWED_SOURCE
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState, RelationState
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
-from engine.write.decide.dependents import FOLLOWED_SOURCE
 from memql.types.values import instant
 
 METHOD = "extractive"

@@ -14,7 +14,7 @@ import orjson
 
 from engine.clock import Clock
 from engine.model.commands import Command, Curate, Principal, RetireItem, SupersedeItem
-from engine.model.events import Event, ItemRetired, StatementExecuted
+from engine.model.events import FOLLOWED_SOURCE, Event, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
 from engine.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
 from engine.query.draft import Draft, add_hint, locate_refusal
@@ -30,7 +30,6 @@ from engine.query.writes.verbs import build_draft
 from engine.read.read_view import ReadView
 from engine.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
 from engine.write.decide.decision import Decision
-from engine.write.decide.dependents import FOLLOWED_SOURCE
 from memql.compiler import CompiledQuery
 from memql.errors import Problem, Reason, Refusal
 from memql.explain.plan_tree import explain_query, plan_tree

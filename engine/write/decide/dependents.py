@@ -23,7 +23,7 @@ from engine.model.commands import (
     SupersedeItem,
     replaces_by_key,
 )
-from engine.model.events import Event, ItemRecorded, ItemRetired, RelationRetired
+from engine.model.events import FOLLOWED_SOURCE, Event, ItemRecorded, ItemRetired, RelationRetired
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState, RelationState
 from engine.refusals import RefusedError
@@ -40,8 +40,6 @@ QUOTING_METHODS = ("extractive", SUMMARY_METHOD)
 """The methods of the server's insights, whose texts may repeat any of their sources."""
 VERDICT_CATEGORY = "verdict"
 """The category of the proposals that record a language model's verdicts."""
-FOLLOWED_SOURCE = "its source was forgotten or corrected"
-"""The reason of each such change. It is stored, and tells these changes from those that a person chose."""
 WITHDRAWN_CODE = "SOURCE_WITHDRAWN"
 
 

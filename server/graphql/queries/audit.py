@@ -41,7 +41,7 @@ class AuditChange:
     action: AuditAction = field("The type of the change.")
     id: strawberry.ID | None = field("ID of the changed item or relation; null if the change concerns neither.")
     name: str | None = field("The name that was declared; null for other changes.")
-    reason: str | None = field("The reason that the caller gave; null if there was none.")
+    reason: str | None = field("The caller's reason, or why the change followed from another; null if there was none.")
     loaded_fields: Private[Mapping[Path, Any]]
     node: Node | None = strawberry.field(
         resolver=resolve_loaded,

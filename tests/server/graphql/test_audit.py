@@ -71,6 +71,16 @@ async def test_audit_has_every_record(caller: Any) -> None:
     assert [node["position"] for node in await read_audit(caller, asOf={"position": 2})] == [2, 1]
 
 
+async def test_entry_has_no_reason_that_the_caller_did_not_give(caller: Any) -> None:
+    (source,) = (await caller.do("remember", text="one"))["ids"]
+    (derived,) = (await caller.do("remember", text="two"))["ids"]
+    await caller.do("link", source={"id": derived}, kind="DERIVED_FROM", target={"id": source})
+    await caller.do("forgetItem", id=source)
+    entry = (await read_audit(caller))[0]
+    assert entry["reason"] is None
+    assert [change["id"] for change in entry["changes"] if change["reason"]][:1] == [derived]
+
+
 async def test_audit_is_filtered_by_target_actor_and_command(caller: Any) -> None:
     """The changes of an item include those of its relations."""
     memory, successor, relation = await make_changes(caller)
