@@ -241,7 +241,6 @@ def test_reserved_keywords_can_be_property_names(word: str) -> None:
     name = word.lower()
     parse_valid(f"MATCH (m:{name}) RETURN m.{name} AS {name}, {{{name}: 1}} AS map")
     parse_valid(f"MATCH (`{name}`) RETURN `{name}`.text AS x")
-    assert parse_invalid(f"MATCH (m) RETURN m.size + {name}.size + {name} {name}").hint
 
 
 AMBIGUOUS_KEYWORDS = {"NULL", "TRUE", "FALSE", "NOT", "DISTINCT", "WHERE"}
@@ -261,6 +260,14 @@ def test_declared_keyword_means_the_same_as_in_backquotes(word: str, template: s
     """Neo4j's exports call the ends of a relation `start` and `end`."""
     name = word.lower()
     assert parse_valid(template.replace("_", name)) == parse_valid(template.replace("_", f"`{name}`"))
+
+
+@pytest.mark.parametrize("word", sorted(RESERVED_KEYWORDS - AMBIGUOUS_KEYWORDS - {"CASE"}))
+def test_undeclared_keyword_is_no_variable(word: str) -> None:
+    """The same text is valid once the pattern declares the name."""
+    name = word.lower()
+    parse_valid(f"MATCH ({name}) RETURN 1 + {name}.size AS x")
+    assert parse_invalid(f"MATCH (m) RETURN 1 + {name}.size AS x").hint
 
 
 @pytest.mark.parametrize("word", sorted(AMBIGUOUS_KEYWORDS))
