@@ -96,8 +96,8 @@ class Batch:
     """The events that get a memory."""
     remembered: Set[str] = frozenset()
     """The ids of events that have one already."""
-    written: Set[str] = frozenset()
-    """Those of them for which an interrupted batch has written everything. Only the steps after that are left."""
+    committed_ids: Set[str] = frozenset()
+    """The ids of events whose memory, entities and facts an interrupted batch has already committed."""
     flags: dict[str, Noise] = field(default_factory=dict)
     """Why an event gets no memory, by its id."""
     texts: Sequence[CleanText] = ()

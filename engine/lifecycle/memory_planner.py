@@ -29,9 +29,9 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
     limits, rejections = context.tenant.limits, Counter[str]()
     plans = []
     for event in batch.events_with_memories:
-        # The commands of a written event are dropped: they would give it the names that later events have introduced.
-        is_written = event.id in batch.written
-        event_names = BatchNames(context.state.gazetteer) if is_written else names
+        # A committed event gets no commands: they would give it the names that later events have introduced.
+        is_committed = event.id in batch.committed_ids
+        event_names = BatchNames(context.state.gazetteer) if is_committed else names
         linker = EntityLinker(event, event_names, limits, batch.own_names.get(event.owner, ()))
         planner = FactPlanner(event, linker, rejections)
         of_facts = planner.resolve_entities(
@@ -46,7 +46,7 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
             last_memories[event.stream] = event.id
         facts = planner.create_commands()
         plan = EventPlan(event, tuple(linker.commands), memory, linker.names, facts, planner.create_proposals())
-        plans.append(EventPlan(event, (), None, linker.names) if is_written else plan)
+        plans.append(EventPlan(event, (), None, linker.names) if is_committed else plan)
     batch.plans = plans
     batch.rejections += rejections
 

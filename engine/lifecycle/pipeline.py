@@ -68,7 +68,7 @@ def read_batch(context: StepContext, max_events: int, only: Set[str] | None, exc
         state.update_streams(view, events)
         remembered_ids = state.find_remembered(view, events)
         remembered = [event for event in events if event.id in remembered_ids]
-        written_ids = state.find_written(view, remembered)
+        committed_ids = state.find_committed(view, remembered)
     for event in remembered:
         state.set_last_memory(event)
     pending = [
@@ -76,7 +76,7 @@ def read_batch(context: StepContext, max_events: int, only: Set[str] | None, exc
         for event in events
         if event.id not in remembered_ids
     ]
-    return Batch(events, pending, remembered_ids, written_ids, recent_vectors=recent_vectors)
+    return Batch(events, pending, remembered_ids, committed_ids, recent_vectors=recent_vectors)
 
 
 def consolidate(context: StepContext, batch: Batch) -> InTurns[None]:

@@ -85,7 +85,7 @@ class ConsolidationState:
         """Return the ids of events that already have a memory."""
         return {event.id for event in events if not is_transcript_only(event) and _find_memory_root(view, event)}
 
-    def find_written(self, view: ReadView, remembered: Sequence[ItemState]) -> set[str]:
+    def find_committed(self, view: ReadView, remembered: Sequence[ItemState]) -> set[str]:
         """Return the ids of those among the `remembered` events whose memory consolidation wrote, in a batch that was
         interrupted before its progress was recorded. Their entities and facts exist too."""
         roots = [_find_memory_root(view, event) for event in remembered]

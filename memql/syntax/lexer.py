@@ -18,9 +18,9 @@ RESERVED_KEYWORDS = frozenset(
 )
 """Reserved keywords. They name a variable only if the statement declares it, so that a missing operand is reported as
 such. Properties, labels and map keys can always have these names."""
-_NEVER_VARIABLES = frozenset({"NULL", "TRUE", "FALSE", "NOT", "DISTINCT", "WHERE"})
-"""They can stand where a variable can, so a variable with such a name needs backquotes."""
-_DECLARABLE_KEYWORDS = RESERVED_KEYWORDS - _NEVER_VARIABLES
+_AMBIGUOUS_KEYWORDS = frozenset({"NULL", "TRUE", "FALSE", "NOT", "DISTINCT", "WHERE"})
+"""Keywords that are valid in the place of a variable, so a variable with such a name needs backquotes."""
+_DECLARABLE_KEYWORDS = RESERVED_KEYWORDS - _AMBIGUOUS_KEYWORDS
 WRITE_KEYWORDS = frozenset("REMEMBER CORRECT SUPERSEDE LINK FORGET SET FROM BECAUSE VALID TO".split())
 """Keywords of clauses that write. Elsewhere they are names without backquotes, since `link`, `from` and `to` are common
 names."""
@@ -121,6 +121,8 @@ _OPERAND_ENDS = frozenset(
         "}",
     )
 )
+_AFTER_VARIABLE = frozenset({".", ",", ":", ")", "]", "}", "AS"})
+"""Tokens that can follow a variable, but not the keyword CASE."""
 _WORD = re.compile(r"\w+")
 _CLOSING_BRACKETS = {"(": ")", "[": "]", "{": "}"}
 
@@ -256,9 +258,6 @@ def _mark_declared_keywords(tokens: list[Token]) -> None:
 
 def _is_declaration(before: Token, after: Token) -> bool:
     return before.type == "AS" or (before.type in ("(", "[") and after.type in (":", "{", ")", "]"))
-
-
-_AFTER_VARIABLE = frozenset({".", ",", ":", ")", "]", "}", "AS"})
 
 
 def _join_pairs(text: str, tokens: list[Token]) -> list[Token]:

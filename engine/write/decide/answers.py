@@ -76,8 +76,8 @@ def record_answer(view: DecisionView, command: RecordAnswer, principal: Principa
 def _find_sources(
     view: DecisionView, entries: Sequence[GivenItem], citations: Sequence[str], principal: Principal
 ) -> list[_Source]:
-    """Return the given items with the properties of their relations, and then the facts that those tell on which
-    the answer relies: the cited ones, or all if it cites none."""
+    """Return the given items with the properties of their relations, followed by the facts of the cited memories.
+    If the answer cites nothing, add the facts of all given memories."""
     sources: list[_Source] = []
     for index, entry in enumerate(entries):
         place = f"given_items[{index}]"
