@@ -12,6 +12,7 @@ import argparse
 import hashlib
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -97,12 +98,28 @@ def name_project(folder: Path) -> str:
 
 def format_settings(agent: str, arguments: Sequence[str]) -> str:
     """Return the JSON that makes an agent run this hook with these options."""
-    hook = {"command": shlex.join([*_COMMAND, *arguments])}
-    is_cursor = agent == "cursor"
+    words, is_cursor = [*_COMMAND, *arguments], agent == "cursor"
+    is_windows = sys.platform == "win32"
+    hook = {"command": _join_for_windows(words, is_powershell=is_cursor) if is_windows else shlex.join(words)}
     entry: Mapping[str, object] = hook if is_cursor else {"hooks": [{"type": "command", **hook}]}
     hooks = {name: [entry] for name in HOOKS[agent]}
     hooks |= {name: [{"matcher": "Shell" if is_cursor else "Bash", **entry}] for name in COMMAND_HOOKS[agent]}
     return json.dumps({"version": 1, "hooks": hooks} if is_cursor else {"hooks": hooks}, indent=2)
+
+
+def _join_for_windows(words: Sequence[str], *, is_powershell: bool) -> str:
+    """Return a command line that cmd, PowerShell and Git Bash read alike, as far as there is one: only PowerShell needs
+    `&` before a quoted program, and only cmd lacks the single quotes that keep a `$` from being expanded."""
+
+    def quote(word: str) -> str:
+        if re.fullmatch(r"[\w./:=-]+", word):
+            return word
+        if not re.search(r'[$`"]|\\(?:\\|\Z)', word):
+            return f'"{word}"'
+        return "'" + word.replace("'", "''") + "'" if is_powershell else shlex.quote(word)
+
+    line = " ".join(map(quote, [words[0].replace("\\", "/"), *words[1:]]))
+    return f"& {line}" if is_powershell and line[0] in "\"'" else line
 
 
 class _Turn:
