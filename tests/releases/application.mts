@@ -51,6 +51,10 @@ await rejects(bob.forget(ferry.id), NotFoundError);
 const grant: Grant = await ann.share({ recipient: "bob", ids: [ferry.id], name: "trip" });
 equal((await bob.grants({ received: true }))[0].id, grant.id);
 equal((await bob.search("ferry"))[0].item.sharedBy, "ann");
+await bob.accept(grant.id);
+await bob.block("ann");
+equal(await bob.blocked(), ["ann"]);
+await bob.unblock("ann");
 await ann.revoke(grant.id);
 equal(texts(await bob.search("ferry")), []);
 ok((await ann.erase(ferry.id)).ids.includes(ferry.id));
@@ -67,6 +71,16 @@ equal((await db.analytics()).totals.answers, 1);
 ok((await db.retentionTemplates()).some(({ name }) => name === "inactive"));
 const preview = await db.previewRetention({ template: "inactive", days: 180 });
 equal((await db.addRetentionRule("idle", preview)).kind, "RetentionRule");
+
+equal((await db.putDocument("refunds", "A refund takes a week.", { domain: "organization" })).added, 1);
+equal((await ann.documents())[0].key, "refunds");
+equal((await db.removeDocument("refunds", { domain: "organization" })).removed, 1);
+
+const at = new Date("2026-05-04T10:00:00Z");
+for (const sum of [4, 5]) await ann.execute("MERGE (s:Sale {at: $at}) SET s.sum = $sum", { at, sum });
+for (const condition of ["s.at = $at", "s.at <= $at", "s.at IN [$at]", "datetime(s.at) = datetime($at)"]) {
+  equal([...(await ann.query(`MATCH (s:Sale) WHERE ${condition} RETURN s.sum AS sum`, { at }))], [{ sum: 5 }]);
+}
 
 await ann.erase();
 equal(await ann.memories(), []);

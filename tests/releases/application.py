@@ -4,7 +4,7 @@ The sentences are model-written."""
 import asyncio
 import sys
 from contextlib import closing
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, date, datetime, timedelta
 
 import memql
 from memql.client import InvalidInputError, NotFoundError, Retries, StatementError
@@ -67,6 +67,10 @@ def use_grants(ann, bob):
     grant = ann.share("bob", ids=[ferry.id], name="trip")
     assert [(each.id, each.owner) for each in bob.grants(received=True)] == [(grant.id, "ann")]
     assert [(hit.id, hit.shared_by) for hit in bob.search("ferry")] == [(ferry.id, "ann")]
+    bob.accept(grant.id)
+    bob.block("ann")
+    assert (bob.blocked(), bob.search("ferry")) == (["ann"], [])
+    bob.unblock("ann")
     ann.revoke(grant.id)
     assert bob.search("ferry") == []
     assert ferry.id in ann.erase(ferry.id).ids
@@ -86,6 +90,24 @@ def use_statements(db):
     assert db.add_retention_rule("idle", db.preview_retention("inactive", days=180)).kind == "RetentionRule"
 
 
+def use_documents(db, ann):
+    assert db.put_document("refunds", "A refund takes a week.", domain="organization", title="Refunds").added == 1
+    assert [(each.key, each.title, each.version) for each in ann.documents()] == [("refunds", "Refunds", 1)]
+    assert "A refund takes a week." in str(ann.context("How long does a refund take?"))
+    assert db.remove_document("refunds", domain="organization").removed == 1
+
+
+def use_cypher(db, ann):
+    db.execute("CREATE CONSTRAINT FOR (i:Invoice) REQUIRE i.due IS UNIQUE")
+    due = date(2026, 5, 4)
+    for _ in range(2):
+        ann.execute("UNWIND $rows AS row MERGE (i:Invoice {due: row.due}) SET i += row", rows=[{"due": due, "sum": 5}])
+    for condition in ("i.due = $due", "i.due <= $due", "i.due IN [$due]", "date(i.due) = date($due)"):
+        assert [
+            row["sum"] for row in ann.query(f"MATCH (i:Invoice) WHERE {condition} RETURN i.sum AS sum", due=due)
+        ] == [5]
+
+
 async def use_coroutines(url):
     async with memql.connect_async(url) as db:
         cleo = db.user("cleo")
@@ -101,5 +123,7 @@ with memql.connect(sys.argv[1], timeout=120, retries=Retries(max_retries=2)) as 
     use_memories_and_answers(user)
     use_grants(user, database.user("bob"))
     use_statements(database)
+    use_documents(database, user)
+    use_cypher(database, user)
 asyncio.run(use_coroutines(sys.argv[1]))
 sys.stdout.write("done\n")

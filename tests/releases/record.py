@@ -23,12 +23,14 @@ from server.cluster.etcd_client import EtcdClient
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, run_etcd
+from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
 from tests.releases import client_packages, interfaces, sample_data
-from tests.releases.release_files import FOLDER, KEY_PREFIX, ask
+from tests.releases.release_files import FOLDER, KEY_PREFIX, SECRET_PREFIX, ask
 from tests.server.conftest import Caller, run_server
 
 _ME = "{ me { principal kind role scopes owners tenant } }"
 _ACCOUNTS = "{ accounts { name principal role owners disabled hasPassword createdAt createdBy } }"
+_WEBHOOKS = "{ webhooks { id kinds includeTexts createdBy createdAt } }"
 _KEYS = "{ keys { id name principal role scopes createdAt createdBy expiresAt revokedAt follows } }"
 
 
@@ -83,16 +85,20 @@ async def record_data(release: Path, work: Path) -> None:
     async with run_server(data) as caller:  # Without an embedder, so that a record adds the vector later.
         await caller.do("remember", text="The lighthouse is painted every spring.")
     async with run_server(data, HashEmbedder(), consolidate=True, clock=sample_data.SampleClock()) as caller:
-        await sample_data.write_items(caller)
+        receipt = await sample_data.write_items(caller)
         await caller.ask('mutation { createTenant(input: {name: "second"}) { __typename } }')
         await caller.ask('mutation { remember(input: {text: "The cellar is dry."}) { __typename } }', "second")
         keys = await sample_data.create_keys(caller)
         await sample_data.create_accounts(caller)
         async with caller.listening() as url:
             await sample_data.add_chats(url)
+            await sample_data.add_invoice(url)
         await caller.ask("{ position(waitForMemories: true) }")
+    with WebhookReceiver() as receiver:
+        async with run_server(data, HashEmbedder(), webhook_destinations=receiver.url) as caller:
+            webhook = await create_webhook(caller, receiver.url)
     async with run_server(data, HashEmbedder()) as caller:
-        answers = await answer_questions(caller, keys)
+        answers = await answer_questions(caller, keys) | {"webhook": webhook, "erasure_receipt": receipt}
         question = {"name": "second tenant", "query": "{ memories { nodes { id text } } }", "tenant": "second"}
         answers["other_tenants"] = [question | {"answer": await ask(caller.http, question)}]
         answers["repeated_write"] = {
@@ -111,9 +117,9 @@ async def record_cluster(release: Path, work: Path) -> None:
     """Write the log of a cluster whose older records are in the archive, and whose newest ones are only in etcd."""
     cluster = work / "cluster"
     cluster.mkdir()
-    with run_etcd(work) as etcd, closing(EtcdClient(etcd.endpoints)) as client:
+    with run_etcd(work) as etcd, closing(EtcdClient(etcd.endpoints)) as client, WebhookReceiver() as receiver:
         settings = {"cluster.name": "test", "cluster.archive": cluster / "archive"}
-        (node,) = etcd.create_nodes(work, 1, **settings)
+        (node,) = etcd.create_nodes(work, 1, webhook_destinations=receiver.url, **settings)
         node.start()
         async with httpx.AsyncClient(base_url=node.url.removesuffix("/graphql"), timeout=60) as http:
             caller = Caller(http, tenants=None)
@@ -121,6 +127,7 @@ async def record_cluster(release: Path, work: Path) -> None:
             await caller.do("remember", text="This record is only in etcd.")
             await sample_data.create_accounts(caller)
             answers = await answer_questions(caller, await sample_data.create_keys(caller), has_embedder=False)
+            answers["webhook"] = await create_webhook(caller, receiver.url)
         node.kill()
         state = client.transact((), (Get(b"/memql/", prefix_end(b"/memql/")),))
     # Keys with a lease end with their node.
@@ -130,6 +137,14 @@ async def record_cluster(release: Path, work: Path) -> None:
     write_json(cluster / "etcd.json", {"revision": state.revision, "values": values})
     write_json(cluster / "answers.json", answers)
     pack(cluster, release / "cluster.tar.xz")
+
+
+async def create_webhook(caller: Caller, url: str):
+    """Create a webhook. Return a question about it, with its URL and its secret, which lacks the prefix as keys do."""
+    created = await caller.ask(CREATE_WEBHOOK, input={"url": url, "kinds": ["Memory"], "includeTexts": True})
+    question = {"name": "webhooks", "query": _WEBHOOKS}
+    secret = created["createWebhook"]["secret"].removeprefix(SECRET_PREFIX)
+    return question | {"answer": await ask(caller.http, question), "url": url, "signs_with": secret}
 
 
 async def answer_questions(caller: Caller, keys: dict[str, str], *, has_embedder: bool = True):

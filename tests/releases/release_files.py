@@ -8,8 +8,10 @@ from pathlib import Path
 FOLDER = Path(__file__).parent
 RELEASES = sorted(path for path in FOLDER.glob("[0-9]*") if path.is_dir())
 RELEASES_WITH_CLIENTS = [path for path in RELEASES if path.name != "0.1.0"]
-KEY_PREFIX = "mk_"
-"""Keys are recorded without it, since scanners for leaked credentials look for it."""
+RELEASES_WITH_DOCUMENTS = [path for path in RELEASES_WITH_CLIENTS if path.name != "0.2.0"]
+"""These also have responses to grants, plain nodes, constraints, a webhook and the receipt of an erasure."""
+KEY_PREFIX, SECRET_PREFIX = "mk_", "whsec_"
+"""Keys and secrets of webhooks are recorded without these, since scanners for leaked credentials look for them."""
 
 
 def unpack(archive_path: Path, directory: Path, is_selected=lambda name: True) -> Path:

@@ -3,6 +3,8 @@
 The sentences are model-written, and the people in them are invented.
 """
 
+from datetime import date, datetime, time
+
 import memql
 from engine.clock import SystemClock
 from server.auth.api_key_format import ID_BYTES, SECRET_BYTES
@@ -13,6 +15,11 @@ ERASED_WORD = "zanzibarite"
 REPEATED_WRITE = {"text": "The ferry leaves at seven.", "idempotencyKey": "ferry"}
 PASSWORD = "only for these samples"
 CHAT = [("user", "I am allergic to nuts."), ("assistant", "Noted."), ("user", "I live in Porto.")]
+TIMES = {"due": date(2026, 5, 4), "sent": datetime.fromisoformat("2026-04-20T14:00:00.250+05:00"), "opens": time(9, 30)}
+"""Parameters that become properties of Ada's invoice. Release 0.3.0 has stored them as strings."""
+REMOVED_WORD = "quillwort"
+"""Only the text that Ada's document `lease` had before its removal has this word."""
+POLICY = "# Refunds\n\n## Limit\n\nA refund is at most {} euros.\n\n## Time\n\nA refund takes a week."
 
 _ITEMS = """
     items(first: 200, lifecycle: [CURRENT, ENDED, FORGOTTEN, UPCOMING]) {
@@ -39,6 +46,15 @@ _ANSWERS = """{
     }
 }"""
 _GRANTS = "{ grants { nodes { id owner recipient organization name includesSources sharedItems { nodes { id } } } } }"
+_RESPONSES = """{
+    grants(received: true) { nodes { id owner awaitsAcceptance } }
+    blockedSharers { nodes { id blockedOwner } }
+    memories { nodes { id sharedBy } }
+}"""
+_DOCUMENTS = """{
+    documents { nodes { id key title version domain owner source metadata sections { id headings text } } }
+}"""
+_PLAIN_NODES = "MATCH (a:Boat)-[r:MOORED_AT]->(b) RETURN a.name, a.seats, a.built, a.built.year, r.since, labels(b)"
 _ROWS = "query ($query: String!) { memql(query: $query) { ... on MemqlResult { rows } } }"
 _BEST_HIT = """query ($text: String!, $weights: SearchWeights) {
     search(input: {text: $text, weights: $weights}, first: 1) { edges { node { id } } }
@@ -71,6 +87,12 @@ def list_questions(position, *, has_embedder=True):
         {"name": "what Bob sees", "query": "{ memories(first: 200) { nodes { id sharedBy } } }", "principal": "bob"},
         {"name": "answers", "query": _ANSWERS, "principal": "ada"},
         {"name": "grants", "query": _GRANTS, "principal": "ada"},
+        {"name": "responses to grants", "query": _RESPONSES, "principal": "dora"},
+        {"name": "documents", "query": _DOCUMENTS, "principal": "ada"},
+        {"name": "plain nodes", "query": _ROWS, "variables": {"query": _PLAIN_NODES}},
+        {"name": "constraints", "query": _ROWS, "variables": {"query": "SHOW CONSTRAINTS YIELD name, createStatement"}},
+        {"name": "indexes", "query": _ROWS, "variables": {"query": "SHOW INDEXES YIELD name, createStatement"}},
+        {"name": "settings", "query": "{ catalog { settings { activationHalfLifeDays } } }"},
         {"name": "relations", "query": _ROWS, "variables": {"query": _RELATIONS}},
         {"name": "catalog", "query": f"{{ {_CATALOG} }}"},
         {"name": "audit log", "query": _AUDIT, "variables": {"position": position}},
@@ -84,7 +106,7 @@ def list_questions(position, *, has_embedder=True):
 
 
 async def write_items(caller):
-    """Write every kind of item and of change to the default tenant."""
+    """Write every kind of item and of change to the default tenant. Return the signed receipt of the erasure."""
 
     async def write(mutation, /, **input_):
         return (await caller.do(mutation, **input_))["ids"][0]
@@ -138,7 +160,11 @@ async def write_items(caller):
     )  # fmt: skip
     await caller.do("rateAnswer", id=answer, feedback="HELPFUL")
     await caller.do("createGrant", owner="ada", recipient="bob", labels=["Pinned"], name="drinks")
-    await caller.do("createGrant", owner="ada", recipient="dora", stream=stream, includeSources=True)
+    grant = await write("createGrant", owner="ada", recipient="dora", stream=stream, includeSources=True)
+    await caller.do("acceptGrant", id=grant)
+    await caller.do("createGrant", owner="bob", recipient="dora", kinds=["Memory"])
+    for mutation, sharer in (("blockSharer", "bob"), ("blockSharer", "cleo"), ("unblockSharer", "cleo")):
+        await caller.do(mutation, sharer=sharer, recipient="dora")
     shed = await write("remember", text="The shed is open on Sundays.", owner="ada")
     await caller.do("createGrant", owner="ada", organization=True, itemIds=[shed], validTo="2200-01-01T00:00:00Z")
     await caller.do("revokeGrant", id=await write("createGrant", owner="ada", recipient="bob", kinds=["Memory"]))
@@ -152,9 +178,8 @@ async def write_items(caller):
     await caller.do("supersedeItem", id=old, by={"id": new})
     await caller.do("forgetItem", id=await write("remember", text="The pump is noisy."), reason="repaired")
     await caller.do("undo", position=(await caller.do("remember", text="The oars are lost."))["position"])
-    statement = "REMEMBER (m:Memory {text: 'Dora owns a canoe.'})-[:ABOUT]->(e:Entity {name: 'Dora'})"
-    document = "mutation ($text: String!) { memqlWrite(input: {statement: $text}) { ... on MemqlResult { rows } } }"
-    assert "rows" in (await caller.ask(document, text=statement))["memqlWrite"]
+    await _run_statements(caller)
+    await _put_documents(caller)
 
     for decision, text in (("acceptProposal", "Sails"), ("rejectProposal", "Ropes"), (None, "Maps")):
         input_ = {"text": f"{text} are kept in the loft."}
@@ -162,7 +187,46 @@ async def write_items(caller):
         if decision:
             await caller.do(decision, id=proposal)
     await caller.do("setCatalog", open=True)
-    await caller.do("erase", selection={"ids": [event_ids[3]]}, reason="asked for")
+    await caller.do("configureTenant", activationHalfLifeDays=45)
+    await caller.ask("{ position(waitForMemories: true) }")
+    erase = "mutation ($input: EraseInput!) { erase(input: $input) { ... on ErasePayload { signedReceipt } } }"
+    erased = await caller.ask(erase, input={"selection": {"ids": [event_ids[3]]}, "reason": "asked for"})
+    return erased["erase"]["signedReceipt"]
+
+
+async def _run_statements(caller):
+    document = "mutation ($text: String!) { memqlWrite(input: {statement: $text}) { ... on MemqlResult { rows } } }"
+    for statement in (
+        "REMEMBER (m:Memory {text: 'Dora owns a canoe.'})-[:ABOUT]->(e:Entity {name: 'Dora'})",
+        "CREATE CONSTRAINT FOR (b:Boat) REQUIRE b.name IS UNIQUE",
+        "CREATE CONSTRAINT FOR (i:Invoice) REQUIRE i.due IS UNIQUE",
+        "CREATE INDEX FOR (p:Pier) ON (p.number)",
+        "CREATE (:Boat {name: 'Tern', built: date('1998-06-01')})-[:MOORED_AT {since: 2020}]->(:Pier {number: 3})",
+        "MERGE (b:Boat {name: 'Tern'}) SET b.seats = [2, 4]",
+        "CREATE (:Boat {name: 'Wreck'})-[:MOORED_AT]->(:Pier:Closed {number: 4})",
+        "MATCH (b:Boat {name: 'Wreck'}) DETACH DELETE b",
+    ):
+        assert "rows" in (await caller.ask(document, text=statement))["memqlWrite"], statement
+
+
+async def _put_documents(caller):
+    """Put two versions of a document, and another document before and after its removal."""
+    for limit in (50, 80):
+        await caller.do(
+            "putDocument", key="refunds", text=POLICY.format(limit), domain="ORGANIZATION", source="refunds.md",
+            metadata={"team": "sales"},
+        )  # fmt: skip
+    await caller.do("putDocument", key="lease", owner="ada", text=f"The tenant waters the {REMOVED_WORD} weekly.")
+    await caller.ask("{ position(waitForMemories: true) }")
+    await caller.do("removeDocument", key="lease", owner="ada")
+    await caller.do("putDocument", key="lease", owner="ada", text="The tenant sweeps the stairs monthly.")
+
+
+async def add_invoice(url):
+    """Store dates and times that are parameters of the Python client."""
+    statement = "CREATE (:Invoice {due: $due, sent: $sent, opens: $opens, days: [$due]})-[:PAID {on: $due}]->(:Bank)"
+    async with memql.connect_async(url) as db:
+        await db.user("ada").execute(statement, **TIMES)
 
 
 async def add_chats(url):

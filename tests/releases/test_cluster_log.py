@@ -99,6 +99,7 @@ async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_p
         async with httpx.AsyncClient(base_url=node.url.removesuffix("/graphql"), timeout=60) as http:
             # The node has added a key for its administrator, so the list of keys differs.
             questions = answers["tenant"] + [question for question in answers["keys"] if "key" in question]
+            questions += [answers["webhook"]] if "webhook" in answers else []
             assert await find_changed_answers(http, questions + answers.get("accounts", [])) == []
         node.stop()
         assert client.transact((), (Get(KEYS.format),)).responses[0][0].value == encode_number(LOG_FORMAT)

@@ -9,13 +9,27 @@ from typer.testing import CliRunner
 
 import memql
 from engine.journal.recovery import verify_journal
+from memql.client import ConflictError
+from server.auth.erasure_receipts import verify_receipt
 from server.cli.main import app
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.manual_node import find_in_files
-from tests.releases.release_files import FOLDER, find_changed_answers, find_differences, read_json, unpack
-from tests.releases.sample_data import CHAT
+from tests.harness.servers.webhook_receiver import WebhookReceiver
+from tests.harness.waiting import until
+from tests.releases.release_files import (
+    FOLDER,
+    RELEASES_WITH_DOCUMENTS,
+    SECRET_PREFIX,
+    find_changed_answers,
+    find_differences,
+    read_json,
+    unpack,
+)
+from tests.releases.sample_data import CHAT, POLICY, TIMES
 
 _EXPORT = "query ($after: String) { export(vectors: true, after: $after) { lines endCursor } }"
+
+since_documents = pytest.mark.parametrize("release", RELEASES_WITH_DOCUMENTS, ids=lambda path: path.name)
 
 
 @pytest.fixture
@@ -51,6 +65,9 @@ async def check_server(caller, answers):
     """Compare what is outside the default tenant. 0.1.0 had no accounts."""
     questions = answers["keys"] + answers.get("accounts", []) + answers["other_tenants"]
     assert await find_changed_answers(caller.http, questions) == []
+    if "erasure_receipt" in answers:
+        key = (await caller.ask("{ receiptKey }"))["receiptKey"]
+        assert verify_receipt(answers["erasure_receipt"], key)["purged"]
 
 
 def check_files(data, answers):
@@ -111,3 +128,48 @@ async def test_user_with_two_names_becomes_one_person(data, open_server):
         assert [fact.text for fact in await ann.facts() if "Porto" in fact.text] == []
         await club.add("I live in Bern.")
         assert {fact.properties["object"] for fact in await club.facts()} == {"Graz", "Hull", "Bern"}
+
+
+@since_documents
+async def test_writes_build_on_documents_constraints_and_blocks(release, data, open_server):
+    unpack(release / "data.tar.xz", data)
+    async with open_server(HashEmbedder()) as caller, caller.listening() as url, memql.connect_async(url) as db:
+        options = {"domain": "organization", "source": "refunds.md", "metadata": {"team": "sales"}}
+        change = await db.put_document("refunds", POLICY.format(90), **options)
+        assert (change.added, change.kept, change.removed) == (1, 1, 1)
+        with pytest.raises(ConflictError, match="Boat_name_unique"):
+            await db.execute("CREATE (:Boat {name: 'Tern'})")
+        await db.execute("CREATE (:Boat {name: 'Wreck'})")
+        dora = db.user("dora")
+        assert "bob" not in {memory.shared_by for memory in await dora.memories()}
+        await dora.unblock("bob")
+        assert "bob" in {memory.shared_by for memory in await dora.memories()}
+
+
+@since_documents
+async def test_times_are_found_by_the_parameters_that_stored_them(release, data, open_server):
+    unpack(release / "data.tar.xz", data)
+    async with open_server(HashEmbedder()) as caller, caller.listening() as url, memql.connect_async(url) as db:
+        ada = db.user("ada")
+        await ada.execute("MERGE (i:Invoice {due: $due, sent: $sent}) MERGE (i)-[:PAID {on: $due}]->(:Bank)", **TIMES)
+        with pytest.raises(ConflictError, match="Invoice_due_unique"):
+            await ada.execute("CREATE (:Invoice {due: $due})", **TIMES)
+        for pattern in (
+            "(:Invoice {due: $due, sent: $sent, opens: $opens})-[:PAID {on: $due}]->()",
+            "(i:Invoice) WHERE i.due IN [$due] AND $due IN i.days AND i.sent <= $sent AND i.due > $sent",
+            "(i:Invoice) WHERE date(i.due) = date($due) AND i.due STARTS WITH '2026-05'",
+        ):
+            assert len(await ada.query(f"MATCH {pattern} RETURN 1", **TIMES)) == 1, pattern
+
+
+@since_documents
+async def test_webhook_continues_with_its_secret(release, answers, data, open_server):
+    path, webhook = unpack(release / "data.tar.xz", data) / "tenants/default/webhooks.json", answers["webhook"]
+    with WebhookReceiver() as receiver:
+        receiver.secret = SECRET_PREFIX + webhook["signs_with"]
+        path.write_text(path.read_text().replace(webhook["url"], receiver.url))  # The recorded port isn't ours.
+        async with open_server(HashEmbedder(), webhook_destinations=receiver.url) as caller:
+            assert await find_changed_answers(caller.http, [webhook]) == []
+            await caller.do("remember", text="The tide is out.")
+            await until(receiver.changes)
+        assert [change["text"] for change in receiver.changes()] == ["The tide is out."]
