@@ -7,7 +7,7 @@ are deleted. An interrupted backup therefore leaves the previous one, and the ne
 
 import hashlib
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Iterable
 from dataclasses import asdict, dataclass
 from typing import Any
 
@@ -77,7 +77,7 @@ def write_manifest(storage: BackupStorage, tenant: str, manifest: Manifest) -> N
 
 def read_document(storage: BackupStorage, folder: str) -> tuple[int, dict[str, Any]] | None:
     """Return the newest numbered document in a folder with its number, or None if there is none."""
-    while names := _list_documents(storage, folder):
+    while names := _select_documents(storage.list_files(folder)):
         if document := load_document(storage, names[-1]):  # else a newer one has just replaced it
             return _number_of(names[-1]), document
     return None
@@ -107,11 +107,12 @@ def write_document(
 ) -> None:
     """Create the document with that number, then delete the files with lower ones, except `files`."""
     name = f"{folder}/{number:08}{SUFFIX}"
+    names = storage.list_files(folder) if storage.create(name, encode_document(body)) else []
     # The name is free again if another backup has meanwhile written this document and the next.
-    if not storage.create(name, encode_document(body)) or _list_documents(storage, folder)[-1] != name:
+    if _select_documents(names)[-1:] != [name]:
         message = f"another backup was written to {storage} at the same time"
         raise RefusedError(conflict("BACKUP_RUNNING", message, "", "repeat the command when the other has ended"))
-    delete_replaced_files(storage, folder, number, {name, *files})
+    delete_replaced_files(storage, names, number, {name, *files})
 
 
 def encode_document(body: dict[str, Any]) -> bytes:
@@ -120,17 +121,16 @@ def encode_document(body: dict[str, Any]) -> bytes:
     return hashlib.sha256(content).hexdigest().encode() + b"\n" + content
 
 
-def delete_replaced_files(storage: BackupStorage, folder: str, number: int, files: Collection[str]) -> None:
-    """Delete what was written for the document with that number and for older ones, except `files`."""
-    for name in storage.list_files(folder):
+def delete_replaced_files(storage: BackupStorage, names: Iterable[str], number: int, files: Collection[str]) -> None:
+    """Delete those of `names` that were written for the document with that number or older ones, except `files`."""
+    for name in names:
         if _NUMBERED_FILE.search(name) and _number_of(name) <= number and name not in files:
             storage.delete(name)
 
 
-def _list_documents(storage: BackupStorage, folder: str) -> list[str]:
+def _select_documents(names: Iterable[str]) -> list[str]:
     """Return the names by their numbers: a continuous backup can outgrow their eight digits."""
-    names = (name for name in storage.list_files(folder) if name.endswith(SUFFIX) and _NUMBERED_FILE.search(name))
-    return sorted(names, key=_number_of)
+    return sorted((name for name in names if name.endswith(SUFFIX) and _NUMBERED_FILE.search(name)), key=_number_of)
 
 
 def _number_of(name: str) -> int:

@@ -8,7 +8,7 @@ import os
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, closing, contextmanager, nullcontext, suppress
 from pathlib import Path
-from typing import TYPE_CHECKING, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 
 from engine.backup.aws_profile import ProfileError, read_profile_options
 from engine.backup.store_errors import CHECK_PROFILE, MISSING_BUCKET, describe_failure, find_invalid_variable
@@ -19,6 +19,14 @@ from memql.errors import conflict, invalid, unavailable
 
 if TYPE_CHECKING:
     from obstore.store import ObjectStore
+
+_LARGE_FILE_BYTES, _UPLOAD_TIMEOUT = 250_000, "600s"
+"""obstore allows 30 s for a whole request. A full segment needs this long on a quarter of a line of 1 Mbit/s."""
+_VARIABLE_PREFIXES = {"S3Store": "AWS", "GCSStore": "GOOGLE", "AzureStore": "AZURE"}
+_CONNECTION_OPTIONS = (
+    "allow_http", "allow_invalid_certificates", "connect_timeout", "default_content_type", "http1_only", "http2_only",
+    "proxy_url", "proxy_ca_certificate", "proxy_excludes", "timeout", "user_agent",
+)  # fmt: skip
 
 
 class StorageError(RefusedError):
@@ -67,7 +75,13 @@ def open_storage(location: str) -> BackupStorage:
     from obstore.store import from_url
 
     try:
-        return ObjectStorage(from_url(location, **(read_profile_options() if is_s3 else {})), location)
+        # Some S3 servers lack the request that deletes many files, and they are deleted one by one anyway.
+        options: dict[str, Any] = {**read_profile_options(), "disable_bulk_delete": True} if is_s3 else {}
+        store = from_url(location, **options)
+        if (prefix := _VARIABLE_PREFIXES.get(type(store).__name__)) is None:
+            return ObjectStorage(store, location)
+        options["client_options"] = {"timeout": _UPLOAD_TIMEOUT, **_read_connection_options(prefix)}
+        return ObjectStorage(store, location, from_url(location, **options))
     except ProfileError as error:
         message = f"the AWS profile for {location} can't be used ({error})"
         raise StorageError(unavailable("BACKUP_UNUSABLE", message, CHECK_PROFILE)) from None
@@ -76,6 +90,11 @@ def open_storage(location: str) -> BackupStorage:
         if location.startswith("az://"):
             hint = "write az://container/folder, and name the account in AZURE_STORAGE_ACCOUNT_NAME"
         raise StorageError(invalid("BACKUP_LOCATION", f"backups can't be stored at `{location}`", "", hint)) from None
+
+
+def _read_connection_options(prefix: str) -> dict[str, str]:
+    """Return the options in variables such as AWS_ALLOW_HTTP. obstore ignores these if it gets `client_options`."""
+    return {name: value for name in _CONNECTION_OPTIONS if (value := os.environ.get(f"{prefix}_{name.upper()}"))}
 
 
 class DirectoryStorage:
@@ -146,8 +165,10 @@ class DirectoryStorage:
 class ObjectStorage:
     """Stores backups in a bucket. Each file is complete or does not exist."""
 
-    def __init__(self, store: "ObjectStore", url: str) -> None:
+    def __init__(self, store: "ObjectStore", url: str, upload_store: "ObjectStore | None" = None) -> None:
+        """`upload_store` is the same bucket with more time. Other requests should notice soon that it hangs."""
         self._store = store
+        self._upload_store = upload_store or store
         self._url = url
 
     def __str__(self) -> str:
@@ -170,9 +191,10 @@ class ObjectStorage:
         import obstore
         from obstore.exceptions import AlreadyExistsError
 
+        store = self._upload_store if len(data) > _LARGE_FILE_BYTES else self._store
         with self._translate_errors():
             try:
-                obstore.put(self._store, name, data, mode="create")
+                obstore.put(store, name, data, mode="create")
             except AlreadyExistsError:
                 # A request is repeated after an error, and the first one may have stored the file all the same.
                 return self.read(name) == data

@@ -30,6 +30,8 @@ _CAUSES = (
     (r"InvalidContentType", "it does not respond with TLS", _CHECK_ADDRESS),
     (r"ConnectionRefused", "the connection was refused", _CHECK_ADDRESS),
     (r"dns error", "its host name is unknown", _CHECK_ADDRESS),
+    (r"TimedOut", "a request took too long",
+     "check the network; on a slow one, allow more time, as by AWS_TIMEOUT=1800s (GOOGLE_TIMEOUT, AZURE_TIMEOUT)"),
 )  # fmt: skip
 """Patterns in the text of an error, each with the cause and what to do. The first one that matches applies."""
 _RESPONSE = re.compile(r"status code: (\d{3})(?:[^<]*(?:<[^>]*>\s*)*?<Code>(\w{1,60})<)?")

@@ -93,12 +93,13 @@ def _back_up_continuously(settings: "Settings", storage: "BackupStorage", second
     """Begin a round every so many seconds, and a last one after SIGTERM. A failure is printed when it begins."""
     from engine.clock import SystemClock
     from server.continuous_backup import ContinuousBackup
+    from server.processes.tied_process import is_orphaned
 
     clock, printed, signals = SystemClock(), set[str](), SimpleQueue[int]()
     signal.signal(signal.SIGTERM, lambda number, frame: signals.put(number))
     with closing(ContinuousBackup(settings.data, storage, clock, 60 * settings.backup.interval_minutes)) as rounds:
         is_last = False
-        while True:
+        while not is_orphaned():  # The next server starts its own.
             next_round = clock.monotonic() + seconds
             failures = set(map(str, rounds.run_round()))
             for failure in sorted(failures - printed):
@@ -108,3 +109,4 @@ def _back_up_continuously(settings: "Settings", storage: "BackupStorage", second
                 raise typer.Exit(ExitCode.FAILED if failures else ExitCode.OK)
             with suppress(Empty):
                 is_last = bool(signals.get(timeout=max(next_round - clock.monotonic(), 0)))
+    raise typer.Exit(ExitCode.FAILED)

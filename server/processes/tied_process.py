@@ -2,7 +2,7 @@
 
     python tied_process.py PARENT COMMAND…
 
-PARENT is the process id of the parent.
+PARENT is the process id of the parent. On other systems, a command that runs for long checks `is_orphaned` itself.
 """
 
 import ctypes
@@ -11,6 +11,7 @@ import signal
 import sys
 
 _PR_SET_PDEATHSIG = 1
+_PARENT_VARIABLE = "TIED_PARENT_PID"
 
 
 def tie_to_parent(parent: int) -> bool:
@@ -20,7 +21,13 @@ def tie_to_parent(parent: int) -> bool:
     return os.getppid() == parent
 
 
+def is_orphaned() -> bool:
+    """Return whether this process was started by this module, and its parent has ended."""
+    return os.environ.get(_PARENT_VARIABLE) not in (None, str(os.getppid()))
+
+
 if __name__ == "__main__":
     parent, *command = sys.argv[1:]
     if tie_to_parent(int(parent)):
+        os.environ[_PARENT_VARIABLE] = parent
         os.execvp(command[0], command)

@@ -197,7 +197,8 @@ class ClusterArchive:
         be the valid one, or have been it: then nothing that follows needs these files."""
         if manifest := self.read_manifest(name):
             files = {name, *(segment.file for segment in manifest.segments)}
-            delete_replaced_files(self._storage, tenant_folder(uid.hex()), manifest.number, files)
+            names = self._storage.list_files(tenant_folder(uid.hex()))
+            delete_replaced_files(self._storage, names, manifest.number, files)
 
     def delete_unused_files(self, name: str, valid_manifest: ArchiveManifest) -> None:
         """Delete the manifest with that name, which never became valid, and the files that are not in the valid one."""
