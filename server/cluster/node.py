@@ -35,7 +35,7 @@ from server.cluster.operations.administration import EtcdAdministration
 from server.cluster.operations.compatibility import describe_shared_settings, find_join_problem
 from server.cluster.retention import ClusterDeadlines
 from server.cluster.secure_connections import connect_to_etcd
-from server.cluster.status import ETCD_FULL, ClusterProblem, NodeReport, find_permission_problems
+from server.cluster.status import ETCD_FULL, ClusterProblem, NodeReport, find_permission_problems, find_version_problems
 from server.cluster.tenants import ClusterTenants
 from server.cluster.webhooks import ClusterWebhooks
 from server.config.settings import Settings
@@ -86,6 +86,7 @@ class ClusterNode:
         self._copies: OpenCopies | None = None
         self._is_disk_full = False
         self._permission_problems: list[ClusterProblem] | None = None
+        self._version_problems: set[ClusterProblem] = set()
         self._started_at = clock.now()
         self._last_state: tuple[list[str], int] = [], 0
         self._logged_state = self._last_state
@@ -141,7 +142,7 @@ class ClusterNode:
             ("disk", 1.0, self._check_disk),
             ("archive", 0.5, Archiver(self.tenants).run),
             ("space", 1.0, self.tenants.space.run),
-            ("permissions", _PERMISSION_SECONDS, self._check_permissions),
+            ("permissions", _PERMISSION_SECONDS, self._check_etcd_setup),
             ("purge", 0.5, Purger(self.tenants, registry).run),
             ("copies", 5.0, Follower(self.tenants, registry).run),
             ("deadlines", 1.0, lambda: self.deadlines.publish(registry)),
@@ -186,12 +187,16 @@ class ClusterNode:
     def refresh_owners(self) -> None:
         self._is_update_requested.set()
 
-    def _check_permissions(self) -> None:
-        """Log the permissions that this node lacks in etcd, long before it fills up for that reason."""
+    def _check_etcd_setup(self) -> None:
+        """Log an unsafe release of etcd, and the permissions that this node lacks, long before etcd fills up."""
         # etcd logs each such attempt, so it is repeated only until it succeeds.
         if self._settings.cluster.compact_etcd and self._permission_problems != []:
             self._etcd.check_compaction()
-        problems = list(find_permission_problems(self._etcd.read_members()))
+        members = self._etcd.read_members()
+        for problem in set(find_version_problems(members)) - self._version_problems:
+            log.warning(problem.message, hint=problem.hint)
+            self._version_problems.add(problem)
+        problems = list(find_permission_problems(members))
         for problem in problems:
             if problem not in (self._permission_problems or ()):
                 log.error(problem.message, hint=problem.hint)

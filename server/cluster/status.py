@@ -1,5 +1,6 @@
 """The state of a cluster for operators, and what is wrong with it."""
 
+import re
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
@@ -9,6 +10,7 @@ FILLING_SHARE = 0.5
 """Share of etcd's database in use from which all records are archived at once, and operators are warned."""
 _SLOW_MILLISECONDS = 100.0
 _MIN_FREE_BYTES = 1024**3
+_FIRST_SAFE_ETCD, _FIRST_SAFE_ETCD_3_5 = (3, 4, 22), (3, 5, 6)
 
 
 class ClusterState(Enum):
@@ -175,6 +177,7 @@ def _find_problems(status: ClusterStatus) -> Iterator[ClusterProblem]:
     if any(member.has_alarm for member in status.etcd_members):
         yield ETCD_FULL
     yield from find_permission_problems(status.etcd_members)
+    yield from find_version_problems(status.etcd_members)
     for member in status.etcd_members:
         yield from _find_member_problems(member, member.database_quota or status.etcd_quota)
     if status.etcd_milliseconds and status.etcd_milliseconds > _SLOW_MILLISECONDS:
@@ -207,6 +210,15 @@ def find_permission_problems(members: Sequence[EtcdMember]) -> Iterator[ClusterP
             "before etcd is full",
             "grant it the role root, or upgrade etcd to its latest patch release",
         )
+
+
+def find_version_problems(members: Sequence[EtcdMember]) -> Iterator[ClusterProblem]:
+    """Yield a problem for each release of etcd among the members that is known to lose commits."""
+    for version in sorted({member.version for member in members if member.version}):
+        numbers = tuple(map(int, re.findall(r"\d+", version)[:3]))
+        if numbers and numbers < (_FIRST_SAFE_ETCD_3_5 if numbers >= (3, 5) else _FIRST_SAFE_ETCD):
+            hint = "upgrade it to its latest patch release, at least to 3.4.22 or 3.5.6"
+            yield ClusterProblem(f"etcd {version} can lose commits", hint)
 
 
 def _find_setting_problems(nodes: Sequence[NodeStatus]) -> Iterator[ClusterProblem]:

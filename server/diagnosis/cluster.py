@@ -22,6 +22,7 @@ def check_etcd(settings: Settings) -> Iterator[Finding]:
     from server.cluster.keys import ClusterKeys
     from server.cluster.log.format_version import check_log_format
     from server.cluster.secure_connections import connect_to_etcd, find_certificate_problem
+    from server.cluster.status import find_version_problems
 
     if problem := find_certificate_problem(settings.cluster):
         yield describe_problem(problem, "check the certificates in `cluster`")
@@ -38,6 +39,7 @@ def check_etcd(settings: Settings) -> Iterator[Finding]:
             return
         members = etcd.read_members()
     yield describe_problem(refusal.problems[0], "") if refusal else Finding("ok", "a majority of etcd responds")
+    yield from (Finding("warning", each.message, each.hint) for each in find_version_problems(members))
     for member in members:
         if member.version is None and not member.is_status_denied:
             yield Finding("warning", f"the member {member.address} does not respond", "start it")
