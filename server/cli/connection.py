@@ -6,7 +6,6 @@ server is read from the lock of the data directory, which only a living process 
 
 import asyncio
 import os
-import ssl
 import sys
 from collections.abc import AsyncIterator, Mapping
 from contextlib import AsyncExitStack, asynccontextmanager
@@ -24,6 +23,7 @@ from server.cluster.member_file import find_member
 from server.config.auth_settings import ADMIN_KEY
 from server.config.embedder_choice import create_embedder, start_embedder
 from server.config.settings import LoadedSettings, Settings
+from server.config.trusted_certificates import create_system_tls_context
 from server.graphql_calls import build_mutation, parse_refusal, read_data
 from server.installation import find_missing_graph_engine
 from server.text_files import describe_read_error, read_text
@@ -230,7 +230,7 @@ async def _create_http_client(stack: AsyncExitStack, url: str, headers: Mapping[
         timeout=httpx.Timeout(RESPONSE_SECONDS, connect=CONNECT_SECONDS),
         # A proxy can't reach this machine's own addresses. Certificates are checked against the system's authorities.
         trust_env=parsed.host not in ("localhost", "127.0.0.1", "::1"),
-        verify=ssl.create_default_context() if parsed.scheme == "https" else True,
+        verify=create_system_tls_context() if parsed.scheme == "https" else True,
     )
     return Client(await stack.enter_async_context(http), is_in_process=False)
 

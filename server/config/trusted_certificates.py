@@ -1,4 +1,4 @@
-"""The certificate authorities that requests to identity providers and downloads trust."""
+"""The certificate authorities that the server and the commands trust in their requests."""
 
 import os
 import ssl
@@ -20,3 +20,10 @@ def create_tls_context() -> ssl.SSLContext:
     context = httpx.create_ssl_context(trust_env=False)
     context.load_default_certs()
     return context
+
+
+def create_system_tls_context() -> ssl.SSLContext:
+    """Like `create_tls_context`, but read the variables as OpenSSL does: SSL_CERT_FILE leaves the system's directory
+    trusted. Naming the authority of one receiver of webhooks must not shut out the others."""
+    has_variable = os.environ.get("SSL_CERT_FILE") or os.environ.get("SSL_CERT_DIR")
+    return ssl.create_default_context() if has_variable else create_tls_context()

@@ -1,6 +1,5 @@
 """Check who can reach the server, and how: by its settings, and by requests to its public address."""
 
-import ssl
 from collections.abc import Iterator
 
 import httpx
@@ -13,6 +12,7 @@ from server.backup_schedule import find_backup_problems
 from server.config.listener import is_local
 from server.config.settings import Settings
 from server.config.trace_export import find_propagator_problem, find_tracing_problem
+from server.config.trusted_certificates import create_system_tls_context
 from server.diagnosis.finding import Finding, describe_problem
 from server.installation import find_missing_graph_engine
 from server.processes.budgets import find_process_problems
@@ -54,7 +54,7 @@ def check_public_address(url: str) -> Iterator[Finding]:
     """Check the address at which clients reach the server, as a stranger would: no key is sent."""
     base = url.rstrip("/").removesuffix("/graphql")
     try:
-        with httpx.Client(timeout=_TIMEOUT_SECONDS, verify=ssl.create_default_context()) as http:
+        with httpx.Client(timeout=_TIMEOUT_SECONDS, verify=create_system_tls_context()) as http:
             yield from _check_responses(http, base)
     except (httpx.HTTPError, httpx.InvalidURL, UnicodeError) as error:  # the last one for a name such as `a..b`
         is_certificate = "CERTIFICATE" in str(error)

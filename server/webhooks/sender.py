@@ -51,10 +51,12 @@ class WebhookSender:
         """Make one attempt. Raises `DeliveryError`."""
         import aiohttp
 
+        from server.config.trusted_certificates import create_system_tls_context
+
         # Cookies would pass from one tenant to another. Each webhook has one request at a time, which limits the
         # connections; with a common limit, slow receivers would hold up the others.
         self._session = self._session or aiohttp.ClientSession(
-            connector=aiohttp.TCPConnector(limit=0),
+            connector=aiohttp.TCPConnector(limit=0, ssl=create_system_tls_context()),
             cookie_jar=aiohttp.DummyCookieJar(),
             timeout=aiohttp.ClientTimeout(RESPONSE_SECONDS),
             auto_decompress=False,

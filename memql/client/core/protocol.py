@@ -3,8 +3,10 @@
 from __future__ import annotations
 
 import json
+import os
 import random
 import re
+import ssl
 import time
 import uuid
 from collections.abc import Callable, Iterator, Mapping
@@ -166,6 +168,17 @@ def _add_key(value: Any, path: tuple[str, ...], create_key: Callable[[], str]) -
         _add_key(value.get(step), tuple(rest), create_key)
     elif isinstance(value, dict) and value.get(step) is None:
         value[step] = create_key()
+
+
+def choose_authorities(urls: list[str]) -> ssl.SSLContext | bool:
+    """Return `verify` for httpx. It trusts the authorities that a variable names, or else only certifi's, which lack a
+    company's own: those of the system are added then."""
+    has_variable = os.environ.get("SSL_CERT_FILE") or os.environ.get("SSL_CERT_DIR")
+    if has_variable or not any(url.startswith("https://") for url in urls):
+        return True
+    context = httpx.create_ssl_context()
+    context.load_default_certs()
+    return context
 
 
 def create_request_id() -> str:

@@ -21,6 +21,7 @@ from .protocol import (
     Retries,
     RetryState,
     check_request_id,
+    choose_authorities,
     create_request_id,
     parse_json,
     parse_response,
@@ -68,7 +69,7 @@ class Transport:
         self.max_staleness = 0.0
         """How old the data of queries may be, in seconds. If it is not 0, any node of a cluster can read its copy of
         the data. Reads still show this client's own writes."""
-        self._http = ProcessHttp(http or httpx.AsyncClient())
+        self._http = ProcessHttp(http or httpx.AsyncClient(verify=choose_authorities(self._urls)))
 
     async def __aenter__(self) -> Self:
         return self

@@ -22,6 +22,7 @@ from .protocol import (
     Retries,
     RetryState,
     check_request_id,
+    choose_authorities,
     create_request_id,
     parse_json,
     parse_response,
@@ -69,7 +70,7 @@ class SyncTransport:
         self.max_staleness = 0.0
         """How old the data of queries may be, in seconds. If it is not 0, any node of a cluster can read its copy of
         the data. Reads still show this client's own writes."""
-        self._http = ProcessHttp(http or httpx.Client())
+        self._http = ProcessHttp(http or httpx.Client(verify=choose_authorities(self._urls)))
 
     def __enter__(self) -> Self:
         return self
