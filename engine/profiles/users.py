@@ -1,4 +1,4 @@
-"""List the users of a tenant: the owners of private events, memories, facts or answers.
+"""List the users of a tenant: the owners of private items of any kind.
 
 The list is counted from the columns. Only names need items to be read: one event for each author.
 """
@@ -13,7 +13,6 @@ from engine.profiles.own_profile import find_human_authors
 from engine.projections.columns.visibility import Numbers, Scope
 from engine.read.read_view import ReadView
 from engine.text.speakers import is_from_person, is_unnamed_speaker
-from memql.catalog.catalog import ANSWER_KIND
 
 _SERVER_PREFIX = "memql:"
 """Begins the IDs of the server's own principals. One of them owns the language model's instructions, but is no user."""
@@ -63,7 +62,7 @@ def list_users(view: ReadView, search: str, first: int) -> tuple[list[User], int
 def _find_private_items(scope: Scope) -> Numbers:
     """Return the private items of those for whom the principal acts. A grant shows items, but not their owner."""
     columns, principal = scope.columns, scope.principal
-    items: Numbers = np.flatnonzero(scope.visible_of_kinds("Event", "Memory", "Fact", ANSWER_KIND))
+    items: Numbers = np.flatnonzero(scope.visible_mask)
     is_listed = columns.column("domain")[items] != DOMAINS.index("organization")
     if not principal.admin:
         own_codes = [columns.codes.get(owner, -1) for owner in (principal.id, *principal.owners)]

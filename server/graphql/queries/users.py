@@ -14,7 +14,7 @@ from server.graphql.types.paging import First
 from server.graphql.types.scalars import Timestamp
 
 
-@strawberry.type(description="A principal that owns private events, memories, facts or answers.")
+@strawberry.type(description="A principal that owns private items of any kind.")
 class UserSummary:
     id: strawberry.ID = field("ID of the principal. Send it as `X-MemQL-Principal` to read its profile or a context.")
     name: str | None = field("The name under which the user writes; null if none is known.")
