@@ -22,6 +22,9 @@ class Limits(BaseModel):
     properties_bytes: int = Field(4_194_304, ge=1)
     """Size of all properties of an item as JSON: a text of maximum length in any script. Every read of the item loads
     them completely."""
+    write_bytes: int = Field(67_108_864, ge=1)
+    """Size of all that one request writes, without vectors: four times the largest body. A value counts each time that
+    it is used, and a changed item with all its properties. Other writers wait for it, a few seconds."""
     inherited_metadata_bytes: int = Field(4_096, ge=0)
     """Metadata, as JSON, that an event takes from its stream and a memory from its event: each stores a copy. Beyond
     this, the longest entries are left out."""

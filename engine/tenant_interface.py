@@ -13,6 +13,7 @@ from engine.limits import Limits
 from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt, Record
 from engine.model.state import ItemState
+from engine.model.write_budget import WriteBudget
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.grants import Grants
 from engine.projections.columns.statistics import StatisticsCollector
@@ -75,7 +76,9 @@ class TenantInterface(Protocol):
 
     def record(self, position: int) -> Record | None: ...
 
-    def write_sync(self, command: Command, principal: Principal, key: str | None = None) -> Receipt | Refusal: ...
+    def write_sync(
+        self, command: Command, principal: Principal, key: str | None = None, budget: WriteBudget | None = None
+    ) -> Receipt | Refusal: ...
 
     def write_batch(
         self, commands: Sequence[tuple[Command, str | None]], principal: Principal

@@ -15,6 +15,7 @@ from pydantic import (
 )
 
 from engine.model.references import Domain, FrozenModel, ItemReference, Reference
+from engine.model.write_budget import WriteBudget
 from memql.catalog.catalog import PROPERTY_NAME, STATE
 from memql.types.values import ValueMismatch, instant, parse_instant, read_utc_offset
 
@@ -584,3 +585,5 @@ class CommandRequest:
     command: Command
     principal: Principal
     key: str | None = None
+    budget: WriteBudget | None = None
+    """What the client's request may still write. The server's own commands have none."""

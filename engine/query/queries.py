@@ -16,6 +16,7 @@ from engine import tracing
 from engine.clock import Clock
 from engine.model.commands import Principal
 from engine.model.record_format import create_receipt
+from engine.model.write_budget import WriteBudget
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.batch import FIRST_BATCH_ROWS, MAX_BATCH_ROWS, Batch, Nodes, dense_ids_of
 from engine.query.columns.column_filters import COLUMN_PROPERTIES
@@ -103,6 +104,8 @@ class QueryRequest:
     options: ReadOptions = LATEST
     writes: bool = False
     key: str | None = None
+    budget: WriteBudget | None = None
+    """What it may write, if it shares that with other writes."""
 
 
 def run(
@@ -253,7 +256,8 @@ def _write_result(
     options = replace(options, at_least=max(options.at_least, min_position))
     receipt = None
     if not earlier_record:
-        draft, receipt = write_with_retries(tenant, statement, options, key)
+        budget = request.budget or WriteBudget(tenant.limits.write_bytes)
+        draft, receipt = write_with_retries(tenant, statement, options, key, budget)
         if receipt and receipt.repeated:  # The same request has overtaken this one.
             earlier_record = tenant.record(receipt.position)
     if earlier_record:

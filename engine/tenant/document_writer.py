@@ -5,15 +5,24 @@ from engine.model.commands import Principal
 from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
 from engine.model.record_format import Receipt
+from engine.model.write_budget import WriteBudget
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 
 
-def write_document(tenant: Tenant, command: PutDocument, principal: Principal, key: str | None = None) -> Receipt:
+def write_document(
+    tenant: Tenant,
+    command: PutDocument,
+    principal: Principal,
+    key: str | None = None,
+    budget: WriteBudget | None = None,
+) -> Receipt:
     """Raise `RefusedError` if the command is refused. Blocks the calling thread.
 
     If another version is written meanwhile, sections may lack their vectors until the vector worker adds them."""
+    if budget:  # Before anything is copied: the event and the memory of each section repeat its place.
+        budget.check(2 * budget.measure([(each.text, each.headings, command.source) for each in command.sections]))
     if tenant.embedder:
         events = unwrap(tenant.preview(command, principal)).events
         memories = (each for each in events if isinstance(each, ItemRecorded) and each.kind == "Memory")
@@ -21,4 +30,4 @@ def write_document(tenant: Tenant, command: PutDocument, principal: Principal, k
         results = unwrap(embed_accepted_texts(tenant.embedder, texts)) if texts else ()
         embeddings = {text: each for text, each in zip(texts, results, strict=True) if not isinstance(each, Refusal)}
         command = command.model_copy(update={"embeddings": embeddings})
-    return unwrap(tenant.write_sync(command, principal, key))
+    return unwrap(tenant.write_sync(command, principal, key, budget))

@@ -68,6 +68,7 @@ class TenantRegistry:
         self.extractor = environment.extractor
         self.parser = environment.parser
         self._environment = environment
+        self.limits = environment.limits
         self._entries: dict[str, _TenantEntry] = {}
         self._condition = threading.Condition()
         self._use_count = 0

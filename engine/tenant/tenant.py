@@ -28,6 +28,7 @@ from engine.live.live_queries import LiveQueries
 from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState, RelationState
+from engine.model.write_budget import WriteBudget
 from engine.projections.columns.checkpoint import open_columns
 from engine.projections.columns.checkpoint_writer import CheckpointWriter
 from engine.projections.columns.column_file import ColumnFile
@@ -218,14 +219,16 @@ class Tenant:
 
     # Writing
 
-    def write_sync(self, command: Command, principal: Principal, key: str | None = None) -> Receipt | Refusal:
+    def write_sync(
+        self, command: Command, principal: Principal, key: str | None = None, budget: WriteBudget | None = None
+    ) -> Receipt | Refusal:
         """Write a command. Return the receipt of its durable record, or a refusal. Blocks the calling thread."""
         full_command = embed_command(self._mask(command), self.catalog, self.embedder, self.limits)
         if isinstance(full_command, Refusal):
             return full_command
         try:
             with _trace_commit(command):
-                result = self.committer.write(CommandRequest(full_command, principal, key))
+                result = self.committer.write(CommandRequest(full_command, principal, key, budget))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
         return self._erase_searches(command, result) if isinstance(command, EraseItem) else result
@@ -246,7 +249,8 @@ class Tenant:
     def preview(self, command: Command, principal: Principal) -> Decision | Refusal:
         """Return what the command would do now. Writes and embeds nothing."""
         try:
-            return self.committer.preview(CommandRequest(self._mask(command), principal))
+            budget = WriteBudget(self.limits.write_bytes)
+            return self.committer.preview(CommandRequest(self._mask(command), principal, budget=budget))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
 
@@ -307,18 +311,20 @@ class Tenant:
         return record
 
     def write_batch(
-        self, commands: Sequence[tuple[Command, str | None]], principal: Principal
+        self, commands: Sequence[tuple[Command, str | None]], principal: Principal, budget: WriteBudget | None = None
     ) -> list[Receipt | Refusal]:
         """Write several commands with their idempotency keys, decided in this order and committed together. Embeddings
         are not added. Blocks the calling thread."""
         try:
             return self.committer.write_batch(
-                [CommandRequest(self._mask(command), principal, key) for command, key in commands]
+                [CommandRequest(self._mask(command), principal, key, budget) for command, key in commands]
             )
         except JOURNAL_READ_ERRORS as error:
             return [self._report_damage(error)] * len(commands)
 
-    async def write(self, command: Command, principal: Principal, key: str | None = None) -> Receipt | Refusal:
+    async def write(
+        self, command: Command, principal: Principal, key: str | None = None, budget: WriteBudget | None = None
+    ) -> Receipt | Refusal:
         """Write a command like `write_sync`, without blocking. Concurrent commands are committed together."""
         if self._masks_secrets:
             command = await asyncio.to_thread(mask_command, command)
@@ -329,7 +335,7 @@ class Tenant:
             return full_command
         try:
             with _trace_commit(command):
-                result = await self._commit_thread.write(CommandRequest(full_command, principal, key))
+                result = await self._commit_thread.write(CommandRequest(full_command, principal, key, budget))
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
         if isinstance(command, EraseItem) and command.owner:

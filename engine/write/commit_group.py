@@ -1,7 +1,7 @@
 """The records of one commit while they are decided, and the tenant as the next command sees it."""
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Literal
 
 import numpy as np
@@ -12,7 +12,7 @@ from engine.journal.journal import Journal, JournalError
 from engine.journal.record_log import RecordLog
 from engine.journal.replication import apply_record
 from engine.limits import Limits
-from engine.model.commands import CommandRequest, EraseItem, Principal
+from engine.model.commands import CommandRequest, EraseItem, Principal, Undo
 from engine.model.events import ItemRecorded, RelationRecorded, RelationRetired, Vector, apply_declaration
 from engine.model.grant import GrantResponse, find_response_roots
 from engine.model.item_names import NameQuery
@@ -22,6 +22,7 @@ from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.grants import Grants
 from engine.projections.columns.visibility import Columns, isin_codes
 from engine.read.version_cache import VersionCache
+from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision
 from engine.write.decide.dispatch import decide, find_skipped_events
 from engine.write.erasure.stored_items import StoredItems
@@ -191,11 +192,27 @@ class CommitGroup:
         return self.relation_changes
 
     def decide(self, request: CommandRequest) -> Decision | Refusal:
-        decision = self._decide_events(request)
+        try:
+            decision = self._decide_within_budget(request)
+        except RefusedError as error:
+            return error.refusal
         # An erasure may rename an entity, and no constraint may prevent it.
         if isinstance(decision, Refusal) or isinstance(request.command, EraseItem):
             return decision
         return check_uniqueness(self, self.unique_keys, request, decision) or decision
+
+    def _decide_within_budget(self, request: CommandRequest) -> Decision | Refusal:
+        """Raise `RefusedError` if the request would write too much. No size prevents an erasure, or a single undo."""
+        if (budget := request.budget) is None or isinstance(request.command, EraseItem):
+            return self._decide_events(request)
+        budget.check(0)
+        decision = self._decide_events(request)
+        if isinstance(decision, Refusal):
+            return decision
+        byte_size = budget.measure_events(decision.events)
+        if not isinstance(request.command, Undo):
+            budget.check(byte_size)
+        return replace(decision, byte_size=byte_size)
 
     def _decide_events(self, request: CommandRequest) -> Decision | Refusal:
         if not isinstance(request.command, EXCLUSIVE_COMMANDS):
@@ -241,6 +258,8 @@ class CommitGroup:
         if self.batch and self.byte_size + size > min(self.limits.group_bytes, self.log.batch_bytes):
             return None
         self.byte_size += size
+        if request.budget:
+            request.budget.spent += decision.byte_size
         self._add_record(record, stored_record)
         return create_receipt(record, skipped_events=decision.skipped_events)
 

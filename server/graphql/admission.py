@@ -30,7 +30,7 @@ from server.graphql.execution.documents import (
 from server.graphql.execution.executor.mutations import PreparedMutation
 from server.graphql.policy.cost_rates import CostRates, RateLimiter
 from server.graphql.policy.deadline import Deadline
-from server.graphql.policy.document_limits import check_variables
+from server.graphql.policy.document_limits import check_repeated_variables, check_variables
 from server.graphql.policy.permissions import check_scopes
 from server.graphql.subscriptions.operation_stream import Operation, StreamContext
 from server.graphql.types.scalars import parse_position
@@ -162,6 +162,12 @@ class AdmissionControl(SchemaExtension):
         name = operation.name.value if operation.name else None
         self.mutation = document.mutations.get(name)
         if error := check_scopes(document.required_scopes[name], identity):
+            return [error]
+        if (
+            (counts := document.repeated_variables.get(name))
+            and isinstance(context.context, Context)
+            and (error := check_repeated_variables(context.variables or {}, counts, context.context.write_budget))
+        ):
             return [error]
         operation_cost = document.costs[name]
         if operation_cost is None:

@@ -20,6 +20,7 @@ from engine.lifecycle.backlog import AwaitedEvents
 from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
+from engine.model.write_budget import WriteBudget
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
@@ -66,6 +67,7 @@ class Context:
         self.tenants = tenants
         self.tenant_name = tenant_name
         self.limits = limits
+        self.write_budget = WriteBudget(tenants.registry.limits.write_bytes)
         self.is_metered = True
         """Whether the cost counts towards the caller's rate limit. False if the operation was charged before."""
         self.deadline: Deadline | None = None
@@ -111,7 +113,7 @@ class Context:
             return tenant
         self._mark_writer(tenant)
         had_effects, self._has_effects = self._has_effects, True
-        result = await self._run_to_end(tenant.write(command, self.principal, idempotency_key))
+        result = await self._run_to_end(tenant.write(command, self.principal, idempotency_key, self.write_budget))
         if result is NOT_OWNER:
             self._has_effects = had_effects
             self._notice_move(result)

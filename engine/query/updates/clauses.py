@@ -4,6 +4,8 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from engine.model.commands import Absences
+from engine.model.write_budget import WriteBudget
+from engine.query.columns.distinct_inputs import LONG_VALUE_SIZE
 from engine.query.draft import query_error
 from engine.query.execution import QueryExecution
 from engine.query.expression_traits import analyze_expression
@@ -32,6 +34,8 @@ class ClauseRunner:
     def __init__(self, execution: QueryExecution, graph: DraftGraph) -> None:
         self._execution, self._graph = execution, graph
         self.findings = Findings()
+        self._key_budget = WriteBudget(graph.budget.maximum)
+        """MERGE holds the keys of all rows before it writes the first."""
         self._functions: dict[int, Callable[[Bindings], Datum]] = {}
         self._matchers: dict[int, PatternMatcher] = {}
 
@@ -151,6 +155,7 @@ class ClauseRunner:
             if value is None or (type(value) is list and None in value):
                 hint = "leave such rows out with WITH … WHERE, or set the property with SET"
                 raise query_error("Q213", f"MERGE cannot look for `{name}` with null", template.span, hint)
+        self._key_budget.spend(self._key_budget.measure([each for each in properties.values() if _is_long(each)]))
         if not properties or template.kind == PLAIN_KIND:
             return properties
         is_node = isinstance(template, updates.NodeTemplate)
@@ -184,6 +189,10 @@ class ClauseRunner:
             self._graph.delete(entity, clause.span)
         if clause.detach:
             self.findings.detached_ids.update(entity.id for entity in targets if isinstance(entity, Node))
+
+
+def _is_long(value: Datum) -> bool:
+    return type(value) in (list, dict) or (type(value) is str and len(value) > LONG_VALUE_SIZE)
 
 
 def _bind_path(path: updates.PathTemplate, row: Bindings) -> None:

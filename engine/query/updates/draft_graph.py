@@ -14,6 +14,7 @@ import numpy as np
 
 from engine.clock import ULID_ENTROPY_BYTES, generate_id
 from engine.model.state import NEVER, ItemState, RelationState
+from engine.model.write_budget import WriteBudget
 from engine.query.execution import limit_refusal
 from engine.query.lazy_values import LazyGraph, as_node, convert_state
 from engine.read.draft_view import create_draft_view
@@ -48,6 +49,8 @@ class DraftGraph(LazyGraph):
         self._draw_entropy, self._known_ids = entropy, iter(known_ids)
         self.edits: dict[str, Edit] = {}
         """By id, in the order of the first change."""
+        self.budget = WriteBudget(view.limits.write_bytes)
+        """Counts the properties of the edits, to stop before they fill the memory. The committer counts the rest."""
         self.node_log: list[Node] = []
         """A node for each change of one. Indexes of the draft read on from where they were."""
         self.new_nodes: dict[int, Node] = {}
@@ -92,11 +95,17 @@ class DraftGraph(LazyGraph):
         if entity.id not in self.edits:
             self._add_edit(Edit(entity, entity.state, span))
             entity.state = replace(entity.state, version=entity.state.version + 1, recorded_at=self._now)
+            self.budget.spent += self.budget.measure(dict(entity.properties))
+        old, new = entity.properties, values.get("properties", entity.properties)
+        self.budget.spend(self._measure_difference(new, old) - self._measure_difference(old, new))
         for name, value in values.items():
             setattr(entity, name, value)
             setattr(entity.state, name, value)
         if isinstance(entity, Node):
             self.node_log.append(entity)
+
+    def _measure_difference(self, properties: Mapping[str, Any], others: Mapping[str, Any]) -> int:
+        return self.budget.measure({name: value for name, value in properties.items() if others.get(name) is not value})
 
     def delete(self, entity: Entity, span: Span) -> None:
         if entity.id not in self.edits:

@@ -58,6 +58,8 @@ def set_properties(
         elif value is None:
             properties.pop(name, None)
         else:
+            if type(value) in (list, dict) and (size := graph.budget.measure(value)) > graph.budget.maximum:
+                graph.budget.check(size)  # Its conversion would copy a list as often as the value contains it.
             if is_node and is_plain:
                 _check_common_property(name, value, span)
             properties[name] = _convert(name, value, declarations, span, is_plain=is_plain)

@@ -4,6 +4,7 @@ another writer has changed what it relied on."""
 from dataclasses import replace
 
 from engine.model.record_format import Receipt
+from engine.model.write_budget import WriteBudget
 from engine.query.draft import Draft
 from engine.query.writes.statement import WriteStatement, draft_statement, write_draft
 from engine.read.read_options import ReadOptions
@@ -17,9 +18,10 @@ MAX_RETRIES = 32
 
 
 def write_with_retries(
-    tenant: TenantInterface, statement: WriteStatement, options: ReadOptions, key: str | None
+    tenant: TenantInterface, statement: WriteStatement, options: ReadOptions, key: str | None, budget: WriteBudget
 ) -> tuple[Draft, Receipt | None]:
     """Return the draft, and its receipt unless it writes nothing. Raise `RefusedError` if it is refused."""
+    budget.check(0)
     has_updates = isinstance(statement.write_operator, operators.Update)
 
     def attempt(minimum: int) -> tuple[Draft, Receipt | Refusal | None]:
@@ -28,7 +30,7 @@ def write_with_retries(
             now = max(view.scope.valid_at or 0, tenant.journal.last_recorded_at if has_updates else 0)
             draft = unwrap(draft_statement(statement, replace(view, scope=replace(view.scope, valid_at=now))))
         return draft, write_draft(
-            statement, draft, lambda command: tenant.write_sync(command, statement.principal, key)
+            statement, draft, lambda command: tenant.write_sync(command, statement.principal, key, budget)
         )
 
     if has_updates:

@@ -103,6 +103,8 @@ class Decision:
     events: tuple[Event, ...]
     ids: tuple[str, ...] = ()
     skipped_events: tuple[SkippedEvent, ...] = ()
+    byte_size: int = 0
+    """What the events count towards the budget of their request, once the committer has measured them."""
 
 
 def create_version(view: DecisionView, item: ItemState, vector: Vector | None, **changes: Any) -> ItemRecorded:

@@ -85,7 +85,7 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
 
     try:
         if isinstance(command, Curate):
-            decision = statements.decide_statement(view, command, principal, decide_step)
+            decision = statements.decide_statement(view, command, principal, decide_step, request.budget)
         else:
             decision = decide_step(view, command, principal)
         # Consolidation revises its insights all the time, which says nothing about what people concluded from them.

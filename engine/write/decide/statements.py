@@ -17,6 +17,7 @@ from engine.model.commands import (
 from engine.model.events import StatementExecuted
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.state import ItemState
+from engine.model.write_budget import WriteBudget
 from engine.projections.columns.key_index import read_key
 from engine.refusals import RefusedError
 from engine.write.decide import items
@@ -30,7 +31,9 @@ DecideStep = Callable[[DecisionView, Command, Principal], Decision]
 _RETIREMENTS = (SupersedeItem, RetireItem)
 
 
-def decide_statement(view: DecisionView, command: Curate, principal: Principal, decide: DecideStep) -> Decision:
+def decide_statement(
+    view: DecisionView, command: Curate, principal: Principal, decide: DecideStep, budget: WriteBudget | None
+) -> Decision:
     """Decide a statement. `decide` decides one step. The place of a problem starts with the number of its step."""
     if len(command.steps) > view.limits.curated_steps:
         raise RefusedError(over_limit("curated_steps", view.limits.curated_steps, len(command.steps), ""))
@@ -41,7 +44,7 @@ def decide_statement(view: DecisionView, command: Curate, principal: Principal, 
     if command.absences and _has_appeared(view, command.absences, command.read_at, principal):
         message = "another writer has added a match while the statement ran; nothing was written"
         raise RefusedError(conflict("CHANGED", message, "", "run the statement again"))
-    staged_view = StagedView(view)
+    staged_view, byte_size = StagedView(view), 0
     # Items are retired last, so that the other steps can still link them.
     for number, step in sorted(enumerate(command.steps), key=lambda entry: isinstance(entry[1], _RETIREMENTS)):
         staged_view.reserved_id = command.new_ids[number] if number < len(command.new_ids) else ""
@@ -50,6 +53,9 @@ def decide_statement(view: DecisionView, command: Curate, principal: Principal, 
                 decision = _meet_entity(staged_view, step, principal)
             else:
                 decision = decide(staged_view, step, principal)
+            if budget:
+                byte_size += budget.measure_events(decision.events)
+                budget.check(byte_size)
         except RefusedError as error:
             raise RefusedError(with_step_number(error.refusal, number)) from error
         staged_view.add_decision(number, decision)

@@ -40,7 +40,7 @@ from server.config.request_limits import RequestLimits
 from server.graphql.execution.executor.mutations import PreparedMutation, prepare_mutation
 from server.graphql.execution.schema_hints import add_schema_hint
 from server.graphql.policy.cost import OperationCost, operation_cost
-from server.graphql.policy.document_limits import check_document, limit_message
+from server.graphql.policy.document_limits import check_document, find_repeated_variables, limit_message
 from server.graphql.policy.permissions import required_scopes
 from server.text_files import read_text
 
@@ -71,6 +71,8 @@ class PreparedDocument:
     costs: dict[str | None, OperationCost | None] = field(default_factory=dict)
     required_scopes: dict[str | None, Mapping[Scope, FieldNode]] = field(default_factory=dict)
     mutations: dict[str | None, PreparedMutation | None] = field(default_factory=dict)
+    repeated_variables: dict[str | None, Mapping[str, int]] = field(default_factory=dict)
+    """For each mutation, the number of uses of the variables that have several."""
     character_count: int = 0
 
     def operation(self, name: str | None) -> OperationDefinitionNode | None:
@@ -209,6 +211,9 @@ class DocumentRegistry:
                 name: prepare_mutation(self._schema, syntax_tree, node)
                 for name, node in operations.items()
                 if node.operation is OperationType.MUTATION
+            }
+            document.repeated_variables = {
+                name: find_repeated_variables(syntax_tree, operations[name]) for name in document.mutations
             }
         return document
 

@@ -81,8 +81,8 @@ async def _write_batch(info: ResolverInfo, input_: WriteBatchInput) -> WriteBatc
 
     def work(tenant: Tenant) -> Sequence[WriteReceipt | Refusal] | Refusal:
         if atomic and writes:
-            return write_atomically(tenant, writes, context.principal, key)
-        return write_separately(tenant, writes, context.principal, key)
+            return write_atomically(tenant, writes, context.principal, key, context.write_budget)
+        return write_separately(tenant, writes, context.principal, key, context.write_budget)
 
     outcomes = await context.run_on_tenant(work, for_write=True)
     return outcomes if isinstance(outcomes, Refusal) else await _build_payload(info, outcomes)

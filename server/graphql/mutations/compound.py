@@ -14,6 +14,7 @@ import orjson
 
 from engine.model.commands import Command, Curate, Principal, RecordEvents
 from engine.model.record_format import Receipt
+from engine.model.write_budget import WriteBudget
 from engine.tenant.tenant import Tenant
 from engine.write.command_embedding import embed_command
 from engine.write.commit_group import MAX_KEY_CHARACTERS
@@ -26,7 +27,7 @@ _STEP = re.compile(r"steps\[(\d+)\]\.?")
 
 
 def write_atomically(
-    tenant: Tenant, writes: Sequence[WriteRequest], principal: Principal, key: str | None
+    tenant: Tenant, writes: Sequence[WriteRequest], principal: Principal, key: str | None, budget: WriteBudget
 ) -> list[Receipt] | Refusal:
     """Run the writes as one journal record and return a receipt for each. An id `@n` stands for what write n creates.
     Blocks the calling thread."""
@@ -51,14 +52,14 @@ def write_atomically(
         parameters=orjson.dumps(requests, option=orjson.OPT_SORT_KEYS, default=str).decode(),
         read_at=0, read=(), steps=tuple(commands),
     )  # fmt: skip
-    receipt = tenant.write_sync(statement, principal, key)
+    receipt = tenant.write_sync(statement, principal, key, budget)
     if isinstance(receipt, Refusal):
         return _locate_problems(receipt, writes)
     return [receipt.select((id_,)) for id_ in receipt.ids]
 
 
 def write_separately(
-    tenant: Tenant, writes: Sequence[WriteRequest], principal: Principal, key: str | None
+    tenant: Tenant, writes: Sequence[WriteRequest], principal: Principal, key: str | None, budget: WriteBudget
 ) -> list[Receipt | Refusal] | Refusal:
     """Run each write on its own and return a receipt or a refusal for each. A write without an idempotency key gets one
     that is derived from `key` and its index. Blocks the calling thread."""
@@ -69,7 +70,7 @@ def write_separately(
     valid_writes = [index for index, command in enumerate(commands) if not isinstance(command, Refusal)]
     keys = (_key_of_write(writes[index], index, key) for index in valid_writes)
     keyed_commands = list(zip(embedded_commands, keys, strict=True))
-    receipts = tenant.write_batch(keyed_commands, principal) if keyed_commands else ()
+    receipts = tenant.write_batch(keyed_commands, principal, budget) if keyed_commands else ()
     outcomes: list[Any] = commands
     for index, receipt in zip(valid_writes, receipts, strict=True):
         outcomes[index] = prefix_places(receipt, writes[index].place) if isinstance(receipt, Refusal) else receipt

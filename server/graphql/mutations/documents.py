@@ -90,7 +90,7 @@ async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocu
 
     def write(tenant: Tenant) -> tuple[WriteReceipt, Sequence[Event], int, list[str]]:
         command, notices = _create_command(input_, tenant, context.tenants.import_limits)
-        receipt = write_document(tenant, command, context.principal, input_.idempotency_key)
+        receipt = write_document(tenant, command, context.principal, input_.idempotency_key, context.write_budget)
         return receipt, _await_events(tenant, receipt, context.principal), len(command.sections), notices
 
     if isinstance(outcome := await context.run_on_tenant(write, for_write=True), Refusal):

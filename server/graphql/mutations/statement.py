@@ -44,8 +44,9 @@ async def _run_statement(info: ResolverInfo, input_: MemqlWriteInput) -> Any:
     if isinstance(current_options, Refusal):
         return current_options
     request = QueryRequest(
-        text, parameters, context.principal, current_options, writes=True, key=input_.idempotency_key
-    )
+        text, parameters, context.principal, current_options, writes=True, key=input_.idempotency_key,
+        budget=context.write_budget,
+    )  # fmt: skip
 
     def work(tenant: Tenant) -> MemqlResult | Refusal:
         with open_result(tenant, request) as (view, rows):

@@ -5,6 +5,7 @@ This happens before validation, because some validation rules compare every fiel
 limits of its own in graphql-core.
 """
 
+from collections import Counter
 from collections.abc import Iterator, Mapping
 from typing import Any, NamedTuple
 
@@ -16,8 +17,12 @@ from graphql import (
     GraphQLError,
     OperationDefinitionNode,
     SelectionSetNode,
+    VariableNode,
+    Visitor,
+    visit,
 )
 
+from engine.model.write_budget import WriteBudget
 from server.config.request_limits import RequestLimits
 
 
@@ -107,6 +112,31 @@ def check_variables(variables: Mapping[str, Any] | None, limits: RequestLimits) 
                 return GraphQLError(message, extensions={"code": "LIMIT_EXCEEDED"})
         level = next_level
     return None
+
+
+def find_repeated_variables(document: DocumentNode, operation: OperationDefinitionNode) -> dict[str, int]:
+    """Return how often an operation and the fragments use each variable, if more than once."""
+    counts = Counter[str]()
+
+    class VariableCounter(Visitor):
+        def enter_variable(self, node: VariableNode, *_: object) -> None:
+            counts[node.name.value] += 1
+
+    fragments = [node for node in document.definitions if isinstance(node, FragmentDefinitionNode)]
+    for selections in (operation.selection_set, *(fragment.selection_set for fragment in fragments)):
+        visit(selections, VariableCounter())
+    return {name: count for name, count in counts.items() if count > 1}
+
+
+def check_repeated_variables(
+    variables: Mapping[str, Any], counts: Mapping[str, int], budget: WriteBudget
+) -> GraphQLError | None:
+    """Return an error if the uses of variables add up to more than a mutation may write. Each use would be converted
+    and embedded before the committer could refuse it."""
+    if sum(count * budget.measure(variables.get(name)) for name, count in counts.items()) <= budget.maximum:
+        return None
+    message = f"with all their uses, the variables exceed `limits.write_bytes` ({budget.maximum:,}); send less at once"
+    return GraphQLError(message, extensions={"code": "LIMIT_EXCEEDED"})
 
 
 def limit_message(limit: str, maximum: int) -> str:
