@@ -18,8 +18,18 @@ from memql.functions.versions import is_lasting_end, versions_overlap
 from memql.ir import Expression, Variable, visitor
 from memql.limits import VALUE_LENGTH
 from memql.step_counter import StepCounter
-from memql.types.comparison import Truth, and_, compare, evaluate_quantifier, is_equal, or_
+from memql.types.comparison import (
+    Truth,
+    and_,
+    compare,
+    compare_times,
+    evaluate_quantifier,
+    is_equal,
+    is_text_and_time,
+    or_,
+)
 from memql.types.graph_values import Datum, GraphAccess, Node, Relation, node_property, relation_property
+from memql.types.temporal import TEMPORAL_TYPES, Duration, type_name
 
 Row: TypeAlias = tuple[Datum, ...]
 Slots: TypeAlias = Mapping[Variable, int]
@@ -30,6 +40,15 @@ _CONTAINER_TYPES = frozenset({"any", "list", "map"})
 """Types of expressions whose value may be a list or a map."""
 _LONG_TYPES = frozenset({"any", "list", "map", "string"})
 """Types of arguments that a function may need long to read."""
+TEXT_AND_TIME_NOTICE = (
+    "a string was compared with a date or time, which works only if it is in ISO 8601; "
+    "convert it with date(…) or datetime(…)"
+)
+DIFFERENT_TIMES_NOTICE = (
+    "dates or times of different types were compared, which are never equal, and ordered without regard to time zones; "
+    "convert one with date(…) or datetime(…)"
+)
+DURATION_ORDER_NOTICE = "durations have no order; compare a component such as `.seconds`, or add them to a time"
 
 
 class EvaluationError(Exception):
@@ -49,15 +68,21 @@ class Evaluator:
     """Compiles expressions. `parameters` already have the types that the query declares.
 
     `charge` receives the number of steps since the last call: for each member of a list, one per part of the
-    expressions that are evaluated for it. It may raise an error to stop the query.
+    expressions that are evaluated for it. It may raise an error to stop the query. Notices on comparisons are added
+    to `notices`, once each.
     """
 
     def __init__(
-        self, graph: GraphAccess, parameters: Mapping[str, Datum], charge: Callable[[int], None] = lambda members: None
+        self,
+        graph: GraphAccess,
+        parameters: Mapping[str, Datum],
+        charge: Callable[[int], None] = lambda members: None,
+        notices: list[str] | None = None,
     ) -> None:
         self.graph = graph
         self.parameters = parameters
         self._steps = StepCounter(charge)
+        self._notices = [] if notices is None else notices
 
     def compile(self, expression: Expression, slots: Slots) -> CompiledExpression:
         """Return the function that computes the value of an expression for a row."""
@@ -175,7 +200,7 @@ class Evaluator:
         function = FUNCTIONS.get(expression.function.lower()) or OPERATORS[expression.function]
         compile_argument = self.compile_members if function.accepts_range else self.compile
         arguments = [self._charged(argument, compile_argument(argument, slots)) for argument in expression.arguments]
-        implementation = implementation or function.implementation
+        implementation = self._is_member if function.name == "IN" else implementation or function.implementation
         accepts_null, span = function.accepts_null, expression.span
         context = (self.graph,) if function.needs_graph else ()
         if len(arguments) == 1 and not context:
@@ -235,11 +260,38 @@ class Evaluator:
         if {expression.left.type.name, expression.right.type.name} <= _CONTAINER_TYPES:
             left, right = (self._measured(operand, expression.span) for operand in (left, right))
         operator: Any = expression.operator
-        if operator == "=":
-            return lambda row: is_equal(left(row), right(row))
-        if operator == "<>":
-            return lambda row: None if (equality := is_equal(left(row), right(row))) is None else not equality
-        return lambda row: compare(left(row), operator, right(row))
+        is_order = operator not in ("=", "<>")
+        # The binder warns of types that it knows. Others may have been strings up to 0.3.0, which all had an order.
+        is_untyped = "any" in (expression.left.type.name, expression.right.type.name)
+
+        def run(row: Row) -> Truth:
+            first, second = left(row), right(row)
+            if is_untyped and (type(first) in TEMPORAL_TYPES or type(second) in TEMPORAL_TYPES):
+                self._note_times(first, second, is_order=is_order)
+                if is_order and type(first) in TEMPORAL_TYPES and type(second) in TEMPORAL_TYPES:
+                    return compare_times(first, operator, second)
+            if is_order:
+                return compare(first, operator, second)
+            return None if (equality := is_equal(first, second)) is None else equality == (operator == "=")
+
+        return run
+
+    def _is_member(self, value: Datum, members: Datum) -> Datum:
+        if type(members) is list and members:  # Its ends stand for the list, to keep long ones fast.
+            for member in (members[0], members[-1]):
+                self._note_times(value, member, is_order=False)
+        return OPERATORS["IN"].implementation(value, members)
+
+    def _note_times(self, left: Datum, right: Datum, *, is_order: bool) -> None:
+        """Add a notice if a comparison with a time may not do what its author expects."""
+        notice = TEXT_AND_TIME_NOTICE if is_text_and_time(left, right) else ""
+        if type(left) in TEMPORAL_TYPES and type(right) in TEMPORAL_TYPES:
+            if type_name(left) != type_name(right):
+                notice = DIFFERENT_TIMES_NOTICE
+            elif is_order and type(left) is Duration:
+                notice = DURATION_ORDER_NOTICE
+        if notice and notice not in self._notices:
+            self._notices.append(notice)
 
     def _boolean_operation(self, expression: ir.BooleanOperation, slots: Slots) -> CompiledExpression:
         operands = [self._compile_truth(operand, slots, expression.operator) for operand in expression.operands]

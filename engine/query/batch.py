@@ -11,7 +11,16 @@ from typing import Protocol, Self, TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.projections.columns.properties import ABSENT, FLOAT, INTEGER, STRING_LIST, PropertyColumn
+from engine.projections.columns.properties import (
+    ABSENT,
+    DATE,
+    DATETIME,
+    FLOAT,
+    INTEGER,
+    STRING,
+    STRING_LIST,
+    PropertyColumn,
+)
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.lazy_values import LazyGraph
 from memql.ir import Variable
@@ -251,6 +260,10 @@ class PropertyValues:
     def not_null(self) -> Mask:
         mask: Mask = self.property_column.type_codes.take(self.numbers) != ABSENT
         return mask
+
+    def has_texts_and_times(self) -> bool:
+        codes = self.property_column.type_codes.take(self.numbers)
+        return bool(((codes == DATE) | (codes == DATETIME)).any() and (codes == STRING).any())
 
     def has_lists(self) -> bool:
         return bool((self.property_column.type_codes.take(self.numbers) == STRING_LIST).any())

@@ -21,6 +21,7 @@ from engine.query.batch import Batch
 from engine.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal, Span
 from memql.ir import Variable
+from memql.types.comparison import as_text
 from memql.types.graph_values import Datum, Node, Path, Relation
 
 _COMMAND_TYPES: Mapping[str, type[NewItem]] = {
@@ -78,10 +79,15 @@ def new_item_fields(kind: str, labels: Sequence[str], values: Mapping[str, Datum
     command_type = _COMMAND_TYPES.get(kind, AddItem)
     command_fields = (command_type.model_fields.keys() - NewItem.model_fields.keys() - _PROPERTY_FIELDS) | _ITEM_FIELDS
     non_null = without_nulls(values)
-    body = {name: value for name, value in non_null.items() if name in command_fields}
+    body = {name: _to_field(value) for name, value in non_null.items() if name in command_fields}
     body["properties"] = {name: value for name, value in non_null.items() if name not in command_fields}
     body["labels"] = list(labels)
     return body if command_type is not AddItem else {**body, "kind": kind}
+
+
+def _to_field(value: Datum) -> Datum:
+    """Return a value for a field of a command. These hold times only as texts, as in a key or a tag."""
+    return list(map(as_text, value)) if type(value) is list else as_text(value)
 
 
 def without_nulls(values: Mapping[str, Datum]) -> dict[str, Datum]:

@@ -4,12 +4,25 @@ from collections.abc import Mapping, Sequence
 from datetime import UTC, date, datetime
 from typing import Any
 
-from memql.errors import Problem, Reason, Refusal, suggest_name
+from memql.errors import Problem, Reason, Refusal, invalid, suggest_name
 from memql.functions.function import describe_value
 from memql.ir import QueryParameter
 from memql.types.expression_types import Type
-from memql.types.temporal import DateTime, LocalDateTime
-from memql.types.values import FOREVER, PARAMETER_TYPES, Value, ValueMismatch, convert_value, micros, parse_instant
+from memql.types.temporal import DateTime, InvalidTimeError, LocalDateTime, parse_temporal, to_python
+from memql.types.temporal.parsing import parse_datetime
+from memql.types.values import (
+    FOREVER,
+    PARAMETER_TYPES,
+    TIME_TYPES,
+    Value,
+    ValueMismatch,
+    convert_value,
+    micros,
+    parse_instant,
+)
+
+TYPES_KEY = "$types"
+"""The entry of the parameters that says which of their texts are times: `{"rows": {"0": {"due": "date"}}}`."""
 
 
 def bind_parameters(declared: Sequence[QueryParameter], values: Mapping[str, Any]) -> dict[str, Value] | Refusal:
@@ -17,6 +30,8 @@ def bind_parameters(declared: Sequence[QueryParameter], values: Mapping[str, Any
 
     A parameter without a type may be null but must be passed: a misspelled name should be reported, not find nothing.
     """
+    if not isinstance(types := values.get(TYPES_KEY) or {}, dict):
+        return invalid("Q213", f"`{TYPES_KEY}` must be a map", f"params.{TYPES_KEY}", 'such as {"due": "date"}')
     problems: list[Problem] = []
     bound_values: dict[str, Value] = {}
     for parameter in declared:
@@ -33,12 +48,34 @@ def bind_parameters(declared: Sequence[QueryParameter], values: Mapping[str, Any
         converted = convert_value(value, _type_text(type_))
         if type_.name == "list" and not isinstance(converted, list | ValueMismatch | None):
             converted = ValueMismatch(f"a list is expected, not {describe_value(value)}")
+        is_untyped = _type_text(type_).removesuffix("[]") in ("any", "map")
+        if name in types and is_untyped and not isinstance(converted, ValueMismatch):
+            converted = _apply_types(converted, types[name])
         if isinstance(converted, ValueMismatch):
             location = f"params.{name}{converted.place}"
             problems.append(Problem("Q213", f"the parameter `${name}`: {converted.message}", location, ""))
         else:
             bound_values[name] = converted
     return Refusal(Reason.INVALID, tuple(problems)) if problems else bound_values
+
+
+def _apply_types(value: Value, types: object) -> "Value | ValueMismatch":
+    """Return the value with the times that `types` names in place of their texts."""
+    if value is None:
+        return None
+    if isinstance(value, str) and types in TIME_TYPES:
+        try:
+            return to_python(parse_datetime(value) if types == "datetime" else parse_temporal(str(types), value))
+        except InvalidTimeError as error:
+            return ValueMismatch(error.message)
+    if not isinstance(value, list | dict) or not isinstance(types, dict):
+        return ValueMismatch(f"`{TYPES_KEY}` needs a map for a list or a map, and for a text: {', '.join(TIME_TYPES)}")
+    members = dict(value) if isinstance(value, dict) else {str(index): each for index, each in enumerate(value)}
+    for key in filter(members.__contains__, types):
+        if isinstance(member := _apply_types(members[key], types[key]), ValueMismatch):
+            return ValueMismatch(member.message, f".{key}{member.place}")
+        members[key] = member
+    return members if isinstance(value, dict) else list(members.values())
 
 
 def _type_text(type_: Type) -> str:

@@ -17,6 +17,7 @@ from engine.write.unique_keys import GroupKeys, Key, read_unique_key
 from memql.catalog.indexes import IndexDefinition
 from memql.errors import Refusal, conflict
 from memql.functions.function import describe_value
+from memql.types.comparison import is_equal
 from memql.types.graph_values import Node, entity_property
 
 
@@ -66,7 +67,11 @@ def _find_duplicates(
         before = previous.get((key, item.root))
         if before and before.valid_from <= max(item.valid_from, view.recorded_at) and item.valid_to <= before.valid_to:
             continue
-        if any(_coexist(view, item, other) for space in (item.owner, None) for other in holders.get((key, space), ())):
+        if any(
+            _conflict(view, constraint, item, other)
+            for space in (item.owner, None)
+            for other in holders.get((key, space), ())
+        ):
             yield item
 
 
@@ -78,7 +83,7 @@ def _check_existing_nodes(view: DecisionView, keys: GroupKeys, constraint: Index
             continue
         for space in _list_key_spaces(item):
             for other in map(view.item_by_root, roots[key, space]):
-                if _coexist(view, item, other):
+                if _conflict(view, constraint, item, other):
                     message = f"`{other.id}` and `{item.id}` both have {_describe_key(constraint, item)}"
                     return conflict("NOT_UNIQUE", message, "", "change or delete the duplicates first")
             roots[key, space].append(item.root)
@@ -90,10 +95,13 @@ def _list_key_spaces(item: ItemState) -> tuple[str | None, ...]:
     return (item.owner, None) if item.domain == "organization" else (item.owner,)
 
 
-def _coexist(view: DecisionView, one: ItemState, other: ItemState) -> bool:
-    """Return whether these are two nodes that are valid at the same time, now or later."""
+def _conflict(view: DecisionView, constraint: IndexDefinition, one: ItemState, other: ItemState) -> bool:
+    """Return whether two nodes with one key are valid at the same time, now or later, and have equal values: two
+    spellings of a time share a key, but are different strings."""
     start = max(one.valid_from, other.valid_from, view.recorded_at)
-    return one.root != other.root and start < min(one.valid_to, other.valid_to)
+    if one.root == other.root or start >= min(one.valid_to, other.valid_to):
+        return False
+    return all(is_equal(one.properties.get(name), other.properties.get(name)) is not False for name in constraint.keys)
 
 
 def _describe_key(constraint: IndexDefinition, item: ItemState) -> str:

@@ -10,6 +10,7 @@ from memql.errors import Span
 from memql.functions import Function
 from memql.ir import Constant, Expression, Parameter
 from memql.types.expression_types import ANY, BOOLEAN, DATE, DATETIME, Type, describe_types, fits_type, list_of
+from memql.types.values import TIME_TYPES
 
 
 def check_call(context: BindingContext, function: Function, arguments: Sequence[Expression], span: Span) -> None:
@@ -23,6 +24,9 @@ def check_call(context: BindingContext, function: Function, arguments: Sequence[
         return
     if function.name == "+" and any(argument.type.name == "list" for argument in arguments):
         return  # A list accepts a value of any type.
+    if function.name == "+" and any(each.type.name == "string" for each in arguments):
+        for time in (each for each in arguments if each.type.name in TIME_TYPES):
+            context.add_problem("Q213", "`+` cannot join a string and a time", time.span, "convert it with toString(…)")
     for index, argument in enumerate(arguments):
         expected = function.expected_type(index)
         if not fits_type(argument.type, expected):
@@ -89,7 +93,9 @@ def _warn_if_undecidable(context: BindingContext, operator: str, left: Expressio
     names = {"number" if each.type.name in ("integer", "float") else each.type.name for each in (left, right)}
     if names & {"any", "null"}:
         return
-    if len(names) > 1:
+    if "string" in names and names.intersection(TIME_TYPES):
+        message, hint = "a string is compared with a time, which works only if it is in ISO 8601", "convert the string"
+    elif len(names) > 1:
         message = f"{describe_type(left.type)} and {describe_type(right.type)} are never equal and have no order"
         hint = next((hint for types, hint in _CONVERSION_HINTS if types <= names), "convert one of them")
     elif operator not in ("=", "<>") and names & _TYPES_WITHOUT_ORDER:

@@ -13,9 +13,10 @@ from . import documents, operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection import AsyncConnection
 from .core.protocol import Document
-from .core.runtime import raise_problems, to_json
+from .core.runtime import raise_problems
 from .documents import DocumentChange, Domain, to_file
 from .messages import to_payload
+from .parameters import to_parameters
 from .results import Item
 from .table import LiveTable, Table
 from .variables import Lifetime, to_expiry, to_variable, without_none
@@ -113,13 +114,13 @@ class AsyncQueries:
 
         >>> db.query("MATCH (f:Fact {predicate: $name}) RETURN f.text", name="works_at").to_pandas()
         """
-        result = await self._connection.read(operations.QUERY, {"query": text, "params": to_json(parameters)})
+        result = await self._connection.read(operations.QUERY, {"query": text, "params": to_parameters(parameters)})
         return Table.parse(raise_problems(result))
 
     async def execute(self, text: str, /, **parameters: object) -> Table:
         """Run the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `parameters` as in `query`. It takes
         effect once."""
-        variables = {"input": {"statement": text, "params": to_json(parameters)}}
+        variables = {"input": {"statement": text, "params": to_parameters(parameters)}}
         return Table.parse(raise_problems(await self._connection.read(operations.WRITE, variables)))
 
     async def live(self, text: str, /, **parameters: object) -> AsyncGenerator[LiveTable, None]:
@@ -129,7 +130,7 @@ class AsyncQueries:
         >>> for table in db.live("MATCH (f:Fact) RETURN f.text AS text"):
         ...     print(table.added)
         """
-        variables = {"query": text if _LIVE.match(text) else f"LIVE {text}", "params": to_json(parameters)}
+        variables = {"query": text if _LIVE.match(text) else f"LIVE {text}", "params": to_parameters(parameters)}
         table = LiveTable({}, {}, {}, ())
         async with aclosing(self._connection.subscribe(operations.LIVE, variables)) as messages:
             async for data in messages:

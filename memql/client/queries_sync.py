@@ -14,9 +14,10 @@ from . import documents, operations
 from .analytics import ANALYTICS, Analytics, Interval, find_zone, to_time
 from .connection_sync import Connection
 from .core.protocol import Document
-from .core.runtime import raise_problems, to_json
+from .core.runtime import raise_problems
 from .documents import DocumentChange, Domain, to_file
 from .messages import to_payload
+from .parameters import to_parameters
 from .results import Item
 from .table import LiveTable, Table
 from .variables import Lifetime, to_expiry, to_variable, without_none
@@ -110,13 +111,13 @@ class Queries:
 
         >>> db.query("MATCH (f:Fact {predicate: $name}) RETURN f.text", name="works_at").to_pandas()
         """
-        result = self._connection.read(operations.QUERY, {"query": text, "params": to_json(parameters)})
+        result = self._connection.read(operations.QUERY, {"query": text, "params": to_parameters(parameters)})
         return Table.parse(raise_problems(result))
 
     def execute(self, text: str, /, **parameters: object) -> Table:
         """Run the MemQL statement `text`, such as CREATE, MERGE or REMEMBER, with `parameters` as in `query`. It takes
         effect once."""
-        variables = {"input": {"statement": text, "params": to_json(parameters)}}
+        variables = {"input": {"statement": text, "params": to_parameters(parameters)}}
         return Table.parse(raise_problems(self._connection.read(operations.WRITE, variables)))
 
     def live(self, text: str, /, **parameters: object) -> Generator[LiveTable, None, None]:
@@ -126,7 +127,7 @@ class Queries:
         >>> for table in db.live("MATCH (f:Fact) RETURN f.text AS text"):
         ...     print(table.added)
         """
-        variables = {"query": text if _LIVE.match(text) else f"LIVE {text}", "params": to_json(parameters)}
+        variables = {"query": text if _LIVE.match(text) else f"LIVE {text}", "params": to_parameters(parameters)}
         table = LiveTable({}, {}, {}, ())
         with closing(self._connection.subscribe(operations.LIVE, variables)) as messages:
             for data in messages:

@@ -17,6 +17,7 @@ from .core.errors import NotFoundError, OperationError
 from .core.protocol import Document
 from .grants import Grant
 from .messages import Messages, read_recent_turns
+from .parameters import to_parameters
 from .queries_sync import Queries
 from .results import Added, Erased, Hits, Item, Profile
 from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_reference, without_none
@@ -294,7 +295,8 @@ class User(Queries):
         self.memories(limit=1)  # This waits for the memories of what was just added.
         fields = without_none(
             recipient=recipient, organization=organization, stream=stream, labels=labels, kinds=kinds, itemIds=ids,
-            query=query, parameters=parameters, includeSources=sources, validTo=to_expiry(expires), name=name,
+            query=query, parameters=parameters and to_parameters(parameters), includeSources=sources,
+            validTo=to_expiry(expires), name=name,
         )  # fmt: skip
         return Grant.parse((self._connection.execute(operations.CREATE_GRANT, {"input": fields}))["result"]["grant"])
 

@@ -1,11 +1,12 @@
 """Functions over the values of a group. Nulls are ignored; with DISTINCT each value counts once."""
 
 import math
+from collections.abc import Callable
 from functools import reduce
 
 from memql.functions.function import Aggregate, UndefinedResultError, describe_value, raise_type_error
 from memql.functions.numbers import add, divide
-from memql.types.comparison import sort_key
+from memql.types.comparison import list_sort_keys, sort_key
 from memql.types.expression_types import ANY, FLOAT, Type, list_of
 from memql.types.graph_values import Datum
 from memql.types.temporal import Duration
@@ -61,6 +62,10 @@ def _sorted_numbers(name: str, values: list[Datum], fraction: Datum) -> list[int
     return sorted(_require_numbers(name, values), key=sort_key)
 
 
+def _choose_extreme(choose: Callable[..., int], values: list[Datum]) -> Datum:
+    return values[choose(range(len(values)), key=list_sort_keys(values).__getitem__)] if values else None
+
+
 def _percentile_cont(values: list[Datum], fraction: Datum) -> float | None:
     numbers = _sorted_numbers("percentileCont", values, fraction)
     if not numbers:
@@ -91,9 +96,9 @@ AGGREGATES = (
     Aggregate("avg", "number|duration", _mean_type, "the mean; null without values",
               lambda values: mean(values, len(values))),
     Aggregate("min", "any", lambda argument: argument, "the first value in the order of ORDER BY",
-              lambda values: min(values, key=sort_key, default=None)),
+              lambda values: _choose_extreme(min, values)),
     Aggregate("max", "any", lambda argument: argument, "the last value in the order of ORDER BY",
-              lambda values: max(values, key=sort_key, default=None)),
+              lambda values: _choose_extreme(max, values)),
     Aggregate("stDev", "number", "float", "the standard deviation of a sample",
               lambda values: _standard_deviation(values, is_population=False), nullable=False),
     Aggregate("stDevP", "number", "float", "the standard deviation of a whole population",

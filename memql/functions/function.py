@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Any, NoReturn
 
 from memql.limits import VALUE_DEPTH, VALUE_LENGTH
+from memql.types.comparison import as_text
 from memql.types.expression_types import ANY, Type, parse_type
 from memql.types.graph_values import Datum
 
@@ -67,8 +68,8 @@ def raise_type_error(name: str, expected: str, value: Datum) -> NoReturn:
 
 
 def require_string(name: str, value: Datum) -> str:
-    """Return `value`, an argument of the function `name`, if it is a string; raise an error if not."""
-    return value if isinstance(value, str) else raise_type_error(name, "a string", value)
+    """Return `value`, an argument of the function `name`, as a string; raise an error unless it is one, or a time."""
+    return text if isinstance(text := as_text(value), str) else raise_type_error(name, "a string", value)
 
 
 def describe_value(value: Datum) -> str:

@@ -13,9 +13,10 @@ from memql.functions.function import (
     raise_type_error,
 )
 from memql.limits import VALUE_DEPTH
-from memql.types.comparison import Truth, group_key, is_equal, sort_key
+from memql.types.comparison import Truth, as_text, as_time, group_key, is_equal, sort_key
 from memql.types.expression_types import ANY, INTEGER, STRING, Type, common_type, list_of
 from memql.types.graph_values import Datum, Node, Path, Relation
+from memql.types.temporal import TEMPORAL_TYPES
 
 
 def is_member(value: Datum, members: Datum) -> Truth:
@@ -31,7 +32,10 @@ def is_member(value: Datum, members: Datum) -> Truth:
         measure_value(value)
         measure_value(members)
     elif value is not None and value not in members:  # Equal values of simple types are also equal in Python.
-        return None if None in members else False
+        if type(value) in TEMPORAL_TYPES and str in map(type, members):
+            members = list(map(as_time, members))
+        elif (time := as_time(value)) is value or time not in members:
+            return None if None in members else False
     result: Truth = False
     for member in members:
         equality = is_equal(value, member)
@@ -144,6 +148,7 @@ def _is_empty(value: Datum) -> bool:
 
 
 def _concatenate(left: Datum, right: Datum) -> Datum:
+    left, right = as_text(left), as_text(right)
     if type(left) is not type(right) or not isinstance(left, str | list):
         raise_type_error("||", "two strings or two lists", right)
     check_result_length(len(left) + len(right))

@@ -15,6 +15,7 @@ from memql.functions.function import (
     raise_type_error,
 )
 from memql.functions.times import add_temporal, divide_duration, is_temporal, multiply_duration, subtract_temporal
+from memql.types.comparison import as_text
 from memql.types.expression_types import ANY, STRING, Type, common_type, fits_type
 from memql.types.graph_values import Datum, GraphAccess
 from memql.types.values import INT64
@@ -42,6 +43,7 @@ def add(left: Datum, right: Datum) -> Datum:
         check_result_length(len(left_list) + len(right_list))
         return left_list + right_list
     if isinstance(left, str) or isinstance(right, str):
+        left, right = as_text(left), as_text(right)
         if not isinstance(left, str | int | float) or not isinstance(right, str | int | float):
             raise_type_error("+", "two numbers, two strings or lists", left if isinstance(right, str) else right)
         text = _to_text(left) + _to_text(right)

@@ -18,6 +18,7 @@ from memql.functions.function import (
 )
 from memql.functions.times import is_temporal
 from memql.limits import PATTERN_LENGTH, PATTERN_STEPS
+from memql.types.comparison import as_text
 from memql.types.expression_types import STRING, list_of
 from memql.types.graph_values import Datum
 from memql.types.temporal import from_python
@@ -37,13 +38,18 @@ def _require_count(name: str, value: Datum) -> int:
 
 
 def _string_test(name: str, test: Callable[[str, str], bool]) -> Callable[[Datum, Datum], bool | None]:
-    """Make a test of two strings return null if one of the values is not a string, as in Cypher."""
-    return lambda left, right: test(left, right) if isinstance(left, str) and isinstance(right, str) else None
+    """Make a test of two strings return null if one of the values is neither a string nor a time."""
+
+    def run(left: Datum, right: Datum) -> bool | None:
+        left, right = as_text(left), as_text(right)
+        return test(left, right) if isinstance(left, str) and isinstance(right, str) else None
+
+    return run
 
 
 def matches_pattern(text: Datum, pattern: Datum) -> bool | None:
     """Return whether the whole text matches a regular expression in the syntax of RE2, in linear time."""
-    if not isinstance(text, str) or not isinstance(pattern, str):
+    if not isinstance(text := as_text(text), str) or not isinstance(pattern, str):
         return None
     compiled_pattern = _compile_pattern(pattern)
     if len(text) * compiled_pattern.programsize > PATTERN_STEPS.maximum:

@@ -2,9 +2,13 @@
 
 A comparison returns null if a null or two types without a common order leave it undecided. Sorting and grouping always
 decide: every value has a position, and null equals null.
+
+Unlike in openCypher, a string that meets a time counts as the time that it spells: see `temporal.texts`.
 """
 
 import math
+import re
+from collections.abc import Sequence
 from datetime import date
 from operator import ge, gt, le, lt
 from typing import Any, Literal, TypeAlias
@@ -21,10 +25,12 @@ from memql.types.temporal import (
     temporal_sort_key,
     type_name,
 )
+from memql.types.temporal.texts import format_time_text, read_time_text
 
 Truth: TypeAlias = bool | None
 """A value of three-valued logic; None is null."""
 _OPERATORS = {"<": lt, "<=": le, ">": gt, ">=": ge}
+_YEAR = re.compile(r"[0-9]{4}(?:-|$)")
 
 
 def is_equal(left: Datum, right: Datum) -> Truth:
@@ -38,7 +44,23 @@ def is_equal(left: Datum, right: Datum) -> Truth:
             if left.keys() != right.keys():
                 return False
             return _all_equal(list(left.values()), [right[key] for key in left])
-    return bool(left == right) if _type_class(left) == _type_class(right) else False
+    if _type_class(left) == _type_class(right):
+        return bool(left == right)
+    return is_text_and_time(left, right) and bool(as_time(left) == as_time(right))
+
+
+def is_text_and_time(left: Datum, right: Datum) -> bool:
+    return type(right) in TEMPORAL_TYPES if type(left) is str else type(right) is str and type(left) in TEMPORAL_TYPES
+
+
+def as_time(value: Datum) -> Datum:
+    """Return the date, time or duration that a string spells, and any other value unchanged."""
+    return value if type(value) is not str or (time := read_time_text(value)) is None else time
+
+
+def as_text(value: Datum) -> Datum:
+    """Return the text of a date, time or duration, and any other value unchanged."""
+    return format_time_text(value) if type(value) in TEMPORAL_TYPES else value
 
 
 def _all_equal(left_values: list[Datum], right_values: list[Datum]) -> Truth:
@@ -59,7 +81,7 @@ def compare(left: Datum, operator: Literal["<", "<=", ">", ">="], right: Datum) 
         return None
     type_class = _type_class(left)
     if type_class != _type_class(right):
-        return None
+        return compare_times(left, operator, right) if is_text_and_time(left, right) else None
     if type_class in ("number", "string", "boolean"):
         return bool(_OPERATORS[operator](left, right))
     if type_class in _ORDERED_TEMPORAL_TYPES:
@@ -67,6 +89,16 @@ def compare(left: Datum, operator: Literal["<", "<=", ">", ">="], right: Datum) 
     if type_class == "list":
         return _compare_lists(left, operator, right)
     return None
+
+
+def compare_times(left: Datum, operator: Literal["<", "<=", ">", ">="], right: Datum) -> Truth:
+    """Compare times or their texts. Those of different types that begin with a year compare as texts, so that
+    `2026-05` is before the days of May, and a date before the times of its day."""
+    left_time, right_time = as_time(left), as_time(right)
+    if _type_class(left_time) == _type_class(right_time):
+        return compare(left_time, operator, right_time)
+    texts = as_text(left), as_text(right)
+    return bool(_OPERATORS[operator](*texts)) if all(map(_YEAR.match, texts)) else None
 
 
 def _compare_lists(
@@ -134,11 +166,19 @@ def sort_key(value: Datum) -> tuple[Any, ...]:
     return (rank, temporal_sort_key(value) if type(value) in TEMPORAL_TYPES else value)
 
 
+def list_sort_keys(values: Sequence[Datum]) -> list[tuple[Any, ...]]:
+    """Return the keys that sort these values. If there are times among them, strings sort as those that they spell."""
+    has_times = not TEMPORAL_TYPES.isdisjoint(map(type, values))
+    return list(map(sort_key, map(as_time, values) if has_times else values))
+
+
 def group_key(value: Datum) -> object:
     """Return the key by which DISTINCT and grouping compare values: 1 and 1.0 are equal, and so are two nulls."""
     match value:
-        case bool() | date() | Date() | DateTime() | LocalDateTime() | Time() | LocalTime() | Duration():
-            return (type(value).__name__, value)
+        case bool():
+            return ("bool", value)
+        case date() | Date() | DateTime() | LocalDateTime() | Time() | LocalTime() | Duration():
+            return ("string", format_time_text(value))
         case float() if math.isnan(value):
             return "NaN"
         case None | int() | float() | str() | Node() | Relation():

@@ -22,6 +22,7 @@ from memql.types.temporal import (
     to_python,
     type_name,
 )
+from memql.types.temporal.texts import format_time_text
 
 Value: TypeAlias = "bool | int | float | str | TemporalValue | list[Value] | dict[str, Value] | None"
 """A value that a property or parameter can have."""
@@ -36,6 +37,7 @@ PROPERTY_TYPES = (*SCALARS, *(f"{scalar}[]" for scalar in SCALARS), "map", "any"
 """Types that a property can be declared with."""
 _PARAMETER_ONLY_TYPES = ("time", "localtime", "localdatetime", "duration")
 """Types that only a parameter can be declared with."""
+TIME_TYPES = ("date", "datetime", *_PARAMETER_ONLY_TYPES)
 PARAMETER_TYPES = (*SCALARS, *_PARAMETER_ONLY_TYPES, "map", "any")
 """Types that a parameter can be declared with, also followed by []."""
 MAX_NESTING = 32
@@ -170,8 +172,12 @@ def _convert_scalar(value: object, expected_type: str) -> "Value | ValueMismatch
             return number if math.isfinite(number) else ValueMismatch("a float must be finite")
         case "string", str():
             return check_text(value) or value
+        case "string", _ if type(value) in TEMPORAL:
+            return format_time_text(value)  # type: ignore[arg-type]
         case "datetime", datetime():
             return instant(micros(value))
+        case "datetime", date():
+            return datetime(value.year, value.month, value.day, tzinfo=UTC)
         case "datetime", DateTime():
             moment = to_python(datetime_at(value.nanos // 1_000 * 1_000, 0))
             return moment if isinstance(moment, datetime) else ValueMismatch(f"{value} is outside the years 1 to 9999")

@@ -1,6 +1,10 @@
-"""The result of a query as data frames of pandas, Arrow and Polars."""
+"""The result of a query as data frames of pandas, Arrow and Polars, and these as parameters."""
 
 from datetime import UTC, datetime
+
+import pandas
+import polars as pl
+import pyarrow
 
 from memql.client import Table
 
@@ -28,3 +32,19 @@ def test_nodes_with_different_properties_lose_none():
     table = Table({"n": "node"}, [{"n": {"id": "a"}}, {"n": None}, {"n": {"id": "b", "text": "tea"}}])
     expected = [{"id": "a", "text": None}, None, {"id": "b", "text": "tea"}]
     assert table.to_arrow()["n"].to_pylist() == table.to_polars()["n"].to_list() == expected
+
+
+def test_data_frames_are_parameters(ann):
+    columns = {"id": [1, 2], "price": [1.5, None], "at": [datetime(2026, 5, 4), None], "name": ["tea", None]}
+    frame = pandas.DataFrame(columns)
+    query = "UNWIND $rows AS row RETURN [row.id, row.price, row.at.year, row.name] AS row"
+    for rows in (
+        frame,
+        frame.convert_dtypes(),
+        frame.to_dict("records"),
+        pl.DataFrame(columns),
+        pyarrow.table(columns),
+    ):
+        assert [each["row"] for each in ann.query(query, rows=rows)] == [[1, 1.5, 2026, "tea"], [2, None, None, None]]
+    values = [frame.id.max(), frame.price, frame.name.unique(), pandas.NA, pandas.NaT]
+    assert ann.query("RETURN $x AS x", x=values)[0]["x"] == [2, [1.5, None], ["tea", None], None, None]

@@ -21,7 +21,7 @@ import type {
 import { operations } from "./operations.js";
 import { parseItem } from "./results.js";
 import type { Item, ItemJson, PageJson } from "./results.js";
-import { toExpiry, toPayload } from "./variables.js";
+import { toExpiry, toParameters, toPayload } from "./variables.js";
 
 export type Row = Record<string, Json>;
 
@@ -115,7 +115,8 @@ export class Queries {
    * place, if it has a mistake.
    */
   async query<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
-    return toRows(await this.connection.read(operations.query, { query: text, params }));
+    const variables = { query: text, params: toParameters(params) };
+    return toRows(await this.connection.read(operations.query, variables));
   }
 
   /**
@@ -123,7 +124,8 @@ export class Queries {
    * once.
    */
   async execute<T = Row>(text: string, params: object = {}): Promise<T[] & { notices: string[] }> {
-    return toRows(await this.connection.read(operations.write, { input: { statement: text, params } }));
+    const input = { statement: text, params: toParameters(params) };
+    return toRows(await this.connection.read(operations.write, { input }));
   }
 
   /**
@@ -136,7 +138,7 @@ export class Queries {
     options: RequestOptions = {},
   ): AsyncGenerator<LiveRows<T>> {
     const isLive = /^LIVE\b/i.test(text.replace(/\/\/.*|\/\*[^]*?\*\//g, "").trimStart());
-    const variables = { query: isLive ? text : `LIVE ${text}`, params };
+    const variables = { query: isLive ? text : `LIVE ${text}`, params: toParameters(params) };
     let columns: Columns = [];
     let previous = new Map<string, T>();
     for await (const { result } of this.connection.subscribe<{ result: ChangeJson }>(

@@ -28,7 +28,7 @@ import type {
   PageJson,
   Profile,
 } from "./results.js";
-import { addArguments, toExpiry, toFilter } from "./variables.js";
+import { addArguments, toExpiry, toFilter, toParameters } from "./variables.js";
 import type { Where } from "./variables.js";
 
 export type { Embedding, RememberOptions } from "./queries.js";
@@ -361,6 +361,7 @@ export class User extends Queries {
       ...options,
       stream,
       itemIds: ids,
+      parameters: options.parameters && toParameters(options.parameters),
       includeSources: sources,
       validTo: toExpiry(expires),
     };

@@ -64,3 +64,24 @@ export function addArguments(variables: Variables, added: Variables): Variables 
   const { input } = variables;
   return isObject(input) ? { ...variables, input: { ...input, ...added } } : { ...variables, ...added };
 }
+
+/**
+ * Returns the parameters of a statement, with the places of their `Date`s under `$types`. These are beside the values,
+ * so that no object of a user can pass for a time. Servers before 0.4.0 ignore them.
+ */
+export function toParameters(params: object): object {
+  return isObject(params) && !hasOwnJson(params) ? { ...params, $types: findTypes(params) } : params;
+}
+
+function findTypes(value: unknown): string | object | undefined {
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? undefined : "datetime";
+  if (typeof value !== "object" || value === null || hasOwnJson(value)) return undefined;
+  const types = Object.entries(value)
+    .map(([key, member]) => [key, findTypes(member)] as const)
+    .filter(([, type]) => type !== undefined);
+  return types.length > 0 ? Object.fromEntries(types) : undefined;
+}
+
+function hasOwnJson(value: object): boolean {
+  return "toJSON" in value && typeof value.toJSON === "function";
+}

@@ -20,6 +20,19 @@ test("a user is one person under any name", async () => {
   assert.deepEqual(texts(facts), ["Ann Berg is allergic to nuts", "Ann Weber lives in Lisbon"]);
 });
 
+test("a Date is a time in Cypher, and finds the text that it was stored as before", async () => {
+  const shop = db.user("shop");
+  const [at, later] = [new Date("2026-05-04T10:00:00Z"), new Date("2027-01-01T00:00:00Z")];
+  await shop.execute("CREATE (:Sale {at: $at})", { at: at.toJSON() });
+  await shop.execute("UNWIND $rows AS row MERGE (:Sale {at: row.at})", { rows: [{ at }, { at: later }] });
+  const sales = await shop.query("MATCH (s:Sale) WHERE s.at >= $at RETURN s.at AS at ORDER BY at", { at });
+  assert.deepEqual([...sales], [{ at: at.toJSON() }, { at: "2027-01-01T00:00:00Z" }]);
+  assert.match(sales.notices[0], /a string was compared/);
+  const map = { at: "2026-05-04", $types: { at: "date" } };
+  const rows = await shop.query("RETURN $at.year AS year, $map AS map", { at, map });
+  assert.deepEqual([...rows], [{ year: 2026, map }]);
+});
+
 test("the first turn can be said again", async () => {
   const ada = db.user("ada", { name: "Ada" });
   const counts = [];

@@ -15,7 +15,7 @@ from engine.journal.item_index import ItemIndex
 from engine.model.state import ItemState
 from engine.projections.columns.end_index import concatenate_ranges
 from engine.projections.columns.visibility import Columns, Numbers
-from memql.types.comparison import group_key
+from memql.types.comparison import as_time, group_key
 from memql.types.graph_values import Datum, Node, entity_property
 
 MAX_INDEXES = 64
@@ -27,8 +27,12 @@ _EMPTY = np.empty(0, np.int64)
 
 
 def create_key(values: Iterable[Datum]) -> tuple[object, ...]:
-    """Return a key that is equal for equal values. A missing value is None in it."""
-    return tuple([value if type(value) is int else group_key(value) for value in values])
+    """Return a key that is equal for equal values, and for all texts of one time. A missing value is None in it."""
+    return tuple([value if type(value) is int else _create_part(value) for value in values])
+
+
+def _create_part(value: Datum) -> object:
+    return create_key(value) if type(value) is list else group_key(as_time(value))
 
 
 def read_key(item: ItemState, names: Sequence[str]) -> tuple[object, ...]:

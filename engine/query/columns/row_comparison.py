@@ -15,7 +15,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.query.batch import Column, Floats, Ids, Indexes, Nodes, PropertyValues, Relations, Values
 from engine.query.lazy_values import LazyGraph
 from memql.functions.aggregates import float_sum
-from memql.types.comparison import sort_key
+from memql.types.comparison import list_sort_keys, sort_key
 from memql.types.values import instant
 
 _MAX_COMBINED_KEY = 2**62
@@ -69,7 +69,7 @@ def _value_numbers(column: Column) -> Numbers:
         case Floats(numbers=numbers, absent=absent):
             _, value_indexes = np.unique(np.where(absent, 0.0, numbers), return_inverse=True)
             return np.where(absent, 0, value_indexes + 1)
-        case PropertyValues(property_column=property_column, numbers=numbers):
+        case PropertyValues(property_column=property_column, numbers=numbers) if not column.has_texts_and_times():
             type_codes = property_column.type_codes[numbers].astype(np.int64)
             if ((type_codes == STRING) | (type_codes == ABSENT)).all():
                 return np.where(type_codes == ABSENT, 0, property_column.numbers[numbers].astype(np.int64) + 1)
@@ -133,7 +133,9 @@ def _sort_numbers(column: Column, graph: LazyGraph) -> tuple[NDArray[np.float64]
             nan = np.isnan(numbers)
             classes = np.where(absent, _SORT_CLASSES[ABSENT], np.where(nan, _NAN_CLASS, _SORT_CLASSES[FLOAT]))
             return classes, np.where(absent | nan, 0.0, numbers)
-        case PropertyValues(property_column=property_column, numbers=numbers) if not column.has_lists():
+        case PropertyValues(property_column=property_column, numbers=numbers) if not (
+            column.has_lists() or column.has_texts_and_times()
+        ):
             type_codes, values = property_column.type_codes[numbers], property_column.numbers[numbers]
             classes = _SORT_CLASSES[type_codes]
             texts = np.flatnonzero(type_codes == STRING)
@@ -141,7 +143,7 @@ def _sort_numbers(column: Column, graph: LazyGraph) -> tuple[NDArray[np.float64]
                 values = values.copy()
                 values[texts] = property_column.text_ranks()[values[texts].astype(np.int64)]
             return classes, values
-    sort_keys = [sort_key(value) for value in column.datums(graph)]
+    sort_keys = list_sort_keys(column.datums(graph))
     ordered_rows = sorted(range(len(sort_keys)), key=sort_keys.__getitem__)
     ranks = np.zeros(len(sort_keys))
     rank = 0

@@ -57,7 +57,7 @@ def test_client_and_middleware(application):
 
 def test_ordinary_inputs(application):
     shutil.copy(PACKAGE / "test" / "inputs.test.mjs", application)
-    assert "# pass 8\n" in run(application, "node", "--test-reporter=tap", "inputs.test.mjs")
+    assert "# pass 9\n" in run(application, "node", "--test-reporter=tap", "inputs.test.mjs")
 
 
 @pytest.mark.usefixtures("application")
