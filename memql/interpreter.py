@@ -276,7 +276,8 @@ class Evaluator:
 
         return run
 
-    def _is_member(self, value: Datum, members: Datum) -> Datum:
+    def _is_member(self, *operands: Datum) -> Datum:
+        value, members = operands
         if type(members) is list and members:  # Its ends stand for the list, to keep long ones fast.
             for member in (members[0], members[-1]):
                 self._note_times(value, member, is_order=False)

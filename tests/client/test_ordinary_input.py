@@ -42,7 +42,7 @@ def test_fact_follows_its_corrected_text(ann):
     ann.add("I live in Porto.")
     ann.execute("REMEMBER (e:Entity {name: 'Braga'})")
     (fact,) = ann.facts()
-    for town, entities in (("Braga", ["Braga"]), ("Faro", [])):
+    for town, entities in (("Braga", ["Braga"]), ("a village", []), ("Faro", ["Faro"])):
         assert ann.update(fact.id, f"Ann lives in {town}").properties["object"] == town
         assert [row["name"] for row in ann.query("MATCH (:Fact)-[:OBJECT]->(e) RETURN e.name AS name")] == entities
     assert ann.update(fact.id, "Ann doesn't live in Faro").properties["negated"] is True

@@ -143,7 +143,7 @@ def _decide_command(
             decision = items.revise_item(view, command, principal)
             proposals.check_revision(view, command, decision, principal)
             facts.check_revision(view, decision)
-            return fact_corrections.follow_text(view, command, decision)
+            return fact_corrections.complete_correction(view, command, decision, principal)
         case RetireItem():
             return items.retire_item(view, command, principal)
         case SupersedeItem():

@@ -1,35 +1,82 @@
-"""Keep a corrected fact consistent: its object, the entity of that, and its negation follow a new text."""
+"""Keep a corrected fact consistent: its subject, object and negation follow a new text, as do its relations."""
 
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from dataclasses import replace
 
-from engine.model.commands import ReviseItem
-from engine.model.events import Event, ItemRecorded, RelationRecorded, RelationRetired
-from engine.model.item_names import NameQuery, normalize_name
+from engine.model.commands import Principal, ReviseItem
+from engine.model.events import ItemRecorded
+from engine.model.state import ItemState
 from engine.text.corrections import has_phrase
+from engine.text.speakers import is_unnamed_speaker
 from engine.write.decide.decision import Decision, DecisionView
+from engine.write.decide.fact_entities import FactEntities, is_name, list_names
 from engine.write.decide.facts import check_contradictions
+from engine.write.decide.staged_view import StagedView
 from memql.types.values import Value
 
 _NEGATION = re.compile(r"\b(?:not(?! only| just)|no|never|cannot|dislikes|hates)\b|n['’]t\b")
+_WORD = re.compile(r"[\w'’-]+")
 _CLAUSE_END = re.compile(r"[,;] | \(| [-–—] | but | instead of |[.!]*\s*\Z")
 
 
-def follow_text(view: DecisionView, command: ReviseItem, decision: Decision) -> Decision:
-    """Complete the decision of a correction that gives a fact a new text and no object."""
+def complete_correction(view: DecisionView, command: ReviseItem, decision: Decision, principal: Principal) -> Decision:
+    """Complete the decision of a correction that gives a fact a new text or a new object."""
     fact = next(iter(decision.events), None)
-    if not isinstance(fact, ItemRecorded) or fact.kind != "Fact" or "object" in command.set:
+    if not isinstance(fact, ItemRecorded) or fact.kind != "Fact":
         return decision
-    old = view.item_by_root(fact.root).properties
-    if fact.properties.get("text") == old.get("text"):
+    old, text = view.item_by_root(fact.root).properties, str(fact.properties.get("text"))
+    if text == old.get("text") and fact.properties.get("object") == old.get("object"):
         return decision
-    object_, is_negated = read_correction(old, str(fact.properties.get("text")))
-    properties = {name: value for name, value in fact.properties.items() if name != "negated"}
-    fact = replace(fact, properties=properties | {"object": object_} | ({"negated": True} if is_negated else {}))
+    if "object" not in command.set:
+        object_, is_negated = read_correction(old, text)
+        properties = {name: value for name, value in fact.properties.items() if name != "negated"}
+        fact = replace(fact, properties=properties | {"object": object_} | ({"negated": True} if is_negated else {}))
+    staged = StagedView(view)
+    staged.add_events([fact])
+    entities = FactEntities(staged, fact, principal)
+    subject, old_entity = entities.read_linked("SUBJECT"), entities.read_linked("OBJECT")
+    if subject and len(subjects := _find_subjects(entities, subject, str(old.get("text")), text)) == 1:
+        entities.link("SUBJECT", subjects)
+        fact = replace(fact, properties={**fact.properties, "subject": subjects[0].id})
+    if fact.properties.get("object") != old.get("object"):
+        entities.link("OBJECT", _find_objects(view, entities, fact, str(old.get("object", ""))))
+        if subject and old_entity and (new_entity := entities.read_linked("OBJECT")) != old_entity:
+            has_role = fact.properties.get("subject") == subject.id and not fact.properties.get("negated")
+            entities.move_role(subject, old_entity, new_entity if has_role else None)
     check_contradictions(view, fact)
-    relations = () if object_ == old.get("object") else _relink_object(view, fact, object_)
-    return Decision((fact, *relations), decision.ids)
+    return Decision((fact, *staged.events[1:]), decision.ids)
+
+
+def _find_subjects(entities: FactEntities, subject: ItemState, old_text: str, text: str) -> list[ItemState]:
+    """Return who is named in the place of the subject: at the start of the text, before the same word as it was."""
+    names = list_names(subject)
+    start = re.match(rf"(?:{'|'.join(map(re.escape, names))})((?:['’]s)? \w+)", old_text, re.IGNORECASE)
+    end = start and re.search(rf"{re.escape(start[1])}(?!\w)", text)
+    if not start or not end or (name := text[: end.start()]) == old_text[: start.start(1)]:
+        return []
+    if known := entities.find(name, subject):
+        return [] if subject in known else known
+    # "Ann Berg" for "Ann", or "Ann" for "The user", is the same person.
+    is_same = any(has_phrase(name, each) or has_phrase(each, name) for each in names)
+    is_other = is_name(name) and not is_same and not is_unnamed_speaker(old_text[: start.start(1)].lower())
+    holder, _, role = name.partition("'s ")
+    return entities.create(name, subject) if is_other or (holder in names and role.isalpha()) else []
+
+
+def _find_objects(view: DecisionView, entities: FactEntities, fact: ItemRecorded, old_object: str) -> list[ItemState]:
+    """Return the entities that the new object may mean. A new name gets one if an earlier object had one."""
+    name, old = str(fact.properties.get("object", "")).strip(), entities.read_linked("OBJECT")
+    if (known := entities.find(name, old)) or name == fact.properties.get("text"):
+        return known
+    old_name = next((each for each in list_names(old) if has_phrase(old_object, each)), "") if old else ""
+    if old_name and not has_phrase(old_name, old_object):  # The entity is a part of the object: "a trip to Porto".
+        name, _ = read_correction({"text": old_object, "object": old_name}, name)
+        if known := entities.find(name, old):
+            return known
+    earlier_objects = {str(each.properties.get("object", "")): None for each in view.recorded_versions(fact.root)}
+    like = old or next((entity for each in earlier_objects for entity in entities.find(each)), None)
+    return entities.create(name, like) if like and (is_name(name) or old_name.islower()) else []
 
 
 def read_correction(fact: Mapping[str, Value], text: str) -> tuple[str, bool]:
@@ -47,7 +94,7 @@ def read_correction(fact: Mapping[str, Value], text: str) -> tuple[str, bool]:
         object_ = text
     elif has_phrase(old_text, old_object):
         object_ = _find_replacement(text, before, old_object, after)
-        object_ = object_ or (old_object if has_phrase(text, old_object) else text)
+        object_ = object_ or (old_object if has_phrase(text, old_object) else _find_new_name(old_text, text) or text)
     negations = len(_NEGATION.findall(before)) + len(_NEGATION.findall(_split(text, object_)[0]))
     return object_, bool(fact.get("negated")) != bool(negations % 2)
 
@@ -81,18 +128,8 @@ def _find_replacement(text: str, before: str, old_object: str, after: str) -> st
     return " ".join(words)
 
 
-def _relink_object(view: DecisionView, fact: ItemRecorded, object_: str) -> Iterator[Event]:
-    """Yield the events that replace the entity of the object by the owner's with the new name, if there is one."""
-    named = view.items_named(NameQuery(normalize_name(object_), ("Entity",), frozenset([fact.owner]), limit=None))
-    roots = [
-        entity.root
-        for entity in named
-        if entity.domain == fact.domain and entity.valid_to > view.recorded_at and not (entity.retired or entity.erased)
-    ]
-    relations = [each for each in view.relations_at(fact.root) if (each.kind, each.source) == ("OBJECT", fact.root)]
-    if any(relation.target in roots for relation in relations):
-        return
-    yield from (RelationRetired(relation.id, relation.root, relation.row) for relation in relations)
-    if len(roots) == 1:
-        id_, row = view.generate_id("rel"), view.next_row
-        yield RelationRecorded(id_, row, row, 1, 0, "OBJECT", fact.root, roots[0], 1.0, fact.valid_from)
+def _find_new_name(old_text: str, text: str) -> str:
+    """Return the words that a text has gained, if they are one name: "Dev is Ann's boss" after "Ann's boss is Mia"."""
+    old_words = set(_WORD.findall(old_text))
+    name = " ".join(word for word in _WORD.findall(text) if word not in old_words)
+    return name if is_name(name) and name in text else ""

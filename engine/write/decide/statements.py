@@ -11,6 +11,7 @@ from engine.model.commands import (
     NameEntity,
     Principal,
     RetireItem,
+    RetireRelation,
     ReviseItem,
     SupersedeItem,
 )
@@ -51,6 +52,8 @@ def decide_statement(
         try:
             if isinstance(step, MeetEntity):
                 decision = _meet_entity(staged_view, step, principal)
+            elif isinstance(step, RetireRelation) and _was_replaced(view, staged_view, step.id):
+                decision = Decision((), (step.id,))
             else:
                 decision = decide(staged_view, step, principal)
             if budget:
@@ -62,6 +65,12 @@ def decide_statement(
     ids = tuple(staged_view.ids[number] for number in range(len(command.steps)))
     statement_event = StatementExecuted(command.read_at, command.statement)
     return Decision((statement_event, *staged_view.events) if staged_view.events else (), ids)
+
+
+def _was_replaced(view: DecisionView, staged_view: StagedView, id_: str) -> bool:
+    """Return whether an earlier step has retired a fact's relation to an entity, as a correction of the fact does."""
+    before, after = view.relation(id_), staged_view.relation(id_)
+    return bool(before and after and before.kind in ("SUBJECT", "OBJECT") and after.retired and not before.retired)
 
 
 def _has_changed(view: DecisionView, id_: str, since: int) -> bool:

@@ -24,12 +24,14 @@ def reduce_entity(
     versions: Sequence[ItemState],
     find_affected_properties: Callable[[ItemState], Set[str]],
     find_remaining_names: Callable[[Iterable[str]], set[str]],
+    is_restored: Callable[[ItemState], bool],
 ) -> ReducedEntity | None:
     """Return what remains of an entity, given all of its versions, or None if it loses nothing. Without a remaining
     name, `properties` are empty.
 
     `find_affected_properties` returns the properties that a version took from erased items, `find_remaining_names`
-    those of some names that remaining texts contain.
+    those of some names that remaining texts contain. `is_restored` tells the versions of an undo, whose values keep
+    the origins that they had.
     """
     lost_values: set[EntityValue] = set()
     previous_values: set[EntityValue] = set()
@@ -40,7 +42,7 @@ def reduce_entity(
         for value in values - previous_values:
             if value[0] in affected_properties:
                 lost_values.add(value)
-            else:
+            elif value in lost_values and not is_restored(version):
                 lost_values.discard(value)
         previous_values = values
     newest = versions[-1]

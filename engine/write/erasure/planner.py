@@ -13,7 +13,7 @@ from functools import partial
 
 import numpy as np
 
-from engine.model.commands import EraseItem, Principal
+from engine.model.commands import EraseItem, Principal, Undo
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.key_scopes import item_scope
 from engine.model.record_format import Record
@@ -204,6 +204,7 @@ class _Planner:
         sources, targets = self._data.current_relations(roots)
         origins = dict(zip(sources.tolist(), targets.tolist(), strict=True))
         origins |= dict(zip(targets.tolist(), sources.tolist(), strict=True))
+        origins = self._find_undone(roots) | origins
         for root, item in self._data.items(roots).items():
             if record := self._statement_record(root):
                 origins |= {event.root: root for event in record.events if isinstance(event, ItemRecorded)}
@@ -225,7 +226,7 @@ class _Planner:
                 self._reduced[root] = None  # It took nothing from what an end user wrote, and others read it.
                 continue
             find_names = partial(self._remaining_names.find, versions[-1])
-            entity = reduce_entity(versions, self._find_affected_properties, find_names)
+            entity = reduce_entity(versions, self._find_affected_properties, find_names, self._is_restored)
             # A retired item gets no new version.
             if entity is None or (entity.properties and not (entity.needs_new_version and entity.item.retired)):
                 self._reduced[root] = entity and replace(entity, origin=self._entities[root])
@@ -235,6 +236,9 @@ class _Planner:
             else:
                 self._reduced[root], self._retained[root] = None, ("not_permitted", self._entities[root])
         return np.array(erased_roots, np.int64)
+
+    def _is_restored(self, version: ItemState) -> bool:
+        return self._data.record(version.born).command == Undo.__name__
 
     def _find_affected_properties(self, version: ItemState) -> Set[str]:
         """Return the properties that a version of an entity took from erased items alone."""
