@@ -16,9 +16,6 @@ settings.load_profile("untimed")
 # pytest-xdist sets a width for its workers, by which `memql` would wrap its tables.
 os.environ.pop("COLUMNS", None)
 
-# Loading the parser takes seconds, and what it finds would depend on whether it is installed. Its tests choose it.
-os.environ["MEMQL_FACT_EXTRACTOR"] = "rules"
-
 # As in `memql`: by default, tests would spend much of their time searching for cycles in the memory of a large program.
 gc.set_threshold(200_000, 50, 100)
 

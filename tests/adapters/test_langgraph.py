@@ -64,7 +64,7 @@ def test_query_ranks_the_indexed_fields_within_prefix_and_filter(ann):
     store.put(("notes",), "both", {"text": "green tea", "day": "2026-05-02"})
     store.put(("notes", "old"), "one", {"text": "black tea", "day": "2025-01-01"})
     store.put(("notes",), "unindexed", {"text": "green tea"}, index=False)
-    store.put(("notes",), "other field", {"title": "coffee", "text": "green tea"}, index=["title"])
+    store.put(("notes",), "other field", {"title": "invoices", "text": "green tea"}, index=["title"])
     store.put(("notes2",), "elsewhere", {"text": "green tea"})
     store.put(("notes",), "empty", {})
     ann.remember("green tea")
@@ -72,11 +72,12 @@ def test_query_ranks_the_indexed_fields_within_prefix_and_filter(ann):
     def search(query, **options):
         return [item.key for item in store.search(("notes",), query=query, **options)]
 
-    assert search("green tea") == ["both", "one"]
-    assert search("green tea", offset=1) == search("green tea", limit=1, filter={"day": {"$lt": "2026"}}) == ["one"]
+    assert search("green tea") == ["both", "one", "other field"]  # As in LangGraph, all that is indexed is ranked.
+    assert search("green tea", offset=1) == ["one", "other field"]
+    assert search("green tea", limit=1, filter={"day": {"$lt": "2026"}}) == ["one"]
     assert search("green tea", filter={"day": "never"}) == search("green tea", limit=0) == []
-    assert search("coffee") == ["other field"]
-    first, second = store.search(("notes",), query="green tea")
+    assert search("invoices", limit=1) == ["other field"]
+    first, second = store.search(("notes",), query="green tea", limit=2)
     assert first.score > second.score
     assert store.get(("notes",), "empty").value == {}
 

@@ -1,8 +1,8 @@
-"""Fixtures of the tests of the Python client."""
+"""Fixtures of the tests of the Python client. They share a server with the default embedder and parser."""
 
 import pytest
 
-from tests.harness.servers.opened_directory import memql_db, memql_server
+from tests.harness.servers.default_server import memql_db, memql_server
 
 __all__ = ["memql_db", "memql_server"]
 

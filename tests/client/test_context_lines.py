@@ -6,8 +6,7 @@ from itertools import count, product
 import pytest
 
 import memql
-from tests.harness.minilm_model import needs_model
-from tests.harness.servers.opened_directory import forked_program
+from tests.harness.servers.opened_directory import SETTINGS, forked_program
 
 CONTEXT = """query ($input: SearchInput!, $tokens: Int! = 300, $now: DateTime, $turns: [String!],
         $expected: [ItemReference!]) {
@@ -25,10 +24,13 @@ PADDING = "The tiles for the porch came in a colour that nobody had ordered, and
 _DAYS = count()
 
 
-@pytest.fixture(scope="module", params=["none", pytest.param("minilm", marks=[needs_model, pytest.mark.slow])])
-def memql_server(request):
-    with memql.open(settings={"embedder": request.param}, program=forked_program()) as database:
-        yield database
+@pytest.fixture(scope="module", params=["defaults", pytest.param("no models", marks=pytest.mark.slow)])
+def memql_server(request, memql_server):
+    if request.param == "defaults":
+        yield memql_server
+    else:
+        with memql.open(settings=SETTINGS, program=forked_program()) as database:
+            yield database
 
 
 def say(user, *messages, **options):

@@ -12,7 +12,7 @@ pytestmark = pytest.mark.slow
 
 
 def run_example(name):
-    environment = {**os.environ, "PYTHONPATH": str(ROOT), "MEMQL_EMBEDDER": "none"}
+    environment = {**os.environ, "PYTHONPATH": str(ROOT)}
     return subprocess.check_output([sys.executable, ROOT / "examples" / name], env=environment, text=True, timeout=120)
 
 

@@ -11,7 +11,8 @@ from memql.client import OperationError
 from tests.harness.chat_api import serve_model
 from tests.harness.embedding_api import WIDTH, serve_api, valid_response
 from tests.harness.files import find_in_files
-from tests.harness.servers.opened_directory import SETTINGS, forked_program
+from tests.harness.servers.default_server import open_with_defaults
+from tests.harness.servers.opened_directory import forked_program
 from tests.harness.waiting import wait_until
 
 NOISE = "Zq7Lw2Xv9Kd4Hs8Bn3Tf6Jm1Rc5Gy0Pa7Ue2"
@@ -40,7 +41,7 @@ def test_context_masks_what_was_stored_unmasked(ann):
 
 
 def test_setting_masks_events_and_answers_before_they_are_stored():
-    with memql.open(settings=SETTINGS | {"mask_stored_secrets": True}, program=forked_program()) as db:
+    with open_with_defaults(settings={"mask_stored_secrets": True}) as db:
         ann = db.user("ann")
         ann.add({"role": "user", "content": [{"type": "text", "text": f"Deploy with {TOKEN}"}]})
         ann.context(f"Deploy with {TOKEN}?").answered(f"Yes, {TOKEN}.")

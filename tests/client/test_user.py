@@ -195,8 +195,9 @@ def test_a_closed_server_is_an_error_of_the_connection(tmp_path):
         db.user("ann").memories()
 
 
-def test_a_missing_embedder_is_logged_once(ann, caplog):
-    with caplog.at_level(logging.WARNING, "memql"):
+def test_a_missing_embedder_is_logged_once(caplog):
+    with memql.open(settings=SETTINGS, program=forked_program()) as db, caplog.at_level(logging.WARNING, "memql"):
+        ann = db.user("ann")
         assert ann.search("tea").notices
         ann.context("tea")
     assert ["embedder install" in record.message for record in caplog.records] == [True]

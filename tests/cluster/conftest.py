@@ -9,6 +9,9 @@ from server.config.cluster_settings import ClusterSettings
 from tests.cluster.etcd_twin import EtcdTwin
 from tests.harness.fake_clock import SkippingClock
 from tests.harness.manual_node import ManualNode
+from tests.harness.rule_extractor import commands_use_rules
+
+__all__ = ["commands_use_rules"]
 
 
 @pytest.fixture

@@ -9,8 +9,11 @@ import pytest
 from playwright.sync_api import Browser, Page, expect, sync_playwright
 
 from tests.harness.repository import ROOT
+from tests.harness.rule_extractor import commands_use_rules
 from tests.harness.servers.forked_process import shared_fork_server
 from tests.harness.servers.server_process import ServerProcess
+
+__all__ = ["commands_use_rules"]
 
 CHROMIUM = "/usr/bin/chromium"
 """Debian's build: Playwright's own browsers are not on the package index."""

@@ -6,10 +6,11 @@ import pytest
 
 from server.config.request_limits import RequestLimits
 from server.graphql.schema import make_schema
+from tests.harness.rule_extractor import commands_use_rules
 from tests.releases.release_files import RELEASES
 from tests.server.conftest import restore_logging, run_server
 
-__all__ = ["restore_logging"]
+__all__ = ["commands_use_rules", "restore_logging"]
 
 
 @pytest.fixture(params=RELEASES, ids=lambda path: path.name)

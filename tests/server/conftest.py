@@ -43,8 +43,11 @@ from server.graphql.tenant_access import TenantAccess
 from server.http.app import RequestMiddleware, make_app
 from server.http.graphql_http import Endpoint
 from server.http.http_protocol import WebSocketProtocol
+from tests.harness.rule_extractor import commands_use_rules
 from tests.harness.servers.copy_pair import STALENESS, run_copy_pair
 from tests.harness.servers.process_pair import run_process_pair
+
+__all__ = ["commands_use_rules"]
 
 IS_FORWARDED = bool(os.environ.get("TEST_FORWARDED"))
 PROCESSES = 2 if os.environ.get("TEST_FORWARDED") == "process" else 1

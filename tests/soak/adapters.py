@@ -62,9 +62,7 @@ class Environment:
     def __init__(self, folder: Path) -> None:
         self.folder, self.python = folder, str(folder / "venv" / "bin" / "python")
         inherited = {name: value for name, value in os.environ.items() if not name.startswith(("MEMQL_", "PYTHON"))}
-        # The results must not depend on which models are installed.
-        settings = {"MEMQL_EMBEDDER": "none", "MEMQL_FACT_EXTRACTOR": "rules"}
-        self.environ = inherited | NO_TELEMETRY | settings | {"PATH": f"{folder / 'bin'}:{os.environ['PATH']}"}
+        self.environ = inherited | NO_TELEMETRY | {"PATH": f"{folder / 'bin'}:{os.environ['PATH']}"}
 
     def run(self, *command: str) -> bool:
         """Run a command, and return whether it has succeeded."""

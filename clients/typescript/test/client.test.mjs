@@ -45,7 +45,18 @@ test("a context has what was just added, for its user alone", async () => {
   assert.deepEqual(await ann.facts({ where: { conversation: "unknown" } }), []);
   await assert.rejects(ann.search("peanuts", { where: { "metadata.project": undefined } }), TypeError);
   assert.equal((await db.user("bob").context("peanuts")).text, "");
-  assert.equal(warnings.filter((warning) => !warning.includes("no parser")).length, 1);
+  assert.deepEqual(warnings, []);
+});
+
+test("a missing embedder is warned of once", async (t) => {
+  const messages = [];
+  const settings = { embedder: "none", fact_extractor: "rules" };
+  const bare = await open(undefined, { settings, onWarning: (message) => messages.push(message) });
+  t.after(() => bare.close());
+  await bare.user("ann").search("tea");
+  await bare.user("ann").context("tea");
+  assert.equal(messages.length, 1);
+  assert.match(messages[0], /embedder install/);
 });
 
 test("a conversation is shared until it is revoked", async () => {

@@ -12,7 +12,8 @@ from tests.harness.servers import forked_process
 
 __all__ = ["SETTINGS", "forked_program", "memql_db", "memql_server"]
 
-SETTINGS = {"embedder": "none"}
+SETTINGS = {"embedder": "none", "fact_extractor": "rules"}
+"""A server without models, which starts at once. For the defaults, see default_server.py."""
 
 
 def forked_program() -> list[str]:

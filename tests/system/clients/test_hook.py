@@ -11,6 +11,7 @@ import memql
 from memql.adapters.coding_agents import name_project
 from tests.harness.files import find_in_files
 from tests.harness.repository import ROOT
+from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.harness.waiting import wait_until
 
@@ -124,7 +125,7 @@ def test_worktrees_belong_to_their_repository(project, tmp_path):
 
 
 def test_only_the_persons_words_are_recorded_once_and_without_secrets(project):
-    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+    with open_with_defaults() as db:
         options = ("--data", str(db.path))
         claude, cursor = Agent("claude-code", project, *options), Agent("cursor", project, *options)
         claude.send("UserPromptSubmit", prompt="It fails with DATABASE_URL=postgres://app:NotARealPw77@db.example/shop")
@@ -146,7 +147,7 @@ def test_only_the_persons_words_are_recorded_once_and_without_secrets(project):
 
 
 def test_a_session_starts_with_rules_and_decisions(project):
-    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+    with open_with_defaults() as db:
         claude, user = Agent("claude-code", project, "--data", str(db.path)), user_of(db, project, ())
         user.add(["From now on, always run the linter.", "Let's use Redis for the job queue."], conversation="old")
         user.add(["Actually drop Redis.", "The banner is 90 pixels high."], conversation="later")

@@ -15,10 +15,15 @@ from server import __version__
 from tests.client.test_user import CHAT
 from tests.harness.clients.node import find_node
 from tests.harness.manual.pages import read_examples
+from tests.harness.minilm_model import needs_model
+from tests.harness.parser_model import needs_parser
 from tests.harness.repository import ROOT
+from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.releases.client_packages import PACKAGE, compile_application
 from tests.releases.release_files import RELEASES_WITH_CLIENTS
+
+DEFAULTS = {"MEMQL_EMBEDDER": "auto", "MEMQL_FACT_EXTRACTOR": "auto"}
 
 
 @pytest.fixture(scope="module")
@@ -47,17 +52,19 @@ def test_client_and_middleware(application):
     shutil.copy(PACKAGE / "test" / "client.test.mjs", application)
     # JavaScript would round the large integer.
     chat = json.loads(json.dumps([*CHAT, {"role": "user", "content": "Où? 🥜\x7f"}]).replace(str(2**70), "7"))
-    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+    with open_with_defaults() as db:
         db.user("python", "Ann").add(chat)
         output = run(
             application, "node", "--test-reporter=tap", "client.test.mjs", DATA=str(db.path), CHAT=json.dumps(chat)
         )
-    assert "# pass 17\n" in output
+    assert "# pass 18\n" in output
 
 
+@needs_model
+@needs_parser
 def test_ordinary_inputs(application):
     shutil.copy(PACKAGE / "test" / "inputs.test.mjs", application)
-    assert "# pass 9\n" in run(application, "node", "--test-reporter=tap", "inputs.test.mjs")
+    assert "# pass 9\n" in run(application, "node", "--test-reporter=tap", "inputs.test.mjs", **DEFAULTS)
 
 
 @pytest.mark.usefixtures("application")
