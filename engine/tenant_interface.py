@@ -1,7 +1,7 @@
 """What queries, live queries and consolidation need of a tenant."""
 
 import threading
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Sequence, Set
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Protocol
@@ -10,7 +10,7 @@ from engine.clock import Clock
 from engine.embedding.contract import Embedder
 from engine.journal.journal import Journal
 from engine.limits import Limits
-from engine.model.commands import Command, Principal
+from engine.model.commands import Command, EraseItem, Principal
 from engine.model.record_format import Receipt, Record
 from engine.model.state import ItemState
 from engine.model.write_budget import WriteBudget
@@ -25,6 +25,7 @@ from engine.read.slow_queries import SlowQueryLog
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser
 from engine.write.decide.decision import Decision
+from engine.write.erasure.plan import ErasurePlan
 from memql.catalog.catalog import Catalog
 from memql.compiler import Store
 from memql.errors import Refusal
@@ -70,7 +71,9 @@ class TenantInterface(Protocol):
 
     def count_search(self, principal: str, *, is_empty: bool) -> None: ...
 
-    def preview(self, command: Command, principal: Principal) -> Decision | Refusal: ...
+    def preview(self, command: Command, principal: Principal, forgotten: Set[int] = ...) -> Decision | Refusal: ...
+
+    def plan_erasure(self, command: EraseItem, principal: Principal, erased: Set[int] = ...) -> ErasurePlan: ...
 
     def find_previous(self, command: Command, principal: Principal, key: str) -> Record | Refusal | None: ...
 

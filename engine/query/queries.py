@@ -5,7 +5,7 @@ query reads only through the scope of its view, so tenant, visibility, time and 
 counts and scores alike.
 """
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from typing import Any
@@ -57,7 +57,7 @@ from memql.compiler import CompiledQuery
 from memql.errors import Reason, Refusal
 from memql.explain.plan_tree import PlanNode, explain_query, plan_tree
 from memql.interpreter import EvaluationError, Evaluator
-from memql.ir import Expression
+from memql.ir import Expression, Variable
 from memql.ir.visitor import conjuncts
 from memql.optimizer.rules import use_id_lookups, use_property_lookups
 from memql.planner import operators
@@ -280,11 +280,12 @@ def execute(
     now: int | None = None,
     clock: Clock | None = None,
     past: bool = False,
+    collect: Callable[[QueryExecution, operators.Operator, Sequence[Variable]], list[tuple[Any, ...]]] = collect_rows,
 ) -> QueryResult | Refusal:
     """Run a compiled query on a read view and return its rows.
 
     `now` is the time of the statement in microseconds. `clock` supplies the time measurements of PROFILE and
-    randomness. `past` is True where the view itself reads AS OF an earlier time.
+    randomness. `past` is True where the view itself reads AS OF an earlier time. `collect` runs the plan.
     """
     columns = result_columns(compiled, view.catalog)
     prefix = compiled.statement.prefix
@@ -320,7 +321,7 @@ def execute(
     if compiled.required_stores and (notice := future_events_notice(view)):
         execution.add_notice(notice)
     with tracing.trace("run plan"):
-        rows = run_or_refuse(lambda: collect_rows(execution, compiled.plan, compiled.columns))
+        rows = run_or_refuse(lambda: collect(execution, compiled.plan, compiled.columns))
     if isinstance(rows, Refusal):
         return rows
     text = ""

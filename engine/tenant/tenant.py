@@ -2,7 +2,7 @@
 
 import asyncio
 import threading
-from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import AsyncGenerator, Callable, Iterable, Iterator, Mapping, Sequence, Set
 from contextlib import AbstractContextManager, contextmanager, nullcontext, suppress
 from pathlib import Path
 from typing import Self, TypeVar
@@ -24,6 +24,7 @@ from engine.journal.recovery import EVIDENCE, JournalDamage, open_journal, rebui
 from engine.journal.rollback import discard_erased_rollback_copy
 from engine.journal.salvage import REPAIR_MARKER
 from engine.lifecycle.lifecycle_workers import LifecycleWorkers
+from engine.lifecycle.retention.unfinished_runs import UnfinishedRuns
 from engine.live.live_queries import LiveQueries
 from engine.model.commands import Command, CommandRequest, EraseItem, Principal
 from engine.model.record_format import Receipt, Record, decode_record
@@ -108,6 +109,7 @@ class Tenant:
         self.slow_queries = SlowQueryLog(self.limits, self.clock)
         self.search_counts = SearchCounts(directory, self.columns, self.limits, self.clock)
         self.request_times = RequestTimes(self.clock)
+        self.retention_runs = UnfinishedRuns(self)
         self._record_source = RecordSource(journal, self.limits)
         self.record_feed = Feed(journal.position, self._record_source)
         self.live_queries = LiveQueries(self, self.record_feed)
@@ -246,20 +248,22 @@ class Tenant:
             return error.refusal
         return result
 
-    def preview(self, command: Command, principal: Principal) -> Decision | Refusal:
-        """Return what the command would do now. Writes and embeds nothing."""
+    def preview(self, command: Command, principal: Principal, forgotten: Set[int] = frozenset()) -> Decision | Refusal:
+        """Return what the command would do now, if the items with the roots `forgotten` were retired. Writes and embeds
+        nothing."""
         try:
             budget = WriteBudget(self.limits.write_bytes)
-            return self.committer.preview(CommandRequest(self._mask(command), principal, budget=budget))
+            return self.committer.preview(CommandRequest(self._mask(command), principal, budget=budget), forgotten)
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
 
-    def plan_erasure(self, command: EraseItem, principal: Principal) -> ErasurePlan:
-        """Return what the command would erase now, without the limit of one record. Raise `RefusedError` if it would be
-        refused, or if the journal is damaged."""
+    def plan_erasure(self, command: EraseItem, principal: Principal, erased: Set[int] = frozenset()) -> ErasurePlan:
+        """Return what the command would erase now, without the limit of one record, if the items with the roots
+        `erased` were gone. Raise `RefusedError` if it would be refused, or if the journal is damaged."""
         try:
             with self.committer.paused(), self.journal.read_connection() as db:
                 data = StoredItems(ItemIndex(db, self._names), self.columns, self.adjacency, self._read_record)
+                data.erased_mask[list(erased)] = True
                 with self._guard_reads():
                     return plan_erasure(data, command, principal)
         except JOURNAL_READ_ERRORS as error:

@@ -8,7 +8,7 @@ commits the group for all.
 
 import threading
 from collections import deque
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence, Set
 from contextlib import contextmanager
 from dataclasses import replace
 from functools import reduce
@@ -33,6 +33,8 @@ from engine.projections.columns.visibility import Columns
 from engine.read.version_cache import VersionCache
 from engine.write.commit_group import CommitGroup
 from engine.write.decide.decision import Decision
+from engine.write.decide.dispatch import decide
+from engine.write.decide.staged_view import ViewAfterForgetting
 from engine.write.exclusive_commands import EXCLUSIVE_COMMANDS
 from engine.write.pending_command import PendingCommand, deliver_results, refuse_all
 from engine.write.unique_keys import CommittedKeys, GroupKeys
@@ -247,11 +249,16 @@ class Committer:
             GroupKeys(self._unique_keys, self._index),
         )  # fmt: skip
 
-    def preview(self, request: CommandRequest) -> Decision | Refusal:
-        """Return what the command would do now, without writing anything."""
+    def preview(self, request: CommandRequest, forgotten: Set[int] = frozenset()) -> Decision | Refusal:
+        """Return what the command would do now if the items with these roots were retired, and write nothing."""
         with self._commit_lock:
             group = self._create_group()
-            decision = group if isinstance(group, Refusal) else group.decide(request)
+            if isinstance(group, Refusal):
+                decision: Decision | Refusal = group
+            else:
+                decision = (
+                    decide(ViewAfterForgetting(group, forgotten), request) if forgotten else group.decide(request)
+                )
             return decision if self._log.is_current() else NOT_OWNER
 
     @contextmanager

@@ -125,7 +125,7 @@ RETENTION_TEMPLATES = Document(
 RETENTION_PREVIEW = _query(
     "RetentionPreview",
     "$rule: RetentionPreviewInput!, $first: Int!",
-    f"retentionPreview(rule: $rule, first: $first) {{ query itemCount isCountExact items {{ {_ITEM} }} }}",
+    f"retentionPreview(rule: $rule, first: $first) {{ query itemCount isCountExact derivedCount items {{ {_ITEM} }} }}",
 )
 
 RECORD_EVENTS = _mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }")

@@ -33,11 +33,15 @@ class RetentionPreview:
     count: int
     """Without what was derived from these items alone, such as their facts, which is forgotten with them."""
     is_count_exact: bool
-    """False if there may be more: of a query of your own, only `limits.retention_items` items are counted."""
+    """False if there may be more, because a limit of queries has stopped this one."""
     items: tuple[Item, ...]
     """The first ones."""
+    derived_count: int | None = None
+    """The further items that are forgotten with them. None if they are very many, or you are no administrator."""
 
     @classmethod
     def parse(cls, result: Mapping[str, Any], *, all_owners: bool) -> RetentionPreview:
         counts = result["itemCount"], result["isCountExact"]
-        return cls(result["query"], all_owners, *counts, tuple(map(Item.parse, result["items"])))
+        return cls(
+            result["query"], all_owners, *counts, tuple(map(Item.parse, result["items"])), result["derivedCount"]
+        )

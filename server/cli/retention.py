@@ -24,7 +24,7 @@ TEMPLATES_QUERY = "{ retentionTemplates { name description query parameters { na
 PREVIEW_QUERY = """
     query ($rule: RetentionPreviewInput!, $first: Int!) {
         retentionPreview(rule: $rule, first: $first) {
-            query itemCount isCountExact items { id kind owner validFrom properties }
+            query itemCount isCountExact derivedCount items { id kind owner validFrom properties }
         }
     }
 """
@@ -144,7 +144,8 @@ def _print_preview(preview: Mapping[str, Any]) -> None:
     count = preview["itemCount"]
     items = f"{'' if preview['isCountExact'] else 'at least '}{count:,} item{'' if count == 1 else 's'}"
     print_note(preview["query"])
-    print_note(f"would forget {items} now" + (", with what was derived from them alone" if count else ""))
+    derived = "" if preview["derivedCount"] is None else f" ({preview['derivedCount']:,} more)"
+    print_note(f"would forget {items} now" + (f", with what was derived from them alone{derived}" if count else ""))
 
 
 def list_rules(connection: ConnectionOptions, output_format: FormatOption = "table") -> None:
@@ -184,10 +185,11 @@ def apply_rules(
                 return payload
             for result in payload["results"]:
                 previous = results.get(result["id"], {})
+                result["problem"] = previous.get("problem") or result["problem"]
                 results[result["id"]] = result | {
                     name: previous.get(name, 0) + result[name] for name in ("itemCount", "erasedCount")
                 }
-            if payload["isDone"] or dry_run:
+            if payload["isDone"]:
                 return results
 
     results = connection.run("retention apply", run)

@@ -10,7 +10,8 @@ import pytest
 from engine.clock import SystemClock
 from engine.environment import Environment
 from engine.lifecycle.retention.preview import preview_rule
-from engine.lifecycle.retention.rules import apply_rule, find_items, read_rules
+from engine.lifecycle.retention.rules import read_rules
+from engine.lifecycle.retention.run import RetentionRun
 from engine.limits import Limits
 from engine.model.commands import AddItem, EventInput, Principal, RecordEvents, Remember, ReviseItem, Undo
 from engine.model.events import ItemRetired
@@ -56,7 +57,8 @@ def apply_all(tenant: Tenant) -> list[int]:
     """Apply all rules, and return the number of items in each record."""
     with tenant.read_view(ADMIN) as view:
         rules = read_rules(view)
-    return [count for rule in rules for count in apply_rule(tenant, rule)]
+    counts = [len(unwrap(step.problem or step.forgotten)) for step in RetentionRun(tenant).apply(rules)]
+    return list(filter(None, counts))
 
 
 def texts(tenant: Tenant, principal: Principal = ADMIN) -> list[str]:
@@ -136,9 +138,6 @@ def test_many_items_are_forgotten_in_several_records(tmp_path: Path) -> None:
     for number in range(10):
         remember(tenant, f"um {number}")
     assert isinstance(add_rule(tenant, UNUSED), Receipt)
-    with tenant.read_view(ADMIN) as view:
-        (rule,) = read_rules(view)
-    assert len(find_items(tenant, rule)[0]) == 4
     assert apply_all(tenant) == [4, 4, 2]
     tenant.close()
 
@@ -182,7 +181,7 @@ def test_rule_forgets_fewer_items_at_once_if_too_much_depends_on_them(tmp_path: 
     with closing(open_tenant(tmp_path, dependent_items=5)) as tenant:
         for key in "abcde":
             talk(key, 2)
-        assert preview_rule(tenant, query, None, ADA, all_owners=False).count == 5
+        assert len(preview_rule(tenant, query, ADA, all_owners=False).roots) == 5
         add_rule(tenant, query)
         assert apply_all(tenant) == [6, 6, 3]
         talk("too long", 6)

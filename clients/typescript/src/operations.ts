@@ -120,7 +120,7 @@ export const operations = {
     "RetentionPreview",
     "$rule: RetentionPreviewInput!, $first: Int!",
     `result: retentionPreview(rule: $rule, first: $first) {
-      query count: itemCount isCountExact items { ${ITEM} }
+      query count: itemCount isCountExact derivedCount items { ${ITEM} }
     }`,
   ),
   recordEvents: mutation("recordEvents", "... on RecordEventsPayload { position ids unchangedIds }"),

@@ -30,8 +30,10 @@ export interface RetentionPreview {
   readonly allOwners: boolean;
   /** Without what was derived from these items alone, such as their facts, which is forgotten with them. */
   readonly count: number;
-  /** False if there may be more: of a query of your own, only `limits.retention_items` items are counted. */
+  /** False if there may be more, because a limit of queries has stopped this one. */
   readonly isCountExact: boolean;
+  /** The further items that are forgotten with them. Null if they are very many, or you are no administrator. */
+  readonly derivedCount?: number | null;
   /** The first ones. */
   readonly items: readonly Item[];
 }

@@ -5,13 +5,15 @@ from dataclasses import dataclass
 
 import numpy as np
 
+from engine.model.commands import CONSOLIDATION_ID
 from engine.model.documents import DOCUMENT_ROLE
 from engine.refusals import RefusedError
 from memql.catalog.catalog import ANSWER_KIND
 from memql.catalog.tenant_settings import MAX_DAYS
 from memql.errors import invalid, suggest_name
 
-IS_NO_DOCUMENT = f"coalesce(m.role, '') <> '{DOCUMENT_ROLE}'"
+CAN_AGE = f"coalesce(m.role, '') <> '{DOCUMENT_ROLE}' AND m.owner <> '{CONSOLIDATION_ID}'"
+"""Leaves out documents and the instructions for a language model: they hold until somebody replaces them."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,8 +36,9 @@ class RetentionTemplate:
     condition: str
     kind: str = "Memory"
 
-    def create_pattern(self, values: Mapping[str, float]) -> str:
-        """Return the query without its RETURN. Raise `RefusedError` if a value is out of range or has no parameter."""
+    def create_query(self, values: Mapping[str, float]) -> str:
+        """Return the query of the rule, with the defaults for missing values. Raise `RefusedError` if a value is out of
+        range or has no parameter."""
         parameters = {parameter.name: parameter for parameter in self.parameters}
         for name, value in values.items():
             if (parameter := parameters.get(name)) is None:
@@ -47,15 +50,7 @@ class RetentionTemplate:
             name: np.format_float_positional(float(values.get(name, parameter.default)), trim="-")
             for name, parameter in parameters.items()
         }
-        return f"MATCH (m:{self.kind}) WHERE {self.condition.format(**literals)}"
-
-    def create_query(self, values: Mapping[str, float]) -> str:
-        """Return the query of the rule, with the defaults for missing values.
-
-        >>> find_template("old").create_query({"days": 30})
-        'MATCH (m:Memory) WHERE m.valid_from < datetime() - duration({days: 30}) RETURN m'
-        """
-        return f"{self.create_pattern(values)} RETURN m"
+        return f"MATCH (m:{self.kind}) WHERE {self.condition.format(**literals)} AND {CAN_AGE} RETURN m"
 
 
 def _days(description: str, default: int) -> TemplateParameter:
@@ -105,7 +100,7 @@ TEMPLATES = (
         "Old chats",
         "Forget messages, other events and answers above an age, with the facts that only they tell. Documents stay.",
         (_days("Days since it was said.", 90),),
-        f"m.valid_from < {_CUTOFF} AND {IS_NO_DOCUMENT}",
+        f"m.valid_from < {_CUTOFF}",
         f"Event|{ANSWER_KIND}",
     ),
 )

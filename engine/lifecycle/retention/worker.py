@@ -9,8 +9,8 @@ from pathlib import Path
 import structlog
 
 from engine.lifecycle.batch import WORKER
-from engine.lifecycle.retention.erasure import erase_due_items
-from engine.lifecycle.retention.rules import RetentionRule, apply_rule, read_rules
+from engine.lifecycle.retention.rules import RetentionRule, read_rules
+from engine.lifecycle.retention.run import RetentionRun
 from engine.model.events import ItemRecorded, TenantConfigured
 from engine.model.record_format import Record
 from engine.refusals import RefusedError, describe_for_log
@@ -76,15 +76,13 @@ def apply_rules(tenant: TenantInterface, is_closing: Callable[[], bool]) -> None
     except RefusedError as error:
         log.warning("retention rules not read", problem=describe_for_log(error.refusal))
         return
-    for rule in rules:
-        for step, message in ((apply_rule, "items forgotten"), (erase_due_items, "items erased")):
-            try:
-                for count in step(tenant, rule):
-                    log.info(message, rule=rule.name, items=count)
-                    if is_closing():
-                        return
-            except RefusedError as error:
-                log.warning("retention rule not applied", rule=rule.name, problem=describe_for_log(error.refusal))
+    for step in RetentionRun(tenant).apply(rules):
+        if step.problem:
+            log.warning("retention rule not applied", rule=step.rule.name, problem=describe_for_log(step.problem))
+        elif ids := step.forgotten or step.erased:
+            log.info("items forgotten" if step.forgotten else "items erased", rule=step.rule.name, items=len(ids))
+        if is_closing():
+            return
 
 
 def has_deadlines(directory: Path) -> bool:

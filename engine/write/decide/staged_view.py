@@ -1,6 +1,6 @@
 """A view that includes the steps of a statement decided so far, before any of them is written."""
 
-from collections.abc import Sequence
+from collections.abc import Sequence, Set
 from dataclasses import replace
 from typing import Literal
 
@@ -159,3 +159,20 @@ class StagedView:
         relations = {relation.id: relation for relation in self._view.relations_at(root)}
         relations |= {event.id: self._relations[event.id] for event in self._relation_changes.recorded_at(root)}
         return [each for id_ in relations if not (each := self._relations.get(id_, relations[id_])).retired]
+
+
+class ViewAfterForgetting(StagedView):
+    """A view in which the items with some roots are retired, for the dry run of several records."""
+
+    def __init__(self, view: DecisionView, forgotten: Set[int]) -> None:
+        super().__init__(view)
+        self._forgotten = forgotten
+
+    def item(self, id_: str) -> ItemState | None:
+        return self._mark(item) if (item := super().item(id_)) else None
+
+    def item_by_root(self, root: int) -> ItemState:
+        return self._mark(super().item_by_root(root))
+
+    def _mark(self, item: ItemState) -> ItemState:
+        return replace(item, died=_UNCOMMITTED, retired_at=self.recorded_at) if item.root in self._forgotten else item

@@ -23,7 +23,6 @@ from engine.write.erasure.plan import ErasurePlan, ReducedEntity
 from engine.write.erasure.planner import plan_erasure
 from engine.write.erasure.selection import select_items
 from engine.write.erasure.stored_items import StoredItems
-from memql.catalog.catalog import ANSWER_KIND
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 
 
@@ -45,10 +44,7 @@ def decide_erasure(
     if not plan.erased and (refusal := _check_selection(data, command, principal)):
         return refusal
     events = tuple(_create_events(view, data, plan, command.reason or ""))
-    items = (erased_item.item for erased_item in plan.erased)
-    # Whether others got answers from an item is not for its owner to know.
-    ids = (item.id for item in items if item.kind != ANSWER_KIND or principal.can_see(item.owner, item.domain))
-    return Decision(events, tuple(ids))
+    return Decision(events, plan.list_ids(principal))
 
 
 def _check_ended(data: StoredItems, command: EraseItem, now: int) -> Refusal | None:

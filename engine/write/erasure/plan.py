@@ -4,8 +4,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
+from engine.model.commands import Principal
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
+from memql.catalog.catalog import ANSWER_KIND
 from memql.types.values import Value
 
 ErasureCause: TypeAlias = Literal["selected", "in_stream", "derived", "unnamed"]
@@ -67,3 +69,8 @@ class ErasurePlan:
     relations: Numbers
     written_relations: Mapping[int, int]
     retained: Sequence[RetainedItem]
+
+    def list_ids(self, principal: Principal) -> tuple[str, ...]:
+        """Return the ids of the erased items. Whether others got answers from an item is not for its owner to know."""
+        items = (erased_item.item for erased_item in self.erased)
+        return tuple(it.id for it in items if it.kind != ANSWER_KIND or principal.can_see(it.owner, it.domain))

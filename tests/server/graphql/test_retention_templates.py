@@ -58,9 +58,9 @@ async def test_preview_counts_beyond_one_record_and_only_for_the_owner(open_serv
         ready = await preview(caller, template="old")
         assert (ready["itemCount"], ready["isCountExact"]) == (3, True)
         own = await preview(caller, query=ready["query"])
-        assert (own["itemCount"], own["isCountExact"]) == (2, False)
+        assert (own["itemCount"], own["isCountExact"]) == (3, True)
         repeated = await preview(caller, query="MATCH (m:Memory) UNWIND [1, 2] AS n RETURN m")
-        assert (repeated["itemCount"], repeated["isCountExact"]) == (1, False)
+        assert (repeated["itemCount"], repeated["isCountExact"]) == (3, True)
         assert (await preview(caller, template="old", allOwners=True))["itemCount"] == 4
 
 

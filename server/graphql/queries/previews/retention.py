@@ -57,8 +57,10 @@ class RetentionPreview:
     item_count: int = field(
         "Number of items that the query returns. What was derived from them alone is forgotten too."
     )
-    is_count_exact: bool = field(
-        "False if there may be more: of a query of your own, only `limits.retention_items` items are counted."
+    is_count_exact: bool = field("False if there may be more, because a limit of queries has stopped this one.")
+    derived_count: int | None = field(
+        "Number of further items that are forgotten with these, such as their facts. Null unless you are an "
+        "administrator, and if counting takes more than two seconds: a dry run of `applyRetentionRules` counts all."
     )
     items: list[Item] = strawberry.field(
         description="The first items that the query returns, at most `first`.",
@@ -97,15 +99,16 @@ async def _read_preview(
             return invalid("INVALID_VALUE", f"`first` can't be {first}", "first", "0 or more")
         if first > tenant.limits.read_rows:
             return over_limit("read_rows", tenant.limits.read_rows, first, "first")
-        query, pattern = _create_query(rule)
-        preview = preview_rule(tenant, query, pattern, context.principal, all_owners=rule.all_owners)
+        query = _create_query(rule)
+        preview = preview_rule(tenant, query, context.principal, all_owners=rule.all_owners)
         with tenant.read_view(context.principal, ReadOptions(stores=vector_stores(fields))) as view:
             builder = context.response_builder(view)
             result = RetentionPreview(
                 query=query,
-                item_count=preview.count,
+                item_count=len(preview.roots),
+                derived_count=preview.derived_count,
                 is_count_exact=preview.is_count_exact,
-                items=builder.items(view.last_known_items(item.root for item in preview.items[:first]), fields),
+                items=builder.items(view.last_known_items(preview.roots[:first]), fields),
                 position=Position(view.position),
             )
             return builder.refusal or result
@@ -116,14 +119,13 @@ async def _read_preview(
     return result
 
 
-def _create_query(rule: RetentionPreviewInput) -> tuple[str, str | None]:
-    """Return the query of the rule, and its pattern if it is a ready one. Raise `RefusedError` if it is invalid."""
+def _create_query(rule: RetentionPreviewInput) -> str:
+    """Return the query of the rule. Raise `RefusedError` if it is invalid."""
     values = {name: value for name in ("days", "threshold") if (value := getattr(rule, name)) is not None}
     if rule.template is not None and rule.query is None:
-        template = find_template(rule.template)
-        return template.create_query(values), template.create_pattern(values)
+        return find_template(rule.template).create_query(values)
     if rule.query is not None and rule.template is None and not values:
-        return rule.query, None
+        return rule.query
     message = "either `template`, with its `days` and `threshold`, or `query` is expected"
     raise RefusedError(invalid("ONE_OF", message, "rule", '`retentionTemplates` lists the ready rules, such as "old"'))
 

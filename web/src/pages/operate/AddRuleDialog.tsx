@@ -183,11 +183,12 @@ function usePreview(rule: RetentionPreviewInput | null) {
 }
 
 function Preview(preview: PreviewRetentionRuleQuery["retentionPreview"] & { isReady: boolean }) {
-  const { query, itemCount, isCountExact, items, isReady } = preview;
+  const { query, itemCount, isCountExact, derivedCount, items, isReady } = preview;
   return (
     <>
       <p role="status">
-        <strong>{text.wouldForget(itemCount, isCountExact)}</strong> {itemCount > 0 && text.derivedToo}
+        <strong>{text.wouldForget(itemCount, isCountExact)}</strong>{" "}
+        {itemCount > 0 && text.derivedToo(derivedCount)}
       </p>
       {items.length > 0 && <ItemList items={items} />}
       {isReady && <code className={styles.meta}>{query}</code>}

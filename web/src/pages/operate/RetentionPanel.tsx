@@ -64,9 +64,13 @@ function ApplyButton({ id }: { id: string }) {
     <ConfirmButton
       label={text.forgetNow}
       title={text.forgetNowTitle}
-      onConfirm={async () =>
-        unwrap((await apply.mutateAsync({ input: { rules: [id] } })).applyRetentionRules)
-      }
+      onConfirm={async () => {
+        // A long run takes several requests.
+        for (let isDone = false; !isDone;) {
+          const response = await apply.mutateAsync({ input: { rules: [id] } });
+          isDone = unwrap(response.applyRetentionRules).isDone;
+        }
+      }}
     >
       <p>{text.forgetNowText}</p>
     </ConfirmButton>

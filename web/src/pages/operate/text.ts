@@ -224,7 +224,8 @@ export const text = {
     const items = `${isExact ? "" : "at least "}${count.toLocaleString()} ${count === 1 ? "item" : "items"}`;
     return `It would forget ${items} now.`;
   },
-  derivedToo: "What has no other source, such as a fact that only these tell, is forgotten too.",
+  derivedToo: (count: number | null | undefined) =>
+    `What has no other source, such as a fact that only these tell, is forgotten too${count ? `: ${count.toLocaleString("en")} more` : ""}.`,
   forAllOwners: "Apply it to the items of all owners",
 
   cluster: "Cluster",
