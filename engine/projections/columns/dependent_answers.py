@@ -20,8 +20,12 @@ _ORGANIZATION_DOMAIN = DOMAINS.index("organization")
 
 
 def is_unused(relation: RelationState | RelationRecorded) -> bool:
-    """Return whether a relation leads from an answer to a shared item that it neither cites nor copies."""
-    return not relation.weight and relation.properties.get("left_unused") is True
+    """Return whether a relation leads from an answer to a shared item that it neither cites nor copies.
+
+    The erasure of the item removes all properties of the relation. It also erases each answer that has used the item,
+    so one that is left has not.
+    """
+    return not relation.weight and (relation.properties.get("left_unused") is True or not relation.properties)
 
 
 class DependentAnswers:

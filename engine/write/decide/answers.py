@@ -154,7 +154,7 @@ def complete_answers(view: DecisionView, events: Sequence[Event], principal: Pri
         for index, relation in enumerate(own_relations):
             _complete_relation(view, answer, relation, f"given_items[{index}]", principal)
             relation.weight = float(not cites_any or bool(relation.properties["cited"]))
-        if cites_any and _can_mark_unused(view):
+        if _can_mark_unused(view):
             _mark_unused(view, answer, own_relations, principal)
 
 
@@ -166,7 +166,10 @@ def _mark_unused(
     view: DecisionView, answer: ItemRecorded, relations: Sequence[RelationRecorded], principal: Principal
 ) -> None:
     """Mark the shared items that an answer neither cites nor copies. It doesn't depend on them: otherwise anybody could
-    hide or erase it, by sharing something that gets into its context."""
+    hide or erase it, by sharing something that gets into its context.
+
+    A bare "Yes." may rest on any item. So an answer must show another source: by a citation, or else by its words.
+    """
     reader = Principal(ORGANIZATION if answer.domain == "organization" else answer.owner)
     used: list[ItemState] = []
     uncited: dict[str, list[tuple[RelationRecorded, ItemState]]] = {}
@@ -175,19 +178,24 @@ def _mark_unused(
         if relation.read_version < item.version:
             item = view.recorded_versions(item.root)[relation.read_version - 1]
         if (
-            not relation.weight
+            not relation.properties["cited"]
             and item.owner != answer.owner
             and any(view.is_granted(item, each) for each in (reader, principal))
         ):
             uncited.setdefault(item.owner, []).append((relation, item))
         else:
             used.append(item)
+    if not uncited:
+        return
+    cites_any = any(relation.properties["cited"] for relation in relations)
+    if not cites_any and not any(map(AnswerWords(answer.properties, ()).shares_words, used)):
+        return
     for owner, sources in uncited.items():
         # A cited memory doesn't account for the words of its fact: their owner may take back either.
         words = AnswerWords(answer.properties, (item for item in used if item.owner != owner))
         for relation, item in sources:
             if not words.may_copy(item):
-                relation.properties = {**relation.properties, "left_unused": True}
+                relation.weight, relation.properties = 0.0, {**relation.properties, "left_unused": True}
 
 
 def _is_built_in(view: DecisionView) -> bool:

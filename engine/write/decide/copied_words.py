@@ -26,6 +26,11 @@ class AnswerWords:
         self._others = "".join(map(_read_words, others))
         self._stems = _find_stems(self._content) - _find_stems(self._question + self._others)
 
+    def shares_words(self, item: ItemState) -> bool:
+        """Return whether the text of the item has one of these words. Its author's name shows no use of it."""
+        words = _find_stems(_join_words([item.properties.get(name) for name in ("text", "content")]))
+        return not self._stems.isdisjoint(words - _find_stems(_join_words([item.owner, item.properties.get("author")])))
+
     def may_copy(self, item: ItemState) -> bool:
         """Return whether the item has one of these words, or the answer or its question quotes it in full."""
         if not self._stems.isdisjoint(_find_stems(_read_words(item))):

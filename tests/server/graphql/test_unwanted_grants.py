@@ -89,7 +89,13 @@ async def test_answer_outlasts_a_shared_item_that_it_does_not_use(open_server: C
         (own,), (shared,) = await remember(bob, "The boiler was serviced in March."), await remember(mal, text)
         grant = await share(mal, kinds=["Memory"])
         unaffected = await answer(bob, "Your boiler was last serviced in March [1].", own, shared)
-        for content in ("In March [1, 2].", "In March.", "In March [1], ask QUENTIN.", "In March [1], for €470."):
+        for content in (
+            "In March [1, 2].",
+            "Yes.",
+            "In March, by Quentin.",
+            "In March [1], ask QUENTIN.",
+            "In March [1], for €470.",
+        ):
             await answer(bob, content, own, shared)
         await answer(bob, "In March [1].", own, shared, question=f"He says: {text} And mine?")
         await answer(bob, "In March [1].", own, shared, metadata={"prompt": text})
