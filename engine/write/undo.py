@@ -2,6 +2,7 @@
 
 The result is a new record, so that reads as of earlier positions stay as they are. What the records created is retired,
 and what they retired gets a new version. The command is refused if anything else has changed it since, or uses it.
+The sections of a document end as they do with a new version: what was derived from them follows.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -10,7 +11,8 @@ from typing import TypeAlias
 
 import numpy as np
 
-from engine.model.commands import Principal, Undo
+from engine.model.commands import CONSOLIDATION_ID, Principal, Undo
+from engine.model.documents import is_versioned
 from engine.model.events import (
     Event,
     ItemErased,
@@ -29,13 +31,14 @@ from engine.refusals import RefusedError
 from engine.write.decide import facts, tasks
 from engine.write.decide.cycles import check_cycle
 from engine.write.decide.decision import Decision, DecisionView, create_version
+from engine.write.decide.dependents import follow_sources
 from engine.write.decide.external_keys import check_restored_keys
 from engine.write.decide.items import check_reason
 from engine.write.decide.own_items import check_own_items
 from engine.write.decide.staged_view import StagedView
 from engine.write.erasure.stored_items import StoredItems
 from engine.write.undone_records import select_records, unknown_record
-from memql.catalog.catalog import RULE_KIND
+from memql.catalog.catalog import ANSWERED_FROM, CITED_WITH, RULE_KIND
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 from memql.types.plain_nodes import PLAIN_KIND
 
@@ -82,6 +85,11 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
         result = StagedView(view)
         for change in remaining_changes.values():
             result.add_events([_restore(result, change, command.reason or "")])
+        sections = [
+            it.current.root for it in remaining_changes.values() if it.before is None and _is_section(it.current)
+        ]
+        if sections:
+            result.add_events(follow_sources(view, result.events, sections, principal))
         _check_result(view, result, remaining_changes, principal)
     except RefusedError as error:
         return error.refusal
@@ -203,6 +211,8 @@ def _later_uses(
     if not created_items:
         return
     relations = data.index.relations(data.current_relation_rows(created_items).tolist())
+    positions = np.unique([relation.born for relation in relations.values()])
+    written_by_others = set(data.positions_of_others(positions, CONSOLIDATION_ID))
     for relation in relations.values():
         is_created_end = relation.target in created_items
         root, other_root = (relation.target, relation.source)[:: 1 if is_created_end else -1]
@@ -211,9 +221,16 @@ def _later_uses(
         is_older = relation.born < created_items[root].start  # The records restored the item, which had it before.
         if relation.id in changes or is_older or relation.kind in _COMPUTED_RELATIONS or has_ended:
             continue
+        is_automatic = relation.born not in written_by_others or relation.kind in (ANSWERED_FROM, CITED_WITH)
+        if is_automatic and _is_section(created_items[root].current):
+            continue
         name = f"`{other.id}`" if principal.can_see(other.owner, other.domain) else "an item that you may not see"
         message = f"`{created_items[root].current.id}` has been related to {name} since, by {relation.kind}"
         yield Problem("IN_USE", message, "position", f"undo position {relation.born} first, or forget the relation")
+
+
+def _is_section(state: VersionState) -> bool:
+    return isinstance(state, ItemState) and is_versioned(state)
 
 
 # The new record
