@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
@@ -199,4 +199,19 @@ class Erased:
     remaining_sources: tuple[str, ...] = ()
     """The IDs of the messages from which the erased items came, at most 100. They stay until you `erase` them too."""
     notice: str = ""
-    """Says so if there are any."""
+    """Says so if there are any, or any `retained`."""
+    retained: tuple[str, ...] = ()
+    """The IDs of other items that stay although they may repeat what was erased: they have further sources, belong to
+    others, or were changed because of it, as by a merge of entities."""
+
+    @classmethod
+    def parse(cls, ids: Sequence[str], receipt: Mapping[str, Any]) -> Erased:
+        """Return the result of an erasure from the `ids` of all its requests, and the `receipt` of the last."""
+        effects = receipt["remaining"]["effects"]
+        sources = tuple(effect["node"]["id"] for effect in effects if effect["reason"] == "SOURCE")
+        retained = tuple(effect["node"]["id"] for effect in effects if effect["reason"] != "SOURCE")
+        notices = {
+            "the messages that said it remain; to erase them too, pass `remaining_sources` to `erase`": sources,
+            "the items in `retained` stay, and may repeat it": retained,
+        }
+        return cls(tuple(ids), receipt["purged"], sources, "; ".join(filter(notices.get, notices)), retained)

@@ -24,7 +24,6 @@ from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_
 DEFAULT_CONVERSATION = "default"
 ANSWER_PAGE_SIZE = 20
 """Each answer comes with its sources."""
-_SOURCES_NOTICE = "the messages that said it remain; to erase them too, pass `remaining_sources` to `erase`"
 _NEWEST_FIRST = [{"field": "RECORDED_AT", "direction": "DESC"}]
 
 
@@ -109,9 +108,7 @@ class AsyncUser(AsyncQueries):
             count = len(erased)
             erased |= dict.fromkeys(receipt["ids"])
             if receipt["remaining"]["isEmpty"] or len(erased) == count:
-                effects = receipt["remaining"]["effects"]
-                sources = tuple(effect["node"]["id"] for effect in effects if effect["reason"] == "SOURCE")
-                return Erased(tuple(erased), receipt["purged"], sources, _SOURCES_NOTICE if sources else "")
+                return Erased.parse(list(erased), receipt)
 
     # Reading
 

@@ -111,7 +111,12 @@ export interface Erased {
   readonly isPurged: boolean;
   /** The IDs of the messages from which the erased items came, at most 100. They stay until you `erase` them too. */
   readonly remainingSources: readonly string[];
-  /** Says so if there are any. */
+  /**
+   * The IDs of other items that stay although they may repeat what was erased: they have further sources, belong to
+   * others, or were changed because of it, as by a merge of entities.
+   */
+  readonly retained: readonly string[];
+  /** Says so if any items stay. */
   readonly notice: string;
 }
 

@@ -100,6 +100,7 @@ const ANSWER_PAGE_SIZE = 20;
 
 const SOURCES_NOTICE =
   "the messages that said it remain; to erase them too, pass `remainingSources` to `erase`";
+const RETAINED_NOTICE = "the items in `retained` stay, and may repeat it";
 
 type ErasureJson = {
   ids: string[];
@@ -183,11 +184,14 @@ export class User extends Queries {
       for (const id of receipt.ids) erased.add(id);
       if (receipt.remaining.isEmpty || erased.size === count) {
         const sources = receipt.remaining.effects.filter(({ reason }) => reason === "SOURCE");
+        const retained = receipt.remaining.effects.filter(({ reason }) => reason !== "SOURCE");
+        const notices = [sources.length > 0 && SOURCES_NOTICE, retained.length > 0 && RETAINED_NOTICE];
         return {
           ids: [...erased],
           isPurged: receipt.purged,
           remainingSources: sources.map(({ node }) => node.id),
-          notice: sources.length > 0 ? SOURCES_NOTICE : "",
+          retained: retained.map(({ node }) => node.id),
+          notice: notices.filter(Boolean).join("; "),
         };
       }
     }

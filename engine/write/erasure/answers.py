@@ -7,7 +7,7 @@ import numpy as np
 from engine.model.state import ItemState
 from engine.projections.columns.dependent_answers import is_unused
 from engine.projections.columns.visibility import Numbers
-from engine.write.erasure.plan import ReducedEntity
+from engine.write.erasure.plan import ReducedItem
 from engine.write.erasure.stored_items import StoredItems
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM
 
@@ -16,7 +16,7 @@ _MIN_QUOTED_CHARACTERS = 20
 """Shorter messages, such as "yes", are part of many texts that don't quote them."""
 
 
-def find_quoting_answers(data: StoredItems, erased: Numbers, entities: Iterable[ReducedEntity]) -> dict[int, int]:
+def find_quoting_answers(data: StoredItems, erased: Numbers, entities: Iterable[ReducedItem]) -> dict[int, int]:
     """Return the roots of answers, each with the item for which it is erased: one that it was given, its stream, the
     event with its question or its text, or an entity that has lost a value which it repeats."""
     if ANSWER_KIND not in data.columns.codes:

@@ -10,6 +10,7 @@ from engine.model.events import (
     ItemErased,
     ItemRecorded,
     ItemRetired,
+    RelationRecorded,
     RelationRetired,
     RelationsErased,
     VersionsErased,
@@ -19,10 +20,11 @@ from engine.write.decide.decision import Decision, DecisionView, create_version
 from engine.write.decide.fact_lifetime import shorten_fact
 from engine.write.decide.reopened_facts import reopen_facts
 from engine.write.decide.validation import Validator
-from engine.write.erasure.plan import ErasurePlan, ReducedEntity
+from engine.write.erasure.plan import ErasurePlan, ReducedItem
 from engine.write.erasure.planner import plan_erasure
 from engine.write.erasure.selection import select_items
 from engine.write.erasure.stored_items import StoredItems
+from memql.catalog.catalog import STREAM_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 
 
@@ -50,7 +52,7 @@ def decide_erasure(
 def _check_ended(data: StoredItems, command: EraseItem, now: int) -> Refusal | None:
     """Refuse the erasure of a retention rule if an item has come back since the rule found it."""
     for item in filter(None, map(data.index.item, command.ids)):
-        if not (item.retired or item.erased or (item.kind == "Event" and item.valid_to <= now)):
+        if not (item.retired or item.erased or (item.kind in STREAM_KINDS and item.valid_to <= now)):
             return conflict("NOT_FORGOTTEN", f"`{item.id}` was just brought back", "ids", "apply the rule again")
     return None
 
@@ -71,17 +73,24 @@ def _check_selection(data: StoredItems, command: EraseItem, principal: Principal
 
 
 def _create_events(view: DecisionView, data: StoredItems, plan: ErasurePlan, reason: str) -> Iterator[Event]:
+    # Once its key is erased, only this relation lets a repeated request name what is left of an item.
+    for row, (earlier, later) in enumerate(plan.unreached_lives.items(), view.next_row):
+        yield RelationRecorded(
+            view.generate_id("rel"), row, row, 1, 0, "SUPERSEDES", later, earlier, 1.0, view.recorded_at
+        )
     for item in (erased_item.item for erased_item in plan.erased):
         if not item.retired:
             yield ItemRetired(item.id, item.root, item.dense, 0, reason)
         yield ItemErased(item.id, item.root, view.content_positions(item.root))
     next_dense = view.next_dense
-    for entity in plan.reduced:
-        if entity.needs_new_version:
-            yield _create_version(view, entity, next_dense, reason)
+    for reduced in plan.reduced:
+        if reduced.needs_new_version:
+            yield _create_version(view, reduced, next_dense, reason)
             next_dense += 1
-        positions = {data.position_of(dense) for dense in entity.versions}
-        yield VersionsErased(entity.item.id, entity.item.root, entity.versions, tuple(sorted(positions)))
+        positions = {data.position_of(dense) for dense in reduced.versions}
+        if reduced.item.kind != "Entity":  # Later records may have added its vectors.
+            positions.update(view.content_positions(reduced.item.root))
+        yield VersionsErased(reduced.item.id, reduced.item.root, reduced.versions, tuple(sorted(positions)))
     erased_roots = {erased_item.item.root for erased_item in plan.erased}
     sources, targets = data.current_relations(erased_roots, "SUPERSEDES")
     ended_roots = targets[np.isin(sources, list(erased_roots))].tolist()
@@ -113,11 +122,11 @@ def _shorten_facts(
             next_dense += isinstance(change, ItemRecorded)
 
 
-def _create_version(view: DecisionView, entity: ReducedEntity, dense: int, reason: str) -> ItemRecorded:
-    """Return the version of an entity without what it loses."""
-    old = entity.item
-    has_same_text = view.catalog.text_of(old.kind, entity.properties) == view.catalog.text_of(old.kind, old.properties)
+def _create_version(view: DecisionView, reduced: ReducedItem, dense: int, reason: str) -> ItemRecorded:
+    """Return the version of an item without what it loses."""
+    old = reduced.item
+    has_same_text = view.catalog.text_of(old.kind, reduced.properties) == view.catalog.text_of(old.kind, old.properties)
     vector = view.vector(old) if has_same_text else None
     return create_version(
-        view, old, vector, dense=dense, labels=entity.labels, properties=entity.properties, reason=reason
+        view, old, vector, dense=dense, labels=reduced.labels, properties=reduced.properties, reason=reason
     )

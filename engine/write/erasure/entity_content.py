@@ -10,7 +10,7 @@ import orjson
 
 from engine.model.state import ItemState
 from engine.text.gazetteer import external_key
-from engine.write.erasure.plan import ReducedEntity
+from engine.write.erasure.plan import ReducedItem
 from memql.types.values import Value, to_json
 
 EntityValue = tuple[str, str]
@@ -25,7 +25,7 @@ def reduce_entity(
     find_affected_properties: Callable[[ItemState], Set[str]],
     find_remaining_names: Callable[[Iterable[str]], set[str]],
     is_restored: Callable[[ItemState], bool],
-) -> ReducedEntity | None:
+) -> ReducedItem | None:
     """Return what remains of an entity, given all of its versions, or None if it loses nothing. Without a remaining
     name, `properties` are empty.
 
@@ -56,7 +56,7 @@ def reduce_entity(
     affected_versions = tuple(version.dense for version in versions if not lost_values.isdisjoint(_values_of(version)))
     if not affected_versions:
         return None
-    return ReducedEntity(
+    return ReducedItem(
         newest,
         affected_versions,
         tuple(sorted({text for name, text in lost_values if name != "external_key"})),

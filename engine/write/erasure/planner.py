@@ -21,10 +21,11 @@ from engine.model.state import NEVER, ItemState
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.text.gazetteer import external_key, is_extracted
 from engine.write.decide.dependents import QUOTING_METHODS, restates_event
+from engine.write.erasure.accepted_changes import AcceptedChange, find_accepted_changes, outlasts_erasure, reduce_work
 from engine.write.erasure.answers import find_quoting_answers
 from engine.write.erasure.entity_content import QUOTING_PROPERTIES, reduce_entity
 from engine.write.erasure.origins import find_origins
-from engine.write.erasure.plan import ErasedItem, ErasurePlan, ReducedEntity, RetainedItem, RetentionCause
+from engine.write.erasure.plan import ErasedItem, ErasurePlan, ReducedItem, RetainedItem, RetentionCause
 from engine.write.erasure.remaining_names import RemainingNames
 from engine.write.erasure.same_sentence import find_restating_facts, find_unquoted_events
 from engine.write.erasure.selection import ErasureSelection, select_items
@@ -40,13 +41,26 @@ def plan_erasure(
     may not erase an item that the command names."""
     selection = select_items(data, command, principal)
     planner = _Planner(data, principal, selection)
-    selected = selection.roots[:max_items]
+    selected = selection.take(data, max_items)
     planner.erase_selected(selected, keep_mentioned_entities=command.keep_mentioned_entities)
     restating = planner.erase_restating_facts(selected)
-    planner.erase_derived(np.concatenate([selected, restating]) if len(selected) else selection.erased_before)
+    # The same steps as those of the earlier erasure lead to what it has left.
+    earlier = selected[:0] if len(selected) else _add_erased_dependents(data, selection.erased_before)
+    planner.erase_derived(np.concatenate([selected, restating, earlier]))
+    planner.retain_accepted_changes()
     if not command.derived_from_erased:
         planner.retain_sources(np.concatenate([selected, selection.erased_before]))
     return planner.create_plan()
+
+
+def _add_erased_dependents(data: StoredItems, roots: Numbers) -> Numbers:
+    """Return these erased items with the erased ones that were derived from them, directly or not."""
+    frontier = roots
+    while len(frontier):
+        sources, _ = data.current_relations(frontier, "DERIVED_FROM")
+        frontier = np.setdiff1d(sources[data.erased_mask[sources]], roots)
+        roots = np.concatenate([roots, frontier])
+    return roots
 
 
 class _Planner:
@@ -65,8 +79,9 @@ class _Planner:
         self._selected_entities: Set[int] = frozenset()
         self._entities: dict[int, int] = {}
         """Entities that may lose something, each with an erased item to which it is related."""
-        self._reduced: dict[int, ReducedEntity | None] = {}
-        """What remains of these entities, as far as they were checked; None if they lose nothing."""
+        self._reduced: dict[int, ReducedItem | None] = {}
+        """What remains of these entities and of changed tasks, once they are checked; None if they lose nothing."""
+        self._changes: list[AcceptedChange] = []
 
     def erase_selected(self, roots: Numbers, *, keep_mentioned_entities: bool) -> None:
         """Erase the selected items. With `keep_mentioned_entities`, entities stay if remaining texts name them."""
@@ -78,7 +93,7 @@ class _Planner:
             if root in self._selection.in_streams:
                 self._erase(ErasedItem(items[root], "in_stream", items[root].stream))
             else:
-                self._erase(ErasedItem(items[root], "selected"))
+                self._erase(ErasedItem(items[root], "selected", self._selection.earlier_lives.get(root, 0)))
 
     def erase_restating_facts(self, roots: Numbers) -> Numbers:
         """Erase the facts that repeat selected ones from the same sentence. Return them."""
@@ -95,7 +110,9 @@ class _Planner:
 
     def erase_derived(self, roots: Numbers) -> None:
         """Erase what was derived from these erased items alone, and then from that, until there is no more."""
+        followed = roots[:0]
         while len(roots):
+            followed = np.concatenate([followed, roots])
             self._find_entities(roots)
             roots = np.concatenate(
                 [self._erase_dependents(roots), self._erase_proposals(roots), self._erase_answers(roots)]
@@ -104,6 +121,7 @@ class _Planner:
                 self._remaining_names.forget_authors()
                 self._reduced.clear()  # A text that names an entity may be among these items.
             else:
+                self._take_back_changes(followed)
                 roots = np.concatenate([self._erase_unnamed_entities(), self._erase_answers(roots)])
 
     # Items with sources
@@ -196,6 +214,21 @@ class _Planner:
     def _may_erase(self, item: ItemState) -> bool:
         return self._principal.can_erase(item.owner, item.domain)
 
+    # Changes by proposals
+
+    def _take_back_changes(self, sources: Numbers) -> None:
+        """Reduce the goals and tasks that were changed because of these erased items."""
+        self._changes = list(find_accepted_changes(self._data, sources, self._is_erased))
+        for work in reduce_work(self._data, self._changes):
+            if self._may_erase(work.item) and not (work.needs_new_version and work.item.retired):
+                self._reduced[work.item.root] = work
+
+    def retain_accepted_changes(self) -> None:
+        """Add the items that keep a change whose source is erased."""
+        for change in self._changes:
+            if outlasts_erasure(self._data, change, self._reduced):
+                self._retained.setdefault(change.version.root, ("other_sources", change.proposal.root))
+
     # Entities
 
     def _find_entities(self, roots: Numbers) -> None:
@@ -275,11 +308,17 @@ class _Planner:
     # The plan
 
     def retain_sources(self, roots: Numbers) -> None:
-        """Add the remaining sources of these selected items: they may say the same."""
+        """Add the remaining sources of these selected items, and what they have replaced: those may say the same. An
+        earlier fact says something else."""
         sources, targets = self._data.current_relations(roots, "DERIVED_FROM")
         for source, target in zip(sources.tolist(), targets.tolist(), strict=True):
             if self._is_erased[source] and not self._is_erased[target]:
                 self._retained.setdefault(target, ("source", source))
+        sources, targets = self._data.current_relations(roots, "SUPERSEDES")
+        is_left = self._is_erased[sources] & ~self._is_erased[targets] & ~self._data.are_of_kind(targets, "Fact")
+        successors = dict(zip(targets[is_left].tolist(), sources[is_left].tolist(), strict=True))
+        for root, item in self._data.items(successors).items():
+            self._retained.setdefault(root, ("source" if self._may_erase(item) else "not_permitted", successors[root]))
 
     def create_plan(self) -> ErasurePlan:
         retained_items = self._data.items(self._retained)
@@ -293,6 +332,11 @@ class _Planner:
                 for root, retention in self._retained.items()
                 if self._principal.can_see(retained_items[root].owner, retained_items[root].domain)
             ),
+            {
+                root: origin
+                for root, origin in self._selection.earlier_lives.items()
+                if origin in self._erased and root in self._selection.not_permitted
+            },
         )
 
     def _relation_roots(self) -> Numbers:

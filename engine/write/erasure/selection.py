@@ -1,14 +1,16 @@
 """Find the items that a command selects for erasure, and check that its principal may erase them."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 import numpy as np
 
-from engine.model.commands import EraseItem, Principal
+from engine.model.commands import RETENTION_ID, EraseItem, Principal
 from engine.model.references import DOMAINS
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.refusals import RefusedError
+from engine.write.erasure.earlier_lives import EarlierLives
 from engine.write.erasure.stored_items import StoredItems
 from memql.errors import forbidden, invalid, not_found
 
@@ -20,13 +22,24 @@ class ErasureSelection:
     """The selected items by root, in the order in which they are erased.
 
     `erased_before` were erased by an earlier command; what was derived from them may still be there. `not_permitted`
-    are visible, but belong to others. `in_streams` were selected with their stream.
+    are visible, but belong to others. `in_streams` were selected with their stream, and `earlier_lives` with the item
+    to which each is mapped.
     """
 
     roots: Numbers
     erased_before: Numbers
     not_permitted: Numbers
-    in_streams: frozenset[int] = frozenset()
+    in_streams: frozenset[int]
+    earlier_lives: Mapping[int, int]
+
+    def take(self, data: StoredItems, count: int | None) -> Numbers:
+        """Return the roots for a record of at most `count`. If not all fit, earlier lives come first, and their events
+        before them: the next record finds them only by the keys of items that are not erased yet."""
+        if count is None or len(self.roots) <= count:
+            return self.roots
+        lives, streams = list(self.earlier_lives), data.columns.column("stream")[self.roots]
+        ranks = np.select([np.isin(streams, lives), np.isin(self.roots, lives)], [0, 1], 2)
+        return self.roots[np.argsort(ranks, kind="stable")[:count]]
 
 
 def select_items(data: StoredItems, command: EraseItem, principal: Principal) -> ErasureSelection:
@@ -41,9 +54,12 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
         hint = "use a key that acts for this owner, or an administrator's; visible items can be erased by id"
         raise RefusedError(forbidden("NOT_YOURS", message, "owner", hint))
     ids = command.ids or ((command.id,) if command.id else ())
+    earlier_lives: dict[int, int] = {}
     if ids:
         named_items = [_find_item(data, id_, principal, _place(command, index)) for index, id_ in enumerate(ids)]
-        roots = np.array([item.root for item in named_items], np.int64)
+        if principal.id != RETENTION_ID:  # Each life has its own period of grace.
+            earlier_lives = EarlierLives(data).find(named_items)
+        roots = np.array([*(item.root for item in named_items), *earlier_lives], np.int64)
     else:
         scope, roots = data.columns.scope(data.columns.position, principal, None), _matching_roots(data, command)
         roots = roots[scope.last_known_versions(roots) > 0]
@@ -52,7 +68,7 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
     is_erased, is_permitted = data.erased_mask[roots], _permitted_mask(data, roots, principal)
     return ErasureSelection(
         roots[~is_erased & is_permitted], roots[is_erased], roots[~is_erased & ~is_permitted],
-        frozenset(events.tolist()) if ids else frozenset(),
+        frozenset(events.tolist()) if ids else frozenset(), earlier_lives,
     )  # fmt: skip
 
 

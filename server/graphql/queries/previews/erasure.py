@@ -31,7 +31,9 @@ DEFAULT_EFFECTS = 100
 @strawberry.input(description="What to erase. Set exactly one field.", one_of=True)
 class ErasureSelection:
     ids: list[strawberry.ID] | None = strawberry.field(
-        default=UNSET, description="The items with these IDs. A stream includes its events."
+        default=UNSET,
+        description="The items with these IDs. A stream includes its events, and an item with a key the "
+        "ended ones that had that key.",
     )
     author: str | None = strawberry.field(
         default=UNSET, description="All events and memories of this author that you may erase."
@@ -60,13 +62,15 @@ class ErasureOutcome(Enum):
 
 @strawberry.enum(description="Why an item or relation is erased, or stays.")
 class ErasureReason(Enum):
-    SELECTED = member("selected", "It was selected.")
+    SELECTED = member("selected", "It was selected, or is an earlier life of its `origin`: it had the same key.")
     IN_STREAM = member("in_stream", "It is an event of a selected stream.")
     DERIVED = member("derived", "It was derived from erased items alone.")
     UNNAMED = member("unnamed", "It is an entity that no remaining text names.")
-    OTHER_SOURCES = member("other_sources", "It was also derived from other items.")
+    OTHER_SOURCES = member(
+        "other_sources", "It was also derived from other items, or only changed because of an erased one."
+    )
     NOT_PERMITTED = member("not_permitted", "It belongs to others. A curator or an administrator can erase it.")
-    SOURCE = member("source", "A selected item was derived from it.")
+    SOURCE = member("source", "A selected item was derived from it, or has replaced it.")
 
 
 @strawberry.type(description="What an erasure does to one item or relation, and why.")
@@ -75,7 +79,7 @@ class ErasureEffect:
     outcome: ErasureOutcome = field("What happens to it.")
     reason: ErasureReason = field("Why.")
     origin: strawberry.ID | None = field("The erased item from which this follows; null if it was selected itself.")
-    lost_values: list[str] = field("What a reduced entity loses: names, aliases and other values.")
+    lost_values: list[str] = field("What a reduced entity, goal or task loses: names, aliases and other values.")
 
 
 @strawberry.type(description="How many items of a kind an erasure affects.")
