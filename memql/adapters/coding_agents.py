@@ -26,7 +26,8 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
 
-from .command_failures import Account, delete_old_failures, follow_command
+from .command_failures import Account, follow_command
+from .failure_cache import discard_failures, find_file, load_failures, mark_recorded
 
 if TYPE_CHECKING:
     from memql.client import User
@@ -150,6 +151,8 @@ class _Turn:
                     identity = {"id": event.generation} if event.generation else {"time": self.time}
                     message = {"role": event.role, "content": event.text, **identity}
                     user.add(message, conversation=event.session, metadata={"project": project, "agent": event.agent})
+                recorded = filter(None, (each.event_id for each in load_failures(find_file(event.session))))
+                discard_failures([event_id for event_id in recorded if user.get(event_id) is None])
         except (ClientError, OSError, ValueError) as error:
             is_refused = isinstance(error, OperationError) and not isinstance(error, UnavailableError)
             is_starting = isinstance(error, UnavailableError) and error.code == "UNREACHABLE"
@@ -203,7 +206,11 @@ class _Turn:
         conversation = user.conversation(f"{self._event.session}/commands")
         outcome = "mended" if account.replaces else "failed"
         metadata = {"project": project, "agent": self._event.agent, "command": outcome}
-        conversation.add({"role": "assistant", "content": account.text, "id": account.id}, metadata=metadata)
+        if account.replaced_event and user.get(account.replaced_event) is None:
+            return  # It would bring back what somebody has forgotten or erased.
+        added = conversation.add({"role": "assistant", "content": account.text, "id": account.id}, metadata=metadata)
+        for event_id in added.ids:
+            mark_recorded(self._event.session, account.id, event_id)
         for event in conversation.events(last=_READ_ACCOUNTS) if account.replaces else ():
             if event.message.get("id") == account.replaces:
                 user.forget(event.id, reason="the command has succeeded since")
@@ -271,7 +278,7 @@ def run_hook(arguments: Sequence[str]) -> None:
         sys.exit(f"memql hook: a failed command can't be noted: {error}; set XDG_CACHE_HOME to a writable folder")
     if event is None:
         return
-    delete_old_failures()
+    discard_failures()
     turn = _Turn(event, options)
     worker = threading.Thread(target=turn.run, daemon=True)
     worker.start()

@@ -6,24 +6,19 @@ succeeds needs neither the server nor the patterns of secrets.
 
 from __future__ import annotations
 
-import hashlib
 import json
-import os
 import re
-import tempfile
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import asdict, dataclass, field
-from pathlib import Path
+from dataclasses import dataclass
 from typing import Any
 
+from .failure_cache import Failure, find_file, load_failures, save_failures
 from .shell_commands import is_inspection, is_retry
 
 MAX_FAILURES, MAX_STEPS = 5, 3
 """Open failures of a session, and the last commands before a success that its account names."""
-OPEN_SECONDS = 3_600
-"""How long a success may follow a failure."""
 _PART_CHARACTERS = 160
 _READ_CHARACTERS = 100_000
 _COLOUR = re.compile(r"\x1b\[[\d;]*[A-Za-z]")
@@ -38,29 +33,24 @@ _CAUSES = (
 
 @dataclass(frozen=True, slots=True)
 class Account:
-    """A sentence to record. That of a success `replaces` the one of its failure, given by its `id`."""
+    """A sentence to record. That of a success `replaces` the one of its failure, given by its `id`, and
+    repeats the words of the event `replaced_event`."""
 
     id: str
     text: str
     replaces: str | None = None
+    replaced_event: str = ""
 
 
-@dataclass(slots=True)
-class _Failure:
-    id: str
-    time: float
-    command: str
-    error: str
-    steps: list[str] = field(default_factory=list)
+def _describe(failure: Failure) -> str:
+    return f"The command {_quote(failure.command)} failed" + (f" with {_quote(failure.error)}" if failure.error else "")
 
-    def describe(self) -> str:
-        return f"The command {_quote(self.command)} failed" + (f" with {_quote(self.error)}" if self.error else "")
 
-    def describe_success(self, command: str) -> str:
-        """Return one sentence, so that a context can't have the failure without what followed."""
-        change = "" if command == self.command else f" as {_quote(command)}"
-        steps = f" after {', '.join(map(_quote, self.steps))}" if self.steps else ""
-        return f"{self.describe()}, and then succeeded{change + steps or ' with no other command in between'}."
+def _describe_success(failure: Failure, command: str) -> str:
+    """Return one sentence, so that a context can't have the failure without what followed."""
+    change = "" if command == failure.command else f" as {_quote(command)}"
+    steps = f" after {', '.join(map(_quote, failure.steps))}" if failure.steps else ""
+    return f"{_describe(failure)}, and then succeeded{change + steps or ' with no other command in between'}."
 
 
 def follow_command(fields: Mapping[str, Any], session: str) -> list[Account]:
@@ -68,8 +58,8 @@ def follow_command(fields: Mapping[str, Any], session: str) -> list[Account]:
     if (outcome := _read_outcome(fields)) is None:
         return []
     command, output = outcome
-    path = _find_file(session)
-    failures = _load(path)
+    path = find_file(session)
+    failures = load_failures(path)
     if (output is None and not failures) or is_inspection(command):
         return []
     command = _mask(command).strip()
@@ -77,16 +67,18 @@ def follow_command(fields: Mapping[str, Any], session: str) -> list[Account]:
         error = _find_cause(_mask(output))
         failure = next((each for each in failures if (each.command, each.error) == (command, error)), None)
         if failure is None:
-            failure = _Failure(str(fields.get("tool_use_id") or time.time_ns()), time.time(), command, error)
+            failure = Failure(str(fields.get("tool_use_id") or time.time_ns()), time.time(), command, error)
             failures.append(failure)
-        accounts = [Account(failure.id, f"{failure.describe()}.")]
+        accounts = [Account(failure.id, f"{_describe(failure)}.")]
     else:
         mended = [each for each in failures if is_retry(command, each.command)]
         failures = [each for each in failures if each not in mended]
         for each in failures:
             each.steps = [*(step for step in each.steps if step != command), command][-MAX_STEPS:]
-        accounts = [Account(f"{each.id}-mended", each.describe_success(command), each.id) for each in mended]
-    _save(path, failures[-MAX_FAILURES:])
+        accounts = [
+            Account(f"{each.id}-mended", _describe_success(each, command), each.id, each.event_id) for each in mended
+        ]
+    save_failures(path, failures[-MAX_FAILURES:])
     return accounts
 
 
@@ -133,34 +125,3 @@ def _shorten(text: str) -> str:
 
 def _quote(text: str) -> str:
     return f"`{_shorten(text)}`"
-
-
-def _find_file(session: str) -> Path:
-    cache = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache")
-    return cache / "memql" / "failed-commands" / hashlib.sha256(session.encode(errors="replace")).hexdigest()[:32]
-
-
-def _load(path: Path) -> list[_Failure]:
-    try:
-        failures = [_Failure(**fields) for fields in json.loads(path.read_bytes())]
-    except (OSError, ValueError, TypeError):  # It is only a cache.
-        return []
-    return [failure for failure in failures if time.time() - failure.time < OPEN_SECONDS]
-
-
-def _save(path: Path, failures: Sequence[_Failure]) -> None:
-    if not failures:
-        path.unlink(missing_ok=True)
-        return
-    path.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    with tempfile.NamedTemporaryFile("w", dir=path.parent, delete=False, encoding="utf-8") as file:
-        json.dump([asdict(failure) for failure in failures], file)
-    Path(file.name).replace(path)
-
-
-def delete_old_failures() -> None:
-    """Delete the files of the sessions whose failures are no longer open."""
-    with suppress(OSError):  # There may be none, or another session may be faster.
-        for path in _find_file("").parent.iterdir():
-            if time.time() - path.stat().st_mtime > OPEN_SECONDS:
-                path.unlink()

@@ -15,6 +15,7 @@ from .conversation import PAGE_SIZE, AsyncConversation
 from .core.errors import NotFoundError, OperationError
 from .core.protocol import Document
 from .grants import Grant
+from .hook_files import delete_hook_files
 from .messages import Messages, read_recent_turns
 from .parameters import to_parameters
 from .queries import AsyncQueries
@@ -107,6 +108,7 @@ class AsyncUser(AsyncQueries):
             receipt = (await self._connection.execute(operations.ERASE, {"input": fields}))["result"]
             count = len(erased)
             erased |= dict.fromkeys(receipt["ids"])
+            delete_hook_files(erased)
             if receipt["remaining"]["isEmpty"] or len(erased) == count:
                 return Erased.parse(list(erased), receipt)
 

@@ -16,6 +16,7 @@ from .conversation_sync import PAGE_SIZE, Conversation
 from .core.errors import NotFoundError, OperationError
 from .core.protocol import Document
 from .grants import Grant
+from .hook_files import delete_hook_files
 from .messages import Messages, read_recent_turns
 from .parameters import to_parameters
 from .queries_sync import Queries
@@ -108,6 +109,7 @@ class User(Queries):
             receipt = (self._connection.execute(operations.ERASE, {"input": fields}))["result"]
             count = len(erased)
             erased |= dict.fromkeys(receipt["ids"])
+            delete_hook_files(erased)
             if receipt["remaining"]["isEmpty"] or len(erased) == count:
                 return Erased.parse(list(erased), receipt)
 

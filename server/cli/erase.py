@@ -172,6 +172,7 @@ async def _erase_all(
     client: "Client", input_: Mapping[str, Any], erasure: _Erasure, receipt: Path | None
 ) -> "_Erasure | Refusal":
     """Repeat the request until nothing of the selection is left, since the server erases a limited number at once."""
+    from memql.client.hook_files import delete_hook_files
     from memql.errors import Refusal
     from server.graphql_calls import parse_refusal
 
@@ -182,6 +183,7 @@ async def _erase_all(
         payload = response["answer"]
         if refusal := parse_refusal(payload):
             return refusal
+        delete_hook_files(payload["ids"])
         if receipt:
             _append_text(receipt, f"{payload['signedReceipt']}\n")
         erasure.position, erasure.remaining = payload["position"], payload["remaining"]

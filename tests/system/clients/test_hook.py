@@ -181,3 +181,24 @@ def test_a_failed_command_recalls_what_mended_it(project, tmp_path):
         assert "docker compose up" in json.dumps(claude.send("UserPromptSubmit", prompt="Why does make migrate fail?"))
         failure = {"tool_name": "Shell", "tool_input": {"command": "make migrate"}, "error_message": error}
         assert "docker compose up" in cursor.send("postToolUseFailure", **failure)["additional_context"]
+
+
+@pytest.mark.parametrize("door", ["client", "command", "elsewhere, then a prompt", "elsewhere, then a success"])
+def test_erasure_reaches_the_open_failures(project, tmp_path, door):
+    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        claude, user = Agent("claude-code", project, "--data", str(db.path)), user_of(db, project, ())
+        call = {"tool_name": "Bash", "tool_input": {"command": "make migrate"}}
+        claude.send("PostToolUseFailure", error="Error: no account for Quorblat", **call)
+        assert find_in_files(tmp_path / "cache", "Quorblat")
+        if door == "client":
+            user.erase()
+        elif door == "command":
+            subprocess.run([*forked_program(), "erase", "--owner", user.id, "--yes", "--data", db.path], check=True)
+        else:
+            db.graphql(
+                "mutation ($id: ID!) { erase(input: {selection: {owner: $id}}) { __typename } }", {"id": user.id}
+            )
+            claude.send("UserPromptSubmit" if "prompt" in door else "PostToolUse", prompt="Go on.", **call)
+        assert not find_in_files(tmp_path / "cache", "Quorblat")
+        claude.send("PostToolUse", **call)
+        assert not find_in_files(db.path, "Quorblat")
