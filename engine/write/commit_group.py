@@ -28,6 +28,7 @@ from engine.write.decide.dispatch import decide, find_skipped_events
 from engine.write.erasure.stored_items import StoredItems
 from engine.write.exclusive_commands import EXCLUSIVE_COMMANDS, decide_exclusive
 from engine.write.link_targets import read_link_targets
+from engine.write.prepared_decision import PreparedDecision
 from engine.write.recorded_vectors import RecordedVectors
 from engine.write.relation_changes import RelationChanges
 from engine.write.request_digest import digest_request
@@ -196,6 +197,9 @@ class CommitGroup:
             decision = self._decide_within_budget(request)
         except RefusedError as error:
             return error.refusal
+        return self._check_constraints(request, decision)
+
+    def _check_constraints(self, request: CommandRequest, decision: Decision | Refusal) -> Decision | Refusal:
         # An erasure may rename an entity, and no constraint may prevent it.
         if isinstance(decision, Refusal) or isinstance(request.command, EraseItem):
             return decision
@@ -229,7 +233,7 @@ class CommitGroup:
         have_ended = self.columns.column("died")[dense_ids] != NEVER
         return self.item_cache.read(dense_ids, have_ended.tolist(), self.index.items)
 
-    def write(self, request: CommandRequest) -> Receipt | Refusal | None:
+    def write(self, request: CommandRequest, prepared: PreparedDecision | None = None) -> Receipt | Refusal | None:
         """Decide one command and add its record. Return None, and change nothing, if there is no room for it: decide it
         again in the next group. A command without effects writes no record, unless it has an idempotency key: then the
         record makes sure that a retry returns the same result."""
@@ -239,7 +243,10 @@ class CommitGroup:
         if previous is not None:
             return create_receipt(previous, repeated=True, skipped_events=find_skipped_events(self, request))
         key, digest = (b"", b"") if request.key is None else digest_request(request)
-        decision = self.decide(request)
+        if prepared:
+            decision = self._check_constraints(request, prepared.confirm(self, self.position))
+        else:
+            decision = self.decide(request)
         if isinstance(decision, Refusal):
             return decision
         if not decision.events and not key:

@@ -9,7 +9,7 @@ commits the group for all.
 import threading
 from collections import deque
 from collections.abc import Callable, Iterator, Sequence, Set
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext, suppress
 from dataclasses import replace
 from functools import reduce
 
@@ -19,9 +19,10 @@ import structlog
 from engine.environment import Environment
 from engine.journal.catalog_loader import load_catalog
 from engine.journal.item_index import ItemIndex
-from engine.journal.journal import AppendOutcome, JournalError, is_disk_full
+from engine.journal.journal import JOURNAL_READ_ERRORS, AppendOutcome, JournalError, is_disk_full
 from engine.journal.record_log import NOT_OWNER, RecordLog
-from engine.model.commands import CommandRequest
+from engine.model.commands import CONSOLIDATION_ID, CommandRequest
+from engine.model.document_commands import DocumentCommand
 from engine.model.events import apply_declaration
 from engine.model.record_format import Receipt, Record, decode_record
 from engine.model.state import ItemState
@@ -37,6 +38,8 @@ from engine.write.decide.dispatch import decide
 from engine.write.decide.staged_view import ViewAfterForgetting
 from engine.write.exclusive_commands import EXCLUSIVE_COMMANDS
 from engine.write.pending_command import PendingCommand, deliver_results, refuse_all
+from engine.write.prepared_decision import FIRST_PROVISIONAL, OUTDATED, PreparedDecision, ReadSet
+from engine.write.tracking_view import TrackingView
 from engine.write.unique_keys import CommittedKeys, GroupKeys
 from memql.catalog.catalog import Catalog
 from memql.errors import Reason, Refusal, over_limit, unavailable
@@ -102,6 +105,7 @@ class Committer:
         """Commands that were not written through no fault of their own, such as on a full disk."""
         self._queue: deque[PendingCommand] = deque()
         self._commit_lock = threading.Lock()
+        self._consolidation_lock = threading.Lock()
         self._turn = threading.Condition()
         self._is_turn_taken = False
         self._unresolved_group: CommitGroup | None = None
@@ -112,11 +116,39 @@ class Committer:
     def write(self, request: CommandRequest) -> Receipt | Refusal:
         """Commit one command. Return the receipt of its durable record, or a refusal. Blocks; callable from any
         thread."""
+        # A large document takes seconds to decide. Consolidation may be deriving facts from its last version, and
+        # is held back for the second attempt. The third holds back everybody.
+        for pause in (nullcontext(), self._consolidation_lock) if isinstance(request.command, DocumentCommand) else ():
+            with pause:
+                prepared = self._prepare(request)
+                if prepared and (result := self._write_pending([PendingCommand(request, prepared)])[0]) is not OUTDATED:
+                    return result
         return self.write_batch([request])[0]
+
+    def _prepare(self, request: CommandRequest) -> PreparedDecision | None:
+        """Decide a command while others are committed. Return None if it has to be decided with the lock."""
+        reads, catalog = ReadSet(self._columns.position), self.catalog
+        recorded_at = max(self._clock.now(), self._journal.last_recorded_at + 1)
+        # A commit between two reads can look like damage. Real damage is found again with the lock.
+        with self._journal.read_connection() as db, suppress(*JOURNAL_READ_ERRORS):
+            index = ItemIndex(db)
+            view = TrackingView(
+                self._log, self._journal, index, self._columns, self._adjacency, self.grants, self._clock, self._limits,
+                catalog, recorded_at, FIRST_PROVISIONAL, FIRST_PROVISIONAL, self.item_cache,
+                GroupKeys(self._unique_keys, index), reads=reads,
+            )  # fmt: skip
+            result = view.decide(request)
+            return PreparedDecision(result, reads, recorded_at) if reads.is_complete else None
+        return None
 
     def write_batch(self, requests: Sequence[CommandRequest]) -> list[Receipt | Refusal]:
         """Commit several commands together, decided in this order. Return the receipt or refusal of each."""
-        pending = [self.enqueue(PendingCommand(request)) for request in requests]
+        is_consolidation = any(request.principal.id == CONSOLIDATION_ID for request in requests)
+        with self._consolidation_lock if is_consolidation else nullcontext():
+            return self._write_pending([PendingCommand(request) for request in requests])
+
+    def _write_pending(self, commands: Sequence[PendingCommand]) -> list[Receipt | Refusal]:
+        pending = list(map(self.enqueue, commands))
         while self._wait_for_turn(pending):
             try:
                 self.commit_group()
@@ -219,7 +251,7 @@ class Committer:
             is_exclusive = isinstance(command.request.command, EXCLUSIVE_COMMANDS)
             if is_exclusive and group.batch:
                 break
-            result = group.write(command.request)
+            result = group.write(command.request, command.prepared)
             if result is None:
                 break
             command.provisional_result = result
@@ -251,6 +283,8 @@ class Committer:
 
     def preview(self, request: CommandRequest, forgotten: Set[int] = frozenset()) -> Decision | Refusal:
         """Return what the command would do now if the items with these roots were retired, and write nothing."""
+        if isinstance(request.command, DocumentCommand) and (prepared := self._prepare(request)):
+            return prepared.result if self._log.is_current() else NOT_OWNER
         with self._commit_lock:
             group = self._create_group()
             if isinstance(group, Refusal):

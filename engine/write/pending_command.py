@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from engine.model.commands import CommandRequest
 from engine.model.record_format import Receipt
+from engine.write.prepared_decision import PreparedDecision
 from memql.errors import Refusal
 
 
@@ -15,6 +16,7 @@ class PendingCommand:
     """A command in the committer's queue. After the commit it has a result, or the exception that prevented one."""
 
     request: CommandRequest
+    prepared: PreparedDecision | None = None
     provisional_result: Receipt | Refusal | None = None
     """The result if the group becomes durable."""
     result: Receipt | Refusal | None = None

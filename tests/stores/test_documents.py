@@ -6,12 +6,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from engine.model.commands import EraseItem, EventInput, RecordEvents, RetireItem, ReviseItem, Undo
-from engine.model.document_commands import PutDocument, SectionInput
+from engine.model.commands import EraseItem, EventInput, Link, RecordEvents, Remember, RetireItem, ReviseItem, Undo
+from engine.model.document_commands import PutDocument, RemoveDocument, SectionInput
 from engine.model.documents import read_body, read_metadata
 from engine.model.item_names import digest_texts
 from engine.read.documents import read_documents, read_sections
 from engine.tenant.document_writer import write_document
+from engine.write.committer import Committer
 from tests.harness.files import find_in_files
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.parser_model import load_parser, needs_parser
@@ -170,3 +171,41 @@ def test_colleagues_write_one_shared_document_and_an_erasure_takes_all_versions(
     assert world.tenant.wait_until_purged()
     world.tenant.close()
     assert not any(find_in_files(tmp_path, word) for word in ("zeppelin", "Quokka", "wombat"))
+
+
+@pytest.mark.parametrize(
+    ("other_write", "attempts", "texts"),
+    [("unrelated", 1, ["Oil it.", "Wax it."]), ("forget", 2, ["Wax it."]), ("derive", 2, ["Oil it.", "Wax it."])],
+)
+def test_others_write_while_a_version_is_decided(world, monkeypatch, other_write, attempts, texts):
+    """It is decided again only if they change what it has read."""
+    author, prepare, written = Author(world), Committer._prepare, []
+    author.put("Oil it.", "Dry it.")
+    kept, removed = author.sections()
+    command = {
+        "unrelated": Remember(text="A note.", links=(Link(kind="SIMILAR_TO", target=kept.id),)),
+        "forget": RetireItem(id=kept.id),
+        "derive": Remember(text="A note.", links=(Link(kind="DERIVED_FROM", target=removed.id),)),
+    }[other_write]
+
+    def prepare_and_write(committer, request):
+        prepared = prepare(committer, request)
+        written.append(world.tenant.write_sync(command, author.principal))
+        return prepared
+
+    monkeypatch.setattr(Committer, "_prepare", prepare_and_write)
+    author.put("Oil it.", "Wax it.")
+    assert (len(written), author.texts()) == (attempts, texts)
+    assert ("A note." in world.memory_texts(author.principal)) == (other_write == "unrelated")
+    assert len(world.links("FOLLOWS", author.principal)) == len(texts) - 1
+
+
+def test_erasure_names_an_earlier_life_that_belongs_to_a_colleague(world):
+    first, second = Author(world), Author(world)
+    (earlier,) = first.put("Oil it.", domain="organization").ids
+    world.write(RemoveDocument(key="manual", domain="organization"), first.principal)
+    command = EraseItem(ids=second.put("Wax it.", domain="organization").ids)
+    world.write(command, second.principal)
+    assert world.tenant.wait_until_purged()
+    (retained,) = world.tenant.plan_erasure(command, second.principal).retained
+    assert (retained.item.id, retained.cause) == (earlier, "not_permitted")
