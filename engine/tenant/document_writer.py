@@ -11,6 +11,11 @@ from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 
 
+def estimate_bytes(command: PutDocument, budget: WriteBudget) -> int:
+    """Return a document's size before anything is copied. The event and the memory of a section repeat its place."""
+    return 2 * budget.measure([(each.text, each.headings, command.source) for each in command.sections])
+
+
 def write_document(
     tenant: Tenant,
     command: PutDocument,
@@ -21,8 +26,8 @@ def write_document(
     """Raise `RefusedError` if the command is refused. Blocks the calling thread.
 
     If another version is written meanwhile, sections may lack their vectors until the vector worker adds them."""
-    if budget:  # Before anything is copied: the event and the memory of each section repeat its place.
-        budget.check(2 * budget.measure([(each.text, each.headings, command.source) for each in command.sections]))
+    if budget:
+        budget.check(estimate_bytes(command, budget))
     if tenant.embedder:
         events = unwrap(tenant.preview(command, principal)).events
         memories = (each for each in events if isinstance(each, ItemRecorded) and each.kind == "Memory")

@@ -88,7 +88,7 @@ def _is_told(view: DecisionView, event: ItemState, span: tuple[int, int] | None)
     correction of the memory has changed their sentences."""
     if event.retired:
         return False
-    memory = _find_memory(view, event)
+    memory = find_memory(view, event)
     if memory is None:
         return True
     text, content = _text(view, memory), _text(view, event)
@@ -230,7 +230,7 @@ class _Cascade:
             original, correction = _text(self.after, self._before.item_by_root(source.root)), _text(self.after, source)
         elif not restates_event(item) or _is_told(self.after, source, span):
             return True
-        elif (memory := _find_memory(self.after, source)) and not memory.retired:
+        elif (memory := find_memory(self.after, source)) and not memory.retired:
             original, correction = _text(self.after, source), _text(self.after, memory)
         else:
             return False
@@ -267,7 +267,7 @@ def restates_event(item: ItemState) -> bool:
     return item.kind == "Fact" or is_open_proposal or is_verdict or _is_quotation(item)
 
 
-def _find_memory(view: DecisionView, event: ItemState) -> ItemState | None:
+def find_memory(view: DecisionView, event: ItemState) -> ItemState | None:
     root = view.root_by_key(item_scope("Memory", event.owner), event.id)
     return view.item_by_root(root) if root else None
 

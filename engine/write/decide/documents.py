@@ -21,15 +21,15 @@ from engine.model.documents import (
     read_metadata,
     read_order,
 )
-from engine.model.events import ItemRecorded, RelationRetired
+from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
 from engine.model.inherited_metadata import inherit_metadata
 from engine.model.item_names import NameQuery, digest_texts
-from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.text.speakers import THE_USER
 from engine.write.decide import items, relations, streams
 from engine.write.decide.decision import Decision, DecisionView, find_owner, neighbours
+from engine.write.decide.dependents import find_memory
 from engine.write.decide.staged_view import StagedView
 from engine.write.decide.statements import DecideStep
 from engine.write.decide.validation import Validator
@@ -71,6 +71,7 @@ def put_document(view: DecisionView, command: PutDocument, principal: Principal,
     _check_command(view, command)
     staged, stream = StagedView(view), _find_stream(view, command, principal)
     stored = _read_sections(view, stream) if stream else []
+    forgotten_texts = set() if stream else _read_forgotten_texts(view, command, principal)
     if stream is None:
         opening = OpenStream(
             name=command.title, external_key=command.key, owner=command.owner, domain=command.domain or "user",
@@ -83,9 +84,13 @@ def put_document(view: DecisionView, command: PutDocument, principal: Principal,
     orders = _choose_orders(
         [read_order(memory) if each and (memory := each.current_memory) else None for each in matches]
     )
+    is_move = _is_move(stream, command) and len(stored) == sum(map(bool, matches))
     memories = [
-        writer.keep(match, section, order) if match else writer.add(section, order)
+        writer.keep(match, section, order)
+        if match
+        else writer.add(section, order, is_forgotten=section.text.strip() in forgotten_texts)
         for match, section, order in zip(matches, command.sections, orders, strict=True)
+        if match or not is_move  # Somebody has forgotten or erased its event.
     ]
     writer.link([memory for memory in memories if memory])
     kept = {match.event.root for match in matches if match}
@@ -97,6 +102,31 @@ def put_document(view: DecisionView, command: PutDocument, principal: Principal,
         change = ReviseItem(id=stream.id, set={"name": command.title, "metadata": _describe(command, version)})
         staged.add_events(items.revise_item(staged, change, principal).events)
     return Decision(tuple(staged.events), (stream.id,))
+
+
+def _is_move(stream: ItemState, command: PutDocument) -> bool:
+    """Return whether a command has the file of the current version, at another place."""
+    digest, sections, source = map(read_document_details(stream).get, ("digest", "sections", "source"))
+    return bool(digest) and (digest, sections) == (command.digest, len(command.sections)) and source != command.source
+
+
+def _read_forgotten_texts(view: DecisionView, command: PutDocument, principal: Principal) -> set[str]:
+    """Return the sections whose memories were gone before the document left its collection. A file can be missing from
+    its folder for a while, and nobody asks for them by bringing it back."""
+    earlier = [
+        stream
+        for stream in (_list_streams(view, command, principal) if command.collection else ())
+        if stream.retired and stream.domain == (command.domain or "user")
+        if read_document_details(stream).get("collection") == command.collection
+    ]
+    if (stream := max(earlier, key=lambda each: each.died, default=None)) is None:
+        return set()
+    return {
+        str(event.properties["content"]).strip()
+        for event in map(view.item_by_root, view.stream_items(stream.root))
+        if is_versioned(event) and event.died == stream.died
+        if (memory := find_memory(view, event)) is None or memory.died < stream.died
+    }
 
 
 def _check_command(view: DecisionView, command: PutDocument) -> None:
@@ -118,21 +148,25 @@ def _describe(command: PutDocument, version: int) -> dict[str, Value]:
     return {**(command.metadata or {}), DOCUMENT_KEY: details | {"version": version, "sections": len(command.sections)}}
 
 
-def _find_stream(view: DecisionView, command: DocumentCommand, principal: Principal) -> ItemState | None:
-    """Return the stream with a document's key. The organization has one for each key, whoever has put it."""
+def _list_streams(view: DecisionView, command: DocumentCommand, principal: Principal) -> list[ItemState]:
+    """Return the streams that have or had a document's key. The organization's count, whoever has put them."""
     owner = find_owner(command.owner, principal, "owner")
     validator = Validator(view.catalog, view.limits)
     validator.check_key(command.key, "key")
     validator.raise_problems()
     is_shared = command.domain == "organization" and command.owner is None
-    candidates = [
+    return [
         stream
         for stream in view.items_named(NameQuery(command.key, ("Stream",), frozenset([owner]), is_shared, limit=None))
         if stream.properties.get("external_key") == command.key
-        and not (stream.retired or stream.erased)
-        and stream.valid_to > view.recorded_at
         if stream.owner == owner or read_document_details(stream)
     ]
+
+
+def _find_stream(view: DecisionView, command: DocumentCommand, principal: Principal) -> ItemState | None:
+    """Return the current stream with a document's key."""
+    owner, streams_with_key = find_owner(command.owner, principal, "owner"), _list_streams(view, command, principal)
+    candidates = [each for each in streams_with_key if not each.retired and each.valid_to > view.recorded_at]
     stream = min(
         candidates, key=lambda each: (each.domain != command.domain, each.owner != owner, each.root), default=None
     )
@@ -157,8 +191,7 @@ def _read_sections(view: DecisionView, stream: ItemState) -> list[_StoredSection
         digests = (digest_texts(str(stream.properties["external_key"]), indent + content) for indent in ("", " "))
         prefixes = "import:" if MASK in content else tuple(f"import:{digest}" for digest in digests)
         if is_section(event) or (key.startswith(prefixes) and "role" not in event.properties):
-            root = view.root_by_key(item_scope("Memory", event.owner), event.id)
-            sections.append(_StoredSection(event, view.item_by_root(root) if root else None))
+            sections.append(_StoredSection(event, find_memory(view, event)))
     if events and not sections and not read_document_details(stream):
         raise RefusedError(conflict("STREAM_EXISTS", "a conversation has this key", "key", "use another key"))
     return sorted(sections, key=lambda each: read_order(each.memory or each.event))
@@ -171,7 +204,7 @@ def _match_sections(
     The paragraph of an imported note has no headings yet."""
     by_content: defaultdict[tuple[tuple[str, ...] | None, str], deque[_StoredSection]] = defaultdict(deque)
     for section in stored:
-        if section.memory:
+        if section.memory or is_versioned(section.event):  # An erased memory has lost its key.
             described = section.current_memory or section.event
             headings = tuple(read_headings(read_metadata(described))) if is_versioned(described) else None
             text = section.event.properties["content"] if is_versioned(section.event) else read_body(section.event)
@@ -227,7 +260,7 @@ class _SectionWriter:
             "order": order,
         }
 
-    def add(self, section: SectionInput, order: float) -> ItemState:
+    def add(self, section: SectionInput, order: float, *, is_forgotten: bool) -> ItemState | None:
         view, stream, metadata = self._view, self._stream, self.describe(section, order)
         event = ItemRecorded(
             view.generate_id("evt"), view.next_dense, view.next_dense, 1, 0, "Event", stream.owner, stream.domain,
@@ -242,7 +275,10 @@ class _SectionWriter:
             embedding=self._command.embeddings.get(text),
         )  # fmt: skip
         view.add_events(items.create_item(view, memory, self._principal).events)
-        return view.item_by_root(event.root + 1)
+        state = view.item_by_root(event.root + 1)
+        if is_forgotten:
+            view.add_events([ItemRetired(state.id, state.root, state.dense, 0, "it was forgotten before")])
+        return None if is_forgotten else state
 
     def keep(self, stored: _StoredSection, section: SectionInput, order: float) -> ItemState | None:
         """Give the memory of an unchanged section its new place. A correction of its text stays."""

@@ -14,7 +14,13 @@ from server.cli.importers.input_files import print_refused_line, print_skipped
 from server.cli.options import ConnectionOptions, ExitCode, exit_with_problems
 from server.cli.output import OutputFormat, create_progress_bar, print_note, print_rows
 from server.documents.sync.plan import SyncPlan, plan_sync
-from server.documents.sync.stored_documents import StoredDocument, check_not_moved, choose_domain, list_documents
+from server.documents.sync.stored_documents import (
+    REMOVED_QUERY,
+    StoredDocument,
+    check_not_moved,
+    choose_domain,
+    list_documents,
+)
 from server.documents.sync.writer import SECTION_COUNTS, Outcome, SyncTarget, SyncWriter
 from server.importers.inputs import decode_path
 from server.importers.lines import RefusedInputError
@@ -63,7 +69,7 @@ class FolderSync:
                 exit_with_problems(refusal.problems)
         row = {"folder": decode_path(self.folder), **{name: writer.counts[name] for name in get_args(Outcome)}}
         sections = {name: writer.counts[name] for name in SECTION_COUNTS}
-        return row if self.is_dry_run else {**row, **sections, "outdatedAnswerIds": sorted(writer.outdated_answer_ids)}
+        return {**row, **sections, "outdatedAnswerIds": sorted(writer.outdated_answer_ids)}
 
     async def _plan(self, client: Client) -> tuple[SyncPlan, SyncTarget]:
         collection = self.collection or decode_path(self.folder.resolve())
@@ -72,17 +78,22 @@ class FolderSync:
             raise ImportAbortedError(owner)
         documents = await list_documents(client, owner=owner)
         domain = choose_domain(documents, collection, self.domain)
-        if domain == "ORGANIZATION" and not self.options.owner:  # A colleague may have synced the folder before.
+        is_shared = domain == "ORGANIZATION" and not self.options.owner
+        if is_shared:  # A colleague may have synced the folder before.
             documents += [each for each in await list_documents(client, domain=domain) if each.owner != owner]
-        own = [each for each in documents if (each.collection, each.domain) == (collection, domain) and each.is_synced]
-        plan = plan_sync(self.folder, {str(it.source): it for it in own}, {it.key for it in documents}, self.options)
+        removed = await list_documents(client, REMOVED_QUERY, domain=domain, **({} if is_shared else {"owner": owner}))
+        own, removed = (
+            [each for each in listed if (each.collection, each.domain) == (collection, domain) and each.is_synced]
+            for listed in (documents, removed)
+        )
+        plan = await plan_sync(client, self.folder, own, removed, {each.key for each in documents}, self.options)
         print_skipped(decode_path(self.folder), plan.skipped)
         if not plan.has_documents and not plan.refused:
             exit_with_problems([f"NO_FILE: {self.folder}: it has no documents, so nothing was changed"], ExitCode.USAGE)
         new_keys = {str(file.source.path): file.keys[0] for file in plan.changed if not file.stored}
         if not self.collection:
             check_not_moved(documents, collection, new_keys)
-        _print_namesakes([each for each in documents if each.source in new_keys])
+        _print_namesakes([each for each in documents if each.source in new_keys and each not in own])
         streams = find_by_keys(client, "Stream", owner, list(new_keys.values()), "retiredAt")
         keys = {node["externalKey"] async for node in streams if not (isinstance(node, Refusal) or node["retiredAt"])}
         return plan, SyncTarget(collection, self.options.owner, domain, keys)
@@ -103,9 +114,11 @@ class FolderSync:
                 next_step = "what was synced stays; run the same command again to continue"
                 exit_with_problems([*error.refusal.problems, next_step])
         print_skipped(decode_path(self.folder), writer.skipped)
-        if writer.position:
-            print_note("sections: {:,} added, {:,} kept, {:,} removed".format(*map(writer.counts.get, SECTION_COUNTS)))
+        if any(sections := [writer.counts[name] for name in SECTION_COUNTS]):
+            print_note("sections: {:,} added, {:,} kept, {:,} removed".format(*sections))
         await _print_answers(client, sorted(writer.outdated_answer_ids))
+        if self.is_dry_run:
+            print_note("this was a dry run, so nothing was changed")
         return writer
 
 

@@ -2,15 +2,18 @@
 
 import hashlib
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from itertools import chain, count
 from pathlib import Path, PurePosixPath
 
 from memql.errors import Problem
-from server.documents.reading import is_document
-from server.documents.sync.stored_documents import DIGEST_PREFIX, StoredDocument
+from server.documents.reading import is_document, read_document
+from server.documents.sync.moves import MoveDetection
+from server.documents.sync.stored_documents import DIGEST_PREFIX, StoredDocument, read_section_texts
+from server.graphql_calls import GraphQLClient
 from server.importers.conversations import Conversation
 from server.importers.formats import FORMATS
 from server.importers.inputs import list_folder
@@ -54,36 +57,69 @@ class SyncPlan:
         return bool(self.changed or self.unchanged_count)
 
 
-def plan_sync(
-    folder: Path, stored: Mapping[str, StoredDocument], taken_keys: set[str], options: ReadOptions
-) -> SyncPlan:
-    """Return the changes to a folder's documents, which `stored` has by their paths. New ones avoid `taken_keys`.
-    Raise `RefusedInputError` if it has too many files."""
+async def plan_sync(
+    client: GraphQLClient, folder: Path, stored: Sequence[StoredDocument], removed: Sequence[StoredDocument],
+    taken_keys: set[str], options: ReadOptions,
+) -> SyncPlan:  # fmt: skip
+    """Return the changes to a folder's documents, which are `stored`. A file gets the key of one that was `removed` if
+    it has the same bytes, and avoids `taken_keys`. Raise `RefusedInputError` if the folder has too many files."""
     sources, skipped, unreadable = list_folder(folder, options)
     if len(sources) > options.import_limits.files:
         message = f"it contains more than {options.import_limits.files:,} files"
         raise RefusedInputError(create_limit_problem(message, "imports.files", "sync its parts one by one"))
-    others = [
-        source
-        for source in sources
-        if not ((document := stored.get(str(source.path))) and has_digest(source, document.digest, options))
+    # An interrupted sync of files that have swapped their names leaves two documents with one path.
+    by_path = {str(source.path): source for source in sources}
+    unchanged = {
+        it.source: it for it in stored if it.source in by_path and has_digest(by_path[it.source], it.digest, options)
+    }
+    others = [source for path, source in by_path.items() if path not in unchanged]
+    plan = SyncPlan(skipped, list(unreadable), len(unchanged))
+    files = {
+        str(source.path): ChangedFile(source, replace(options, format=format_), (), None)
+        for source, format_ in _select_documents(others, plan, options)
+    }
+    refused, unread = {line.location.file for line in plan.refused}, by_path.keys() - files.keys() - unchanged.keys()
+    for path in sorted(unread & {str(document.source) for document in stored}):
+        if by_path[path].name not in refused:
+            plan.refused.append(RefusedLine(by_path[path].locate(), _NO_LONGER_DOCUMENT))
+    if not (files or unchanged):  # A drive that is not mounted looks like an empty folder.
+        return plan
+    closed = {Path(line.location.file) for line in unreadable}
+    outdated = [
+        document
+        for document in sorted(set(stored) - set(unchanged.values()), key=lambda each: (each.source, each.key))
+        if document.source in files or (document.source not in unread and _was_listed(folder, document, closed))
     ]
-    plan, taken_keys = SyncPlan(skipped, list(unreadable), len(sources) - len(others)), set(taken_keys)
-    for source, format_ in _select_documents(others, plan, options):
-        document = stored.get(str(source.path))
-        keys = [document.key] if document else _choose_keys(source, taken_keys)
-        plan.changed.append(ChangedFile(source, replace(options, format=format_), keys, document))
-    handled = {file.source.name for file in plan.changed} | {line.location.file for line in plan.refused}
-    for source in others:
-        if str(source.path) in stored and source.name not in handled:
-            plan.refused.append(RefusedLine(source.locate(), _NO_LONGER_DOCUMENT))
-    if plan.has_documents:  # A drive that is not mounted looks like an empty folder.
-        closed = {Path(line.location.file) for line in unreadable}
-        for path in sorted(stored.keys() - {str(source.path) for source in sources}):
-            parents = [folder / parent for parent in PurePosixPath(path).parents[:-1]]
-            if closed.isdisjoint(parents) and not any(map(os.path.islink, parents)):
-                plan.deleted.append(stored[path])
+    digests = {path: _try_digest(file) if outdated or removed else "" for path, file in files.items()}
+    detection = MoveDetection(lambda path: _read_texts(files[path]), partial(read_section_texts, client))
+    matches = await detection.match(digests, outdated)
+    earlier_keys = {each.digest: each.key for each in removed}
+    taken_keys = set(taken_keys)
+    for path, file in files.items():
+        document = matches.get(path)
+        keys = [document.key] if document else _choose_keys(file.source, earlier_keys.get(digests[path]), taken_keys)
+        plan.changed.append(replace(file, keys=keys, stored=document))
+    continued = set(matches.values())
+    plan.deleted += (document for document in outdated if document not in continued)
     return plan
+
+
+def _was_listed(folder: Path, document: StoredDocument, closed: set[Path]) -> bool:
+    """Return whether the listing of the folder would have found the file of a document."""
+    parents = [folder / parent for parent in PurePosixPath(str(document.source)).parents[:-1]]
+    return closed.isdisjoint(parents) and not any(map(os.path.islink, parents))
+
+
+def _try_digest(file: ChangedFile) -> str:
+    with suppress(RefusedInputError):  # It is reported when the file is put.
+        return digest_file(file.source, file.options) if file.source.size else ""
+    return ""
+
+
+def _read_texts(file: ChangedFile) -> set[str]:
+    with suppress(RefusedInputError):
+        return {section.text.strip() for section in read_document(file.source, file.options).sections}
+    return set()
 
 
 def digest_file(source: Source, options: ReadOptions) -> str:
@@ -124,10 +160,11 @@ def _select_documents(sources: Sequence[Source], plan: SyncPlan, options: ReadOp
     return sorted(documents, key=lambda each: (each[1] != "notes", each[0].path))
 
 
-def _choose_keys(source: Source, taken_keys: set[str]) -> list[str]:
-    """Return a free key, that of the plain import if possible, and a spare one. Add both to `taken_keys`."""
+def _choose_keys(source: Source, earlier_key: str | None, taken_keys: set[str]) -> list[str]:
+    """Return a free key, if possible the earlier one or that of the plain import, and a spare one.
+    Add both to `taken_keys`."""
     numbered = (f"{source.path} ({number})" for number in count(2))
-    names = chain([source.path_key, str(source.path)], numbered)
+    names = chain(filter(None, [earlier_key]), [source.path_key, str(source.path)], numbered)
     keys: list[str] = []
     while len(keys) < 2:
         if (key := Conversation(next(names)).key) not in taken_keys:

@@ -22,6 +22,12 @@ DOCUMENTS_QUERY = """
         }
     }
 """
+REMOVED_QUERY = DOCUMENTS_QUERY.replace("documents(", "documents(removed: true, ")
+SECTIONS_QUERY = """
+    query ($key: String, $owner: String) {
+        documents(key: $key, owner: $owner, first: 1) { nodes { sections { text } } }
+    }
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,12 +47,14 @@ class StoredDocument:
         return bool(self.source and self.digest and self.digest.startswith(DIGEST_PREFIX))
 
 
-async def list_documents(client: GraphQLClient, **filters: str) -> list[StoredDocument]:
+async def list_documents(
+    client: GraphQLClient, query: str = DOCUMENTS_QUERY, /, **filters: str
+) -> list[StoredDocument]:
     """Return all documents with this `owner` or `domain`. Raise `ImportAbortedError`."""
     documents: list[StoredDocument] = []
     size, cursor = PAGE_SIZE, None
     while True:
-        response = await client.execute(DOCUMENTS_QUERY, first=size, after=cursor, **filters)
+        response = await client.execute(query, first=size, after=cursor, **filters)
         if not isinstance(response, Refusal):
             documents += (StoredDocument(**node) for node in response["documents"]["nodes"])
             if not response["documents"]["pageInfo"]["hasNextPage"]:
@@ -58,6 +66,14 @@ async def list_documents(client: GraphQLClient, **filters: str) -> list[StoredDo
             size //= 10
         else:
             raise ImportAbortedError(response)
+
+
+async def read_section_texts(client: GraphQLClient, document: StoredDocument) -> set[str]:
+    """Return the texts of a document's sections, without forgotten ones. Raise `ImportAbortedError`."""
+    response = await client.execute(SECTIONS_QUERY, key=document.key, owner=document.owner)
+    if isinstance(response, Refusal):
+        raise ImportAbortedError(response)
+    return {section["text"].strip() for node in response["documents"]["nodes"] for section in node["sections"]}
 
 
 def choose_domain(documents: Sequence[StoredDocument], collection: str, requested: str | None) -> str:

@@ -1,5 +1,5 @@
 """Carry out the plan of a sync. Each put is one record with the file's digest, and nothing else keeps state, so a sync
-that was killed is completed by the next. Removals come last: a renamed file is never missing in between."""
+that was killed is completed by the next. Removals come last: text that another file has now is never missing."""
 
 import asyncio
 from collections import Counter
@@ -23,7 +23,7 @@ PUT_MUTATION = build_mutation("putDocument", f"... on PutDocumentPayload {{ {_RE
 REMOVE_MUTATION = build_mutation("removeDocument", f"... on RemoveDocumentPayload {{ {_RECEIPT} }}")
 SECTION_COUNTS = ("addedSections", "keptSections", "removedSections")
 
-Outcome = Literal["added", "adopted", "changed", "unchanged", "removed", "refused"]
+Outcome = Literal["added", "adopted", "changed", "unchanged", "removed", "refused", "moved"]
 """What happens to a file. It is adopted if a plain import has recorded a note with its path."""
 
 
@@ -54,7 +54,7 @@ class SyncWriter:
     position: int = 0
 
     async def apply(self, plan: SyncPlan) -> None:
-        """Make the changes, or only read the files in a dry run. Raise `ImportAbortedError`."""
+        """Make the changes, or in a dry run let the server decide them without writing. Raise `ImportAbortedError`."""
         self.counts["unchanged"] = plan.unchanged_count
         for line in plan.refused:
             self._refuse([line])
@@ -91,8 +91,10 @@ class SyncWriter:
         input_ = {**_to_input(document), "source": path, "collection": self.target.collection, "digest": digest}
         for key in file.keys:
             if not (refusal := await self._send(PUT_MUTATION, {**input_, "key": key})):
-                is_adopted = key in self.target.imported_keys
-                self._count(path, "changed" if file.stored else "adopted" if is_adopted else "added")
+                if file.stored:
+                    self._count(path, "changed" if file.stored.source == path else "moved")
+                else:
+                    self._count(path, "adopted" if key in self.target.imported_keys else "added")
                 return
             if refusal.problems[0].code != "STREAM_EXISTS" or key == file.keys[-1]:
                 raise RefusedInputError(*refusal.problems)
@@ -105,12 +107,16 @@ class SyncWriter:
             self._count(path, "removed")
 
     async def _send(self, mutation: str, input_: Mapping[str, Any]) -> Refusal | None:
-        if self.is_dry_run:
-            return None
         ownership = {"owner": self.target.owner, "domain": self.target.domain}
-        response = await self.client.execute(mutation, input={**input_, **ownership})
+        response = await self.client.execute(mutation, input={**input_, **ownership, "dryRun": self.is_dry_run})
         receipt = response if isinstance(response, Refusal) else parse_refusal(response["answer"]) or response["answer"]
         if isinstance(receipt, Refusal):
+            if self.is_dry_run and receipt.reason is Reason.NOT_FOUND and receipt.problems[0].place == "tenant":
+                self.counts["addedSections"] += len(input_.get("sections", ()))  # The first write creates it.
+                return None
+            if self.is_dry_run and receipt.reason is Reason.FORBIDDEN:
+                self.on_notice(input_.get("source", input_["key"]), f"not checked, as you may not write it: {receipt}")
+                return None
             if receipt.reason in (Reason.UNAVAILABLE, Reason.FORBIDDEN) or receipt.problems[0].place == "tenant":
                 raise ImportAbortedError(receipt)
             return receipt

@@ -12,13 +12,14 @@ import strawberry
 from strawberry.scalars import JSON
 
 from engine.model.commands import Principal
-from engine.model.document_commands import PutDocument, RemoveDocument, SectionInput
+from engine.model.document_commands import DocumentCommand, PutDocument, RemoveDocument, SectionInput
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.record_format import Receipt as WriteReceipt
 from engine.read.answers import find_consequences
+from engine.read.documents import find_sections
 from engine.read.read_options import ReadOptions
 from engine.refusals import RefusedError, unwrap
-from engine.tenant.document_writer import write_document
+from engine.tenant.document_writer import estimate_bytes, write_document
 from engine.tenant.tenant import Tenant
 from memql.errors import Reason, Refusal, invalid
 from server.config.import_limits import ImportLimits
@@ -42,6 +43,11 @@ class RemoveDocumentInput:
     owner: str | None = optional_field("Principal that owns it. Default: you.")
     domain: Domain | None = optional_field("Who it is for. Default: `USER`.")
     idempotency_key: str | None = optional_field("A request that repeats this key gets the first one's result.")
+    dry_run: bool = strawberry.field(
+        default=False,
+        description="Whether to return the counts and the answers, or the error, without writing. The receipt then has "
+        "the current position, no IDs and no `document`.",
+    )
 
 
 @strawberry.input(description="A part of a document that is found and replaced as one.")
@@ -82,7 +88,7 @@ class PutDocumentPayload(Receipt):
     kept_sections: int = field("Number of the unchanged sections.")
     removed_sections: int = field("Number of the sections that were changed or left out, and have ended.")
     outdated_answer_ids: list[strawberry.ID] = field(_OUTDATED_ANSWERS)
-    notices: list[str] = field("Notes on how the file was read, such as pages without text.")
+    notices: list[str] = field("Notes on how the file was read, such as pages without text, and on forgotten sections.")
 
 
 async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocumentPayload | Refusal:
@@ -90,10 +96,13 @@ async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocu
 
     def write(tenant: Tenant) -> tuple[WriteReceipt, Sequence[Event], int, list[str]]:
         command, notices = _create_command(input_, tenant, context.tenants.import_limits)
+        if input_.dry_run:
+            context.write_budget.spend(estimate_bytes(command, context.write_budget))
+            return *_preview(tenant, command, context.principal), len(command.sections), notices
         receipt = write_document(tenant, command, context.principal, input_.idempotency_key, context.write_budget)
         return receipt, _await_events(tenant, receipt, context.principal), len(command.sections), notices
 
-    if isinstance(outcome := await context.run_on_tenant(write, for_write=True), Refusal):
+    if isinstance(outcome := await context.run_on_tenant(write, for_write=not input_.dry_run), Refusal):
         return outcome
     receipt, events, section_count, notices = outcome
     fields = nested_fields(requested_fields(info._raw_info), "document")
@@ -101,9 +110,11 @@ async def _put_document(info: ResolverInfo, input_: PutDocumentInput) -> PutDocu
     def read_document(builder: ResponseBuilder) -> Document | None:
         stream = builder.view.index.item(receipt.ids[0])
         streams = builder.view.last_known_items([stream.root] if stream and not stream.erased else [])
-        return next((create_document(builder.view, each, fields) for each in streams), None)
+        if streams and (missing := section_count - len(find_sections(builder.view, streams[0]))) > 0:
+            notices.append(f"{missing:,} of {section_count:,} sections stay forgotten until their text changes")
+        return create_document(builder.view, streams[0], fields) if streams and fields else None
 
-    document = await context.read(read_document, ReadOptions(as_of=receipt.position)) if fields else None
+    document = await context.read(read_document, ReadOptions(as_of=receipt.position)) if receipt.ids else None
     added = sum(isinstance(event, ItemRecorded) and event.kind == "Event" for event in events)
     return PutDocumentPayload(
         **await _describe_removals(info, receipt, events), document=document, added_sections=added,
@@ -115,13 +126,21 @@ async def _remove_document(info: ResolverInfo, input_: RemoveDocumentInput) -> R
     command = RemoveDocument(key=input_.key, owner=input_.owner, domain=input_.domain and input_.domain.value)
 
     def write(tenant: Tenant) -> tuple[WriteReceipt, Sequence[Event]]:
+        if input_.dry_run:
+            return _preview(tenant, command, info.context.principal)
         receipt = unwrap(tenant.write_sync(command, info.context.principal, input_.idempotency_key))
         return receipt, _await_events(tenant, receipt, info.context.principal)
 
-    outcome = await info.context.run_on_tenant(write, for_write=True)
+    outcome = await info.context.run_on_tenant(write, for_write=not input_.dry_run)
     return (
         outcome if isinstance(outcome, Refusal) else RemoveDocumentPayload(**await _describe_removals(info, *outcome))
     )
+
+
+def _preview(tenant: Tenant, command: DocumentCommand, principal: Principal) -> tuple[WriteReceipt, Sequence[Event]]:
+    """Return a receipt without IDs, and the events that the command would write."""
+    events = unwrap(tenant.preview(command, principal)).events
+    return WriteReceipt(tenant.position, tenant.journal.last_recorded_at, ()), events
 
 
 def _await_events(tenant: Tenant, receipt: WriteReceipt, principal: Principal) -> Sequence[Event]:
@@ -138,7 +157,7 @@ async def _describe_removals(info: ResolverInfo, receipt: WriteReceipt, events: 
     def read_answers(builder: ResponseBuilder) -> list[str]:
         return [each.id for each in builder.view.last_known_items(find_consequences(builder.view, retirements))]
 
-    before = ReadOptions(as_of=receipt.position - 1, valid_at=None)
+    before = ReadOptions(as_of=receipt.position - 1 if receipt.ids else receipt.position, valid_at=None)
     answers = await info.context.read(read_answers, before) if retirements else []
     count = sum(event.id.startswith("evt_") for event in retirements)
     return {**receipt_fields(receipt), "removed_sections": count, "outdated_answer_ids": answers}

@@ -18,11 +18,13 @@ Key = Annotated[str | None, strawberry.argument(description="Only documents with
 Owner = Annotated[str | None, strawberry.argument(description="Only documents of this principal.")]
 InDomain = Annotated[Domain | None, strawberry.argument(description="Only documents in this domain.")]
 Collection = Annotated[str | None, strawberry.argument(description="Only documents of this collection.")]
+Removed = Annotated[bool, strawberry.argument(description="Lists the removed documents instead, without sections.")]
 
 
 async def list_documents(
     info: ResolverInfo, key: Key = None, owner: Owner = None, domain: InDomain = None, collection: Collection = None,
     first: First = None, after: After = None, as_of: AsOfArgument = None, at_least: AtLeast = None,
+    removed: Removed = False,
 ) -> Any:  # fmt: skip
     paging, fields = parse_paging(first, None, None, None), nested_fields(requested_fields(info._raw_info), "nodes")
 
@@ -31,7 +33,7 @@ async def list_documents(
         builder.unwrap(paging.validate(builder.limits.page, view.limits.read_rows, 0), None)
         streams = {
             f"{stream.properties['external_key']} {stream.id}": stream
-            for stream in read_documents(view, owner)
+            for stream in read_documents(view, owner, removed=removed)
             if key in (None, stream.properties["external_key"]) and domain in (None, Domain(stream.domain))
             if collection in (None, read_document_details(stream).get("collection"))
         }

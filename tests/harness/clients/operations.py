@@ -1,0 +1,44 @@
+"""Operations for which the Python client has no call of its own."""
+
+from collections import defaultdict
+
+
+def mutate(caller, name, selection="__typename", /, **fields):
+    """Return the payload of a mutation, or its `problems`."""
+    prefix = name[0].upper() + name[1:]
+    document = f"""mutation ($input: {prefix}Input!) {{ result: {name}(input: $input) {{
+        ... on {prefix}Payload {{ {selection} }} ... on Error {{ problems {{ code message }} }}
+    }} }}"""
+    return caller.graphql(document, {"input": fields})["result"]
+
+
+def settle(db):
+    """Wait until all events are consolidated, and return the position."""
+    db.graphql("{ memories(waitForMemories: true) { totalCount } }")
+    return db.graphql("{ position }")["position"]
+
+
+def apply_rules(db, *fields, is_dry=False):
+    """Make one run of the retention rules. Return for each rule the sums of these fields over its requests."""
+    parts, fields = defaultdict(list), fields or ("itemCount", "erasedCount")
+    while True:
+        payload = mutate(
+            db, "applyRetentionRules", f"isDone results {{ id problem {' '.join(fields)} }}", dryRun=is_dry
+        )
+        for result in payload["results"]:
+            assert result["problem"] is None, result
+            parts[result["id"]].append([result[name] for name in fields])
+        if payload["isDone"]:
+            return [tuple(sum(rest, first) for first, *rest in zip(*rows, strict=True)) for rows in parts.values()]
+
+
+def preview_erasure(caller, **selection):
+    """Return the IDs of the items that an erasure affects, by their outcome."""
+    document = """query ($selection: ErasureSelection!) {
+        erasurePreview(selection: $selection, first: 1000) { effects { outcome node { id } } }
+    }"""
+    ids = defaultdict(set)
+    for effect in caller.graphql(document, {"selection": selection})["erasurePreview"]["effects"]:
+        if not effect["node"]["id"].startswith("rel_"):
+            ids[effect["outcome"]].add(effect["node"]["id"])
+    return ids
