@@ -93,7 +93,8 @@ def decide_undo(view: DecisionView, data: StoredItems, command: Undo, principal:
         _check_result(view, result, remaining_changes, principal)
     except RefusedError as error:
         return error.refusal
-    return Decision((*result.events, *(RecordUndone(record.position) for record in records)), tuple(remaining_changes))
+    ids = tuple(event.id for event in result.events if isinstance(event, _ChangeEvent))
+    return Decision((*result.events, *(RecordUndone(record.position) for record in records)), ids)
 
 
 def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Change]:

@@ -40,14 +40,20 @@ class RetentionRun:
 
     def apply(self, rules: Sequence[RetentionRule]) -> Iterator[RetentionStep]:
         """Yield the steps of all rules. One that fails holds up neither the others nor its own erasures."""
-        phases: list[tuple[RetentionRule, Iterator[RetentionStep]]] = []
+        forgetting: list[tuple[RetentionRule, Iterator[RetentionStep]]] = []
+        erasing: list[tuple[RetentionRule, Iterator[RetentionStep]]] = []
         for rule in rules:
             try:
-                phases.append((rule, self.forget(rule, select_current_items(self._tenant, rule))))
+                forgetting.append((rule, self.forget(rule, select_current_items(self._tenant, rule))))
+            except RefusedError as error:
+                yield RetentionStep(rule, problem=error.refusal)
+            try:
+                for ids in find_due_items(self._tenant, rule):
+                    erasing.append((rule, self._erase(rule, ids)))
                 yield RetentionStep(rule)
             except RefusedError as error:
                 yield RetentionStep(rule, problem=error.refusal)
-        for rule, steps in (*phases, *((rule, self._erase(rule)) for rule in rules)):
+        for rule, steps in (*forgetting, *erasing):
             try:
                 yield from steps
             except RefusedError as error:
@@ -95,16 +101,15 @@ class RetentionRun:
         self._own_versions.update(each.dense for each in events if isinstance(each, ItemRecorded))
         return events
 
-    def _erase(self, rule: RetentionRule) -> Iterator[RetentionStep]:
+    def _erase(self, rule: RetentionRule, ids: Sequence[str]) -> Iterator[RetentionStep]:
         tenant, size = self._tenant, self._tenant.limits.retention_items
-        for ids in find_due_items(tenant, rule):
-            for start in range(0, len(ids), size):
-                command = EraseItem(ids=tuple(ids[start : start + size]), reason=f"retention rule: {rule.name}")
-                if self._is_dry:
-                    plan = tenant.plan_erasure(command, rule.principal, self._erased)
-                    self._erased.update(each.item.root for each in plan.erased)
-                    yield RetentionStep(rule, erased=plan.list_ids(rule.principal))
-                    continue
-                # A record erases at most `limits.erased_items`, and the same command continues with the rest.
-                while erased_ids := unwrap(tenant.write_sync(command, rule.principal)).ids:
-                    yield RetentionStep(rule, erased=erased_ids)
+        for start in range(0, len(ids), size):
+            command = EraseItem(ids=tuple(ids[start : start + size]), reason=f"retention rule: {rule.name}")
+            if self._is_dry:
+                plan = tenant.plan_erasure(command, rule.principal, self._erased)
+                self._erased.update(each.item.root for each in plan.erased)
+                yield RetentionStep(rule, erased=plan.list_ids(rule.principal))
+                continue
+            # A record erases at most `limits.erased_items`, and the same command continues with the rest.
+            while erased_ids := unwrap(tenant.write_sync(command, rule.principal)).ids:
+                yield RetentionStep(rule, erased=erased_ids)

@@ -117,12 +117,12 @@ class _Planner:
             roots = np.concatenate(
                 [self._erase_dependents(roots), self._erase_proposals(roots), self._erase_answers(roots)]
             )
-            if len(roots):
-                self._remaining_names.forget_authors()
-                self._reduced.clear()  # A text that names an entity may be among these items.
-            else:
+            if not len(roots):
                 self._take_back_changes(followed)
                 roots = np.concatenate([self._erase_unnamed_entities(), self._erase_answers(roots)])
+            if len(roots):  # An entity may have its name from one of these texts, or from a merged entity.
+                self._remaining_names.forget_authors()
+                self._reduced.clear()
 
     # Items with sources
 

@@ -3,8 +3,9 @@
 import pytest
 
 from engine.lifecycle.backfill import backfill_facts
-from engine.model.commands import AcceptProposal, EraseItem, RejectProposal
+from engine.model.commands import AcceptProposal, EraseItem, RejectProposal, ReviseItem
 from tests.harness.files import find_in_files
+from tests.harness.worlds.consolidation import ADA
 from tests.harness.worlds.scripted_model import open_scripted_world
 
 PLAN, CHANGE = "We want a kiln, and Bo buys the bricks.", "Zoltan takes over the bricks, until 2 June 2099."
@@ -45,16 +46,38 @@ def test_change_reaches_a_task_or_its_proposal(world, is_accepted):
     assert (task.properties["assignee"], str(task.properties["due_at"])) == ("Zoltan", "2099-06-02 23:59:59+00:00")
 
 
-@pytest.mark.parametrize(("is_accepted", "words"), [(False, "Zoltan"), (True, "takes over")])
-def test_change_is_erased_with_its_message(world, is_accepted, words):
-    """A value that a person has put into an existing task is their correction, and stays."""
+@pytest.mark.parametrize("is_accepted", [False, True])
+def test_change_is_erased_with_its_message(world, is_accepted):
     if is_accepted:
         accept_last(world)
     event = world.say(CHANGE, work=[HANDOVER])
     accept_last(world)
     world.write(EraseItem(id=event))
     assert world.tenant.wait_until_purged()
-    assert not find_in_files(world.directory, words)
+    assert not find_in_files(world.directory, "Zoltan") + find_in_files(world.directory, "takes over")
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_erased_changes_leave_the_status_and_what_a_person_has_set(world, order):
+    accept_last(world)
+    events, done = [], "Yorick has bought the bricks."
+    for change in (HANDOVER, HANDOVER | {"quote": done, "assignee": "Yorick", "status": "done", "due_date": None}):
+        events.append(world.say(change["quote"], work=[change]))
+        accept_last(world)
+    task = world.write(ReviseItem(id=world.items_of_kind("Task")[0].id, set={"title": "Get bricks"}))
+    for event in events[::order]:
+        world.write(EraseItem(id=event))
+    assert task in [each.item.id for each in world.tenant.plan_erasure(EraseItem(id=events[1]), ADA).retained]
+    world.reopen()
+    values = world.items_of_kind("Task")[0].properties
+    assert [values.get(name) for name in ("title", "assignee", "due_at", "status")] == [
+        "Get bricks",
+        "Bo",
+        None,
+        "done",
+    ]
+    assert world.tenant.wait_until_purged()
+    assert not find_in_files(world.directory, "Zoltan") + find_in_files(world.directory, "Yorick")
 
 
 def test_task_of_the_rules_is_not_proposed_twice(world):
