@@ -33,7 +33,8 @@ class Limits(BaseModel):
     events_per_command: int = Field(1_000, ge=1)
     """Events in one command: they form one record, which is written completely or not at all."""
     document_sections: int = Field(5_000, ge=1)
-    """Sections of one document, about 500 pages: a version is one record, and other writers wait for it."""
+    """Sections of one document, about 500 pages: a version is one record, and other writers wait while it is
+    appended."""
     relations_per_command: int = Field(1_000, ge=1)
     """Relations created together with one new item: they are part of the same record."""
     merged_relations: int = Field(10_000, ge=1)

@@ -50,6 +50,7 @@ _ITEM = ", ".join(f"i.{name}" for name in ITEM_COLUMNS)
 _RELATION = ", ".join(f"r.{name}" for name in RELATION_COLUMNS)
 _INSERT_ITEM = f"INSERT INTO items VALUES ({', '.join('?' * (len(ITEM_COLUMNS) + 3))})"
 _INSERT_RELATION = f"INSERT INTO relations VALUES ({', '.join('?' * (len(RELATION_COLUMNS) + 3))})"
+_SET_CURRENT = "UPDATE ids SET current = ? WHERE id = ?"
 _SET_KEY_HOLDER = "INSERT OR REPLACE INTO externals VALUES (?, ?)"
 
 FindFirstUses: TypeAlias = Callable[[int, Sequence[int]], tuple[int, int]]
@@ -116,14 +117,12 @@ class ItemIndex:
         self._insert_items([(event, frame) for event, (_, frame) in frames if isinstance(event, ItemRecorded)], record)
         if relations := [event for event in record.events if isinstance(event, RelationRecorded)]:
             self._insert_relations(relations, record)
+        self._end_versions("items", [it.dense for it in record.events if isinstance(it, ItemRetired)], record)
+        self._end_versions("relations", [it.row for it in record.events if isinstance(it, RelationRetired)], record)
         for event in record.events:
             match event:
-                case ItemRecorded() | RelationRecorded():
+                case ItemRecorded() | RelationRecorded() | ItemRetired() | RelationRetired():
                     continue
-                case ItemRetired():
-                    self._end_version("items", "dense", event.dense, record)
-                case RelationRetired():
-                    self._end_version("relations", "row", event.row, record)
                 case ItemErased():
                     erased_authors |= self._erase_versions(event, self.versions(event.root))
                 case VersionsErased():
@@ -160,10 +159,9 @@ class ItemIndex:
         if external_keys:
             self.db.executemany(_SET_KEY_HOLDER, external_keys)
         insert_names(self.db, [event for event, _ in versions], self.code_of)
-        for event, _ in versions if len(new_items) < len(versions) else ():
-            if event.version > 1:
-                self._end_version("items", "dense", event.previous, record)
-                self.db.execute("UPDATE ids SET current = ? WHERE id = ?", (event.dense, event.id))
+        if later := [event for event, _ in versions if event.version > 1]:
+            self._end_versions("items", [event.previous for event in later], record)
+            self.db.executemany(_SET_CURRENT, [(event.dense, event.id) for event in later])
 
     def _reclaim_key(self, key: tuple[str, str], event: ItemRecorded) -> None:
         """Let a key that another item took over lead to this one again, if it lasts longer than the other."""
@@ -206,10 +204,9 @@ class ItemIndex:
         )
         new_relations = [(event.id, event.root, event.row) for event in versions if event.version == 1]
         self.db.executemany("INSERT INTO ids VALUES (?, ?, ?)", new_relations)
-        for event in versions if len(new_relations) < len(versions) else ():
-            if event.version > 1:
-                self._end_version("relations", "row", event.previous, record)
-                self.db.execute("UPDATE ids SET current = ? WHERE id = ?", (event.row, event.id))
+        if later := [event for event in versions if event.version > 1]:
+            self._end_versions("relations", [event.previous for event in later], record)
+            self.db.executemany(_SET_CURRENT, [(event.row, event.id) for event in later])
 
     def _relation_numbers(self, event: RelationRecorded, body: bytes, record: Record) -> tuple[int, ...]:
         """Return the numbers of a row, with the weight as the bits of its float."""
@@ -219,12 +216,28 @@ class ItemIndex:
             record.recorded_at, NEVER, event.read_version, content_checksum(event.id, body),
         )  # fmt: skip
 
-    def _end_version(self, table: str, key_column: str, number: int, record: Record) -> None:
-        """End a version: it was the current one until the position before this record. If it ended earlier, it was
+    def _end_versions(self, table: str, numbers: Sequence[int], record: Record) -> None:
+        """End versions: they were the current ones until the position before this record. One that ended earlier was
         retired, and stays so until this record."""
-        query = f"SELECT died FROM {table} WHERE {key_column} = ?"
-        if self.db.execute(query, (number,)).fetchone() == (NEVER,):
-            self._update_numbers(table, key_column, number, died=record.position, retired_at=record.recorded_at)
+        if not numbers:
+            return
+        columns = ITEM_COLUMNS if table == "items" else RELATION_COLUMNS
+        condition = f"{columns[0]} IN (SELECT value FROM json_each(?)) AND died = ?"
+        query = f"SELECT {', '.join(columns)}, sum FROM {table} WHERE {condition}"
+        rows = self.db.execute(query, (orjson.dumps(numbers).decode(), NEVER)).fetchall()
+        check_numbers(rows, columns)  # A new checksum would hide the damage.
+        ended = [list(row[:-1]) for row in rows]
+        for row in ended:
+            row[columns.index("died")], row[columns.index("retired_at")] = record.position, record.recorded_at
+            if table == "relations":
+                row[WEIGHT_COLUMN] = float_bits(row[WEIGHT_COLUMN])
+        self.db.executemany(
+            f"UPDATE {table} SET died = ?, retired_at = ?, sum = ? WHERE {columns[0]} = ?",
+            [
+                (record.position, record.recorded_at, checksum, row[0])
+                for row, checksum in zip(rows, row_checksums(ended), strict=True)
+            ],
+        )
 
     def _update_numbers(self, table: str, key: str, number: int, **changes: int) -> None:
         columns = ITEM_COLUMNS if table == "items" else RELATION_COLUMNS

@@ -74,6 +74,8 @@ class CommitGroup:
     compared_count: int = 0
     read_items: dict[str, ItemState] = field(default_factory=dict)
     """The items that were read since the last record, by id."""
+    items_by_root: dict[int, ItemState] = field(default_factory=dict)
+    """The same by root: each check of a decision reads its items again."""
 
     def __post_init__(self) -> None:
         self.vectors = RecordedVectors(self.columns)
@@ -101,8 +103,10 @@ class CommitGroup:
         return item
 
     def item_by_root(self, root: int) -> ItemState:
-        dense = self.index.newest_version(root)
-        return self.index.items([dense])[dense]
+        if root not in self.items_by_root:
+            dense = self.index.newest_version(root)
+            self.items_by_root[root] = self.index.items([dense])[dense]
+        return self.items_by_root[root]
 
     def relation(self, id_: str) -> RelationState | None:
         return self.index.relation(id_)
@@ -290,7 +294,7 @@ class CommitGroup:
     def _add_record(self, record: Record, stored_record: StoredRecord) -> None:
         """Add the record of a decided command to the transaction and to this view."""
         apply_record(self.journal, self.index, record, stored_record)
-        self.read_items = {}
+        self.read_items, self.items_by_root = {}, {}
         self.records.append(record)
         self.batch.append(stored_record)
         for event in record.events:

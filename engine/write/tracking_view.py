@@ -20,7 +20,6 @@ class TrackingView(CommitGroup):
     """A group without records, whose index only reads."""
 
     reads: ReadSet = field(kw_only=True)
-    items_by_root: dict[int, ItemState] = field(default_factory=dict)
 
     def _check_constraints(self, request: CommandRequest, decision: Decision | Refusal) -> Decision | Refusal:
         """Leave this to the group that commits the decision: the index of keys needs the lock."""
@@ -35,7 +34,7 @@ class TrackingView(CommitGroup):
         return self._note(item) if (item := super().item(id_)) else None
 
     def item_by_root(self, root: int) -> ItemState:
-        return self.items_by_root.get(root) or self._note(super().item_by_root(root))
+        return self._note(super().item_by_root(root))
 
     def recorded_versions(self, root: int) -> list[ItemState]:
         self.reads.items.add(root)
