@@ -20,7 +20,7 @@ def erase(user, *ids):
     settle(user)
     preview, result = preview_erasure(user, ids=ids), user.erase(ids)
     assert (set(result.ids), result.is_purged) == (preview["ERASED"], True)
-    assert {*result.remaining_sources, *getattr(result, "retained", ())} == preview["RETAINED"]
+    assert {*result.remaining_sources, *result.retained} == preview["RETAINED"]
     return result
 
 
@@ -54,6 +54,17 @@ def test_document_is_erased_with_its_lives_before_a_removal(tmp_path, limits):
         erase(ann, ann.documents()[0].id)
         assert not find_in_files(tmp_path, "Quorblat")
         assert find_in_files(tmp_path, "Vimbrel")
+
+
+def test_document_is_erased_with_the_one_that_had_its_file_under_another_key(server):
+    """That is how release 0.3.0 has synced a moved file."""
+    ann = server.db.user("ann")
+    for key in ("door", "shop/door"):
+        mutate(ann, "putDocument", key=key, text="The code is quorblat.", collection="notes", digest="1")
+    ann.remove_document("door")
+    mutate(ann, "putDocument", key="shop/door", text="Knock.", collection="notes", digest="2")
+    erase(ann, ann.documents()[0].id)
+    assert not find_in_files(server.directory, "quorblat")
 
 
 def test_section_is_erased_with_its_earlier_copies(server):

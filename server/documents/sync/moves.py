@@ -8,7 +8,7 @@ from pathlib import PurePosixPath
 from server.documents.sync.stored_documents import StoredDocument
 
 _MIN_SHARE = 0.5
-"""The part of the shorter text that two versions of one document have in common, as in git's detection of renames."""
+"""The part of the shorter text that two versions of one document have in common."""
 
 
 class MoveDetection:
