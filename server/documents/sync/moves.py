@@ -7,15 +7,19 @@ from pathlib import PurePosixPath
 
 from server.documents.sync.stored_documents import StoredDocument
 
-_MIN_SHARE = 0.5
-"""The part of the shorter text that two versions of one document have in common."""
+_MIN_SHARE = 0.75
+"""The part of a document's text that a file with another name and title must have. Two pages of one manual can have
+half of their text in common."""
 
 
 class MoveDetection:
-    """Matches changed files, by their paths, with documents. The two functions return the texts of their sections."""
+    """Matches changed files, by their paths, with documents. The two functions return the texts of their sections,
+    the first one after the title."""
 
     def __init__(
-        self, read_file: Callable[[str], set[str]], read_stored: Callable[[StoredDocument], Awaitable[set[str]]]
+        self,
+        read_file: Callable[[str], tuple[str, set[str]]],
+        read_stored: Callable[[StoredDocument], Awaitable[set[str]]],
     ) -> None:
         self._read_file, self._read_stored = read_file, read_stored
 
@@ -48,7 +52,7 @@ class MoveDetection:
         self, paths: Collection[str], documents: Sequence[StoredDocument]
     ) -> list[tuple[str, StoredDocument]]:
         """Return the files and documents with enough common sections, the most similar first. One is enough for a file
-        that has kept its name in another folder."""
+        that has kept its title, or its name in another folder."""
         if not (paths and documents):
             return []
         sizes = Counter[StoredDocument]()
@@ -59,13 +63,13 @@ class MoveDetection:
                 sizes[document] += len(text)
         ranks: dict[tuple[str, StoredDocument], tuple[float, bool]] = {}
         for path in paths:
-            texts, shared = self._read_file(path), Counter[StoredDocument]()
+            (title, texts), shared = self._read_file(path), Counter[StoredDocument]()
             for text in texts:
                 shared.update(dict.fromkeys(by_text.get(text, ()), len(text)))
             size = sum(map(len, texts))
             for document, characters in shared.items():
                 has_kept_name = path != document.source and _has_same_name(path, document)
-                if has_kept_name or characters >= _MIN_SHARE * min(size, sizes[document]):
+                if has_kept_name or title == document.title or characters >= _MIN_SHARE * sizes[document]:
                     ranks[path, document] = characters / max(size, sizes[document]), has_kept_name
         return sorted(ranks, key=lambda pair: (ranks[pair], pair[1].key), reverse=True)
 

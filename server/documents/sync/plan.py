@@ -116,10 +116,11 @@ def _try_digest(file: ChangedFile) -> str:
     return ""
 
 
-def _read_texts(file: ChangedFile) -> set[str]:
+def _read_texts(file: ChangedFile) -> tuple[str, set[str]]:
     with suppress(RefusedInputError):
-        return {section.text.strip() for section in read_document(file.source, file.options).sections}
-    return set()
+        document = read_document(file.source, file.options)
+        return document.title, {section.text.strip() for section in document.sections}
+    return "", set()
 
 
 def digest_file(source: Source, options: ReadOptions) -> str:

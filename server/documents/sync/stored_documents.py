@@ -17,7 +17,7 @@ DIGEST_PREFIX = "sync-sha256:"
 DOCUMENTS_QUERY = """
     query ($owner: String, $domain: Domain, $first: Int, $after: String) {
         documents(owner: $owner, domain: $domain, first: $first, after: $after) {
-            nodes { key owner domain source collection digest }
+            nodes { key title owner domain source collection digest }
             pageInfo { hasNextPage endCursor }
         }
     }
@@ -35,6 +35,7 @@ class StoredDocument:
     """A document on the server. If a sync has put it, `source` is the path of its file in the folder."""
 
     key: str
+    title: str
     owner: str
     domain: str
     source: str | None
