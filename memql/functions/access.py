@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from memql.functions.function import UndefinedResultError, describe_value, raise_type_error
 from memql.functions.times import is_temporal, temporal_component
 from memql.syntax import ast
+from memql.types.comparison import as_text
 from memql.types.graph_values import Datum, Node, Relation, entity_property
 from memql.types.plain_nodes import PLAIN_KIND
 
@@ -54,7 +55,7 @@ def read_member(value: Datum, index: Datum) -> Datum:
         if not is_integer(index):
             raise_type_error("[…]", "an integer", index)
         return value[index] if -len(value) <= index < len(value) else None
-    if not isinstance(index, str):
+    if not isinstance(index := as_text(index), str):
         raise_type_error("[…]", "a list, or the name of a property", value if not isinstance(value, dict) else index)
     return read_property(value, index)
 

@@ -48,7 +48,7 @@ def is_member(value: Datum, members: Datum) -> Truth:
 def size(value: Datum) -> int:
     if isinstance(value, range):
         return max(0, (value.stop - value.start - value.step // abs(value.step)) // value.step + 1)
-    if not isinstance(value, list | str | dict):
+    if not isinstance(value := as_text(value), list | str | dict):
         raise_type_error("size", "a list, a string or a map", value)
     return len(value)
 

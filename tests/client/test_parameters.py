@@ -71,8 +71,8 @@ def test_old_strings_and_new_dates_are_one_series(memql_db, ann, copies):
 
 def test_expressions_that_took_the_string_take_the_time(ann):
     conversions = {
-        DAY: "date($t), datetime($t), localdatetime($t), toString($t)", IN_KARACHI: "datetime($t)",
-        time(9): "time($t), localtime($t)", TIMES[3]: "localdatetime($t)",
+        DAY: "date($t), datetime($t), localdatetime($t), toString($t), size($t), {`2026-05-04`: 1}[$t]",
+        IN_KARACHI: "datetime($t)", time(9): "time($t), localtime($t)", TIMES[3]: "localdatetime($t)",
     }  # fmt: skip
     for value in TIMES:
         for expressions in ("$t::str", "'at ' + $t, left($t, 7), $t =~ '.*'", conversions.get(value, "split($t, ':')")):

@@ -33,7 +33,7 @@ def test_object_is_followed_by_every_interface(memql_db, ann):
         ("Dev Patel", lambda name: correct(memql_db, fact, object=name)),
         ("Eva Lund", lambda name: ann.update(fact, f"Ann's manager is {name}")),
         ("Carol Whitby", lambda name: ann.execute("MATCH (f:Fact) CORRECT f SET f.object = $name", name=name)),
-        ("Omar", lambda name: ann.execute("MATCH (f:Fact) SET f.object = $name", name=name)),
+        ("Max", lambda name: ann.execute("MATCH (f:Fact) SET f.object = $name", name=name)),
         ("Li Wei", lambda name: ann.execute("MATCH (f)-[r:OBJECT]->() SET f.object = $name DELETE r", name=name)),
         ("Dev Patel", lambda name: ann.update(fact, f"{name} is Ann's manager.")),
     ):
@@ -60,6 +60,13 @@ def test_text_decides_subject_and_object(ann):
     ann.update(fact, "Tom Reed lives in Porto")
     ann.add("I live in Lisbon.")
     assert read_ends(ann) == [("Tom Reed", "Porto"), ("Ann", "Lisbon")]
+
+
+def test_reworded_fact_leads_to_its_only_name(ann):
+    fact = tell(ann, "I live in Porto.")
+    for text, name in (("Ann moved to Lisbon", "Lisbon"), ("Ann's home is Faro.", "Faro"), ("Ann left in March", None)):
+        ann.update(fact, text)
+        assert read_ends(ann) == [("Ann", name)], text
 
 
 def test_past_and_undo_have_the_old_relation(ann):

@@ -8,6 +8,8 @@ from engine.model.commands import Principal, ReviseItem
 from engine.model.events import ItemRecorded
 from engine.model.state import ItemState
 from engine.text.corrections import has_phrase
+from engine.text.entity_patterns import find_mentions
+from engine.text.gazetteer import is_ordinary_word
 from engine.text.speakers import is_unnamed_speaker
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.fact_entities import FactEntities, is_name, list_names
@@ -16,6 +18,8 @@ from engine.write.decide.staged_view import StagedView
 from memql.types.values import Value
 
 _NEGATION = re.compile(r"\b(?:not(?! only| just)|no|never|cannot|dislikes|hates)\b|n['’]t\b")
+_MAX_SENTENCE_CHARACTERS = 1_000
+"""How much of an object is searched for names, while other writers wait."""
 _WORD = re.compile(r"[\w'’-]+")
 _CLAUSE_END = re.compile(r"[,;] | \(| [-–—] | but | instead of |[.!]*\s*\Z")
 
@@ -59,7 +63,8 @@ def _find_subjects(entities: FactEntities, subject: ItemState, old_text: str, te
         return [] if subject in known else known
     # "Ann Berg" for "Ann", or "Ann" for "The user", is the same person.
     is_same = any(has_phrase(name, each) or has_phrase(each, name) for each in names)
-    is_other = is_name(name) and not is_same and not is_unnamed_speaker(old_text[: start.start(1)].lower())
+    is_same |= is_unnamed_speaker(old_text[: start.start(1)])
+    is_other = is_name(name) and not is_same and not is_ordinary_word(name)  # Any first word has a capital.
     holder, _, role = name.partition("'s ")
     return entities.create(name, subject) if is_other or (holder in names and role.isalpha()) else []
 
@@ -67,16 +72,25 @@ def _find_subjects(entities: FactEntities, subject: ItemState, old_text: str, te
 def _find_objects(view: DecisionView, entities: FactEntities, fact: ItemRecorded, old_object: str) -> list[ItemState]:
     """Return the entities that the new object may mean. A new name gets one if an earlier object had one."""
     name, old = str(fact.properties.get("object", "")).strip(), entities.read_linked("OBJECT")
-    if (known := entities.find(name, old)) or name == fact.properties.get("text"):
+    if known := entities.find(name, old):
         return known
     old_name = next((each for each in list_names(old) if has_phrase(old_object, each)), "") if old else ""
-    if old_name and not has_phrase(old_name, old_object):  # The entity is a part of the object: "a trip to Porto".
+    is_sentence = fact.properties.get("object") == fact.properties.get("text")
+    if old_name and not has_phrase(old_name, old_object) and not is_sentence:  # It was a part: "a trip to Porto".
         name, _ = read_correction({"text": old_object, "object": old_name}, name)
         if known := entities.find(name, old):
             return known
     earlier_objects = {str(each.properties.get("object", "")): None for each in view.recorded_versions(fact.root)}
     like = old or next((entity for each in earlier_objects for entity in entities.find(each)), None)
-    return entities.create(name, like) if like and (is_name(name) or old_name.islower()) else []
+    if like is None:
+        return []
+    if not is_sentence and (is_name(name) or old_name.islower()):
+        return entities.create(name, like)
+    # A phrase or a whole sentence leads to its only name beside the subject's, whose category is unknown.
+    subject = entities.read_linked("SUBJECT")
+    names = [each.name for each in find_mentions(name[:_MAX_SENTENCE_CHARACTERS]) if each.start]
+    names = [each for each in names if not (subject and each in list_names(subject))]
+    return entities.find(names[0], old) or entities.create(names[0], None) if len(names) == 1 else []
 
 
 def read_correction(fact: Mapping[str, Value], text: str) -> tuple[str, bool]:
@@ -132,4 +146,4 @@ def _find_new_name(old_text: str, text: str) -> str:
     """Return the words that a text has gained, if they are one name: "Dev is Ann's boss" after "Ann's boss is Mia"."""
     old_words = set(_WORD.findall(old_text))
     name = " ".join(word for word in _WORD.findall(text) if word not in old_words)
-    return name if is_name(name) and name in text else ""
+    return name if is_name(name) and name in text and not is_ordinary_word(name) else ""

@@ -8,7 +8,6 @@ from engine.model.item_names import NameQuery, normalize_name
 from engine.model.state import ItemState
 from engine.text.english import read_words
 from engine.text.entity_patterns import MAX_NAME_LENGTH
-from engine.text.gazetteer import is_ordinary_word
 from engine.text.speakers import is_unnamed_speaker
 from engine.write.decide import items
 from engine.write.decide.decision import neighbours
@@ -23,7 +22,7 @@ def is_name(text: str) -> bool:
     words = text.split()
     if not words or is_unnamed_speaker(f"the {text.lower().removeprefix('the ')}"):
         return False
-    if text.lower() in _NO_NAMES or is_ordinary_word(text):
+    if text.lower() in _NO_NAMES:
         return False
     return any(map(str.isalpha, text)) and not words[0].islower() and not words[-1].islower()
 
@@ -67,15 +66,15 @@ class FactEntities:
         best = max(map(rank, entities), default=())
         return [each for each in entities if rank(each) == best]
 
-    def create(self, name: str, like: ItemState) -> list[ItemState]:
+    def create(self, name: str, like: ItemState | None) -> list[ItemState]:
         """Create an entity with the category of `like`, unless the name is unfit. It is derived from the fact, so that
         an erasure of the fact takes its name along."""
         if not name.strip() or len(name) > MAX_NAME_LENGTH or not name.isprintable():
             return []
         fact, start, root = self._fact, instant(self._fact.valid_from), self._view.next_dense
         entity = NameEntity.model_validate({
-            "name": name, "category": like.properties.get("category"), "owner": fact.owner, "domain": fact.domain,
-            "valid_from": min(start, instant(self._view.recorded_at)),
+            "name": name, "category": like and like.properties.get("category"), "owner": fact.owner,
+            "domain": fact.domain, "valid_from": min(start, instant(self._view.recorded_at)),
             "links": (Link(kind="DERIVED_FROM", target=fact.id, valid_from=start),),
         })  # fmt: skip
         self._view.add_events(items.create_item(self._view, entity, self._principal).events)
