@@ -17,6 +17,8 @@ from graphql import DocumentNode, GraphQLError, GraphQLSchema, OperationDefiniti
 
 from tests.harness.repository import ROOT
 
+_PROGRAMS = ("__main__.py", "application.py")
+"""Importing these would run them."""
 _CODE_BLOCK = re.compile(r"^```(?:graphql|gql)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 _JSON_QUERY = re.compile(r'"query":\s*("(?:[^"\\]|\\.)*")')
 
@@ -57,7 +59,7 @@ def _string_literals(path: Path) -> Iterator[str]:
     tree = ast.parse(path.read_text("utf-8"))
     names: dict[str, Any] = {}
     module = ".".join(path.relative_to(ROOT).with_suffix("").parts)
-    if any(isinstance(node, ast.JoinedStr) for node in ast.walk(tree)) and path.name != "__main__.py":
+    if any(isinstance(node, ast.JoinedStr) for node in ast.walk(tree)) and path.name not in _PROGRAMS:
         try:
             names = vars(importlib.import_module(module.removesuffix(".__init__")))
         except (ImportError, pytest.skip.Exception):  # the module needs a package that is not installed
