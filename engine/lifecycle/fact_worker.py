@@ -6,6 +6,7 @@ take turns, so that one whose events have to wait doesn't hold up the others.
 """
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 import structlog
 
@@ -13,9 +14,11 @@ from engine.lifecycle.arbitration import Arbitration
 from engine.lifecycle.backfill import plan_missing_facts, write_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.state import ConsolidationState
+from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Record
 from engine.read.read_options import ReadOptions
+from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_bug, describe_for_log, unwrap
 from engine.tenant_interface import TenantInterface
 from engine.worker import Worker
@@ -26,6 +29,7 @@ _MIN_BACKOFF, _MAX_BACKOFF = 1.0, 300.0
 """Seconds before the next attempt while the extractor is not available, doubled each time up to the maximum."""
 _TURNS_PER_ARBITRATION = 16
 """Turns after which doubtful pairs come first, so that they are settled in a tenant that is never idle."""
+_LATE_CODES = ("LLM_LATE", "LLM_RESTS")
 
 
 class FactWorker(Worker):
@@ -41,6 +45,8 @@ class FactWorker(Worker):
         """The root of the stream that was read last."""
         self._gathering_until: dict[int, float] = {}
         """For streams that were just read to their end, when their next events are read together."""
+        self._fallback_progress: dict[int, int] = {}
+        """For streams that wait for a late model, up to which event the parser has read them."""
 
     def notify(self, records: Sequence[Record]) -> None:
         """Look for consolidated events when consolidation has recorded its progress."""
@@ -104,19 +110,46 @@ class FactWorker(Worker):
             if not streams:
                 return False
             stream = self._last_stream = min(streams, key=lambda root: (root <= self._last_stream, root))
-            context.state.update_entities(view)
-            context.state.update_run(view)
-            start, end = int(facts_read[stream]) + 1, int(consolidated[stream]) + 1
-            versions = view.scope.visible_in_stream(stream, "Event")
-            dense_ids = versions[(versions >= start) & (versions < end)][: view.limits.consolidation_events]
-            events = view.items(dense_ids.tolist())
-            batch = Batch(events, (), context.state.find_remembered(view, events))
+            end = int(consolidated[stream])
+            batch, last = self._read_batch(view, stream, int(facts_read[stream]), end)
             last_known_items = view.last_known_items([stream])
-        plan_missing_facts(context, batch)
+        try:
+            plan_missing_facts(context, batch)
+        except RefusedError as error:
+            if error.refusal.problems[0].code in _LATE_CODES:
+                self._read_with_fallback()
+            raise
         write_facts(context, batch, event_count=0)
-        last = int(dense_ids[-1]) if len(dense_ids) == view.limits.consolidation_events else end - 1
         progress = StateInput(id=last_known_items[0].id, set={"facts_read": last})
         unwrap(context.tenant.write_sync(FoldState(items=(progress,)), WORKER))
-        if last == end - 1:
+        if last == end:
             self._gathering_until[stream] = now + view.limits.model_gather_ms / 1000
+            self._fallback_progress.pop(stream, None)
         return True
+
+    def _read_with_fallback(self) -> None:
+        """Record what the parser finds in all waiting events. They go on waiting, and the model adds to it later."""
+        extractor = self._context.extractor
+        if not (isinstance(extractor, ModelFactExtractor) and extractor.fallback):
+            return
+        context = replace(self._context, extractor=extractor.fallback)
+        state = context.tenant.columns.state
+        for stream, facts_read in list(state.get("facts_read", {}).items()):
+            last = max(int(facts_read), self._fallback_progress.get(stream, 0))
+            end = int(state["consolidated"].get(stream, 0))
+            while last < end and not context.state.is_closing:
+                with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+                    batch, last = self._read_batch(view, stream, last, end)
+                plan_missing_facts(context, batch)
+                write_facts(context, batch, event_count=0)
+                self._fallback_progress[stream] = last
+
+    def _read_batch(self, view: ReadView, stream: int, after: int, end: int) -> tuple[Batch, int]:
+        """Return a stream's next events up to the dense id `end`, and the dense id that the batch reaches."""
+        state, size = self._context.state, view.limits.consolidation_events
+        state.update_entities(view)
+        state.update_run(view)
+        versions = view.scope.visible_in_stream(stream, "Event")
+        dense_ids = versions[(versions > after) & (versions <= end)][:size].tolist()
+        events = view.items(dense_ids)
+        return Batch(events, (), state.find_remembered(view, events)), dense_ids[-1] if len(events) == size else end

@@ -85,14 +85,14 @@ class Evidence:
         self._new_messages = self._messages[len(earlier) :]
         self._speakers = SourceWords(message.speaker for message in self._messages)
 
-    def find_quotation(self, quote: str, event_number: int) -> Quotation | Problem:
+    def find_quotation(self, quote: str, event_number: int, kind: str = "fact") -> Quotation | Problem:
         """Return the place of a quotation in the new events. Models miscount, so the number only decides between
-        several that have it."""
+        several that have it. `kind` says what quotes it."""
         hinted = self._new_messages[event_number - 1 : event_number] if event_number > 0 else []
         quotations = list(_find_all(hinted, quote)) or list(_find_all(self._new_messages, quote))
         if len({each.message.speaker for each in quotations}) == 1:
             return quotations[0]
-        return report_misquotation((hinted or self._new_messages)[0].excerpt.event)
+        return report_misquotation((hinted or self._new_messages)[0].excerpt.event, kind)
 
     def find_other_quotation(self, quote: str, first: Quotation) -> Quotation | None:
         """Return the place of a further quotation, which may be in an earlier event."""
@@ -165,9 +165,9 @@ class Evidence:
         return [(id_, SourceWords([text])) for id_, text in texts]
 
 
-def report_misquotation(event: ItemState) -> Problem:
+def report_misquotation(event: ItemState, kind: str = "fact") -> Problem:
     hint = "if this happens often, choose another `llm.model`"
-    return Problem("LLM_CITATION", "a fact quotes a sentence that isn't in its event", event.id, hint)
+    return Problem("LLM_CITATION", f"a {kind} quotes a sentence that isn't in its event", event.id, hint)
 
 
 def spell_dates(text: str, quotations: Sequence[Quotation], days: Iterable[date | None] = ()) -> str:

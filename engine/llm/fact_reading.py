@@ -61,6 +61,8 @@ class FactReading:
     background: Background
     predicates: Mapping[str, Predicate]
     context_characters: int
+    failed_events: set[str] = field(default_factory=set)
+    """The ids of events that were skipped, or that have no fact from a reply of which some facts failed a check."""
     _findings: Findings = field(default_factory=Findings)
     _facts: list[ModelFact] = field(default_factory=list)
     _rejections: list[Problem] = field(default_factory=list)
@@ -124,6 +126,8 @@ class FactReading:
         self._facts += reader.facts
         self._findings.extend(reader.findings)
         self._rejections += reader.problems
+        if len(reader.facts) < len(set(reply.facts)):  # Nobody knows which event a wrong quotation was meant for.
+            self.failed_events |= {each.event.id for each in group} - {fact.event for fact in reader.facts}
         return None
 
     def _call(
@@ -138,6 +142,7 @@ class FactReading:
 
     def _skip(self, group: Sequence[Excerpt], failure: Failure) -> None:
         (excerpt,) = group
+        self.failed_events.add(excerpt.event.id)
         problem = replace(failure.problem, place=excerpt.event.id)
         if not any((each.code, each.place) == (problem.code, problem.place) for each in self._rejections):
             self._rejections.append(problem)

@@ -12,6 +12,7 @@ from functools import partial
 from typing import Any, Generic, Literal, NamedTuple, TypeVar
 
 import orjson
+import structlog
 from pydantic import BaseModel, ValidationError
 
 from engine import tracing
@@ -23,6 +24,8 @@ from engine.text.fact_extractor import ModelUsage
 from memql.errors import Refusal
 from memql.text.cleaning import clean_json, clean_text
 
+log = structlog.get_logger(__name__)
+
 Reply = TypeVar("Reply", bound=BaseModel)
 
 BYTES_PER_TOKEN = 3
@@ -31,12 +34,17 @@ _BYTES_PER_OUTPUT_TOKEN, _EXTRA_BYTES = 32, 65_536
 """Limits for the size of a response: more than a token takes as escaped text, and more than everything else takes."""
 _SMALLEST_DATA_BYTES = 2_000
 """About the size of a text that is divided no further, with its known facts."""
+_MAX_CHARACTERS_PER_TOKEN, _SMALLEST_CUT_PROMPT = 6, 1_000
+"""Ollama cuts a prompt that exceeds its context to half of that, without an error. Fewer tokens than half of the
+smallest context have another cause, such as a server that doesn't count cached ones."""
+_ENLARGE_CONTEXT = "give the model a larger context, as by `llama-server -c 16384` or OLLAMA_CONTEXT_LENGTH=16384"
 _NAMES = ApiNames(
     title="language model API",
     code_prefix="LLM",
     table="llm",
     key_variable="MEMQL_LLM_KEY",
     rejection_hint="check `llm.model`, and that its context holds `llm.output_tokens` plus `llm.request_characters`",
+    context_hint=f"{_ENLARGE_CONTEXT}; it has to hold 2,000 tokens of instructions, the texts and `llm.output_tokens`",
 )
 
 
@@ -114,6 +122,8 @@ class LanguageModel:
         self.name = options.model
         self.daily_budget = DailyBudget(options.calls_per_day, options.tokens_per_day, clock)
         self._client = ApiClient(_NAMES, options, clock, key, sleep)
+        self.after_timeout: Literal["retry", "probe", "stop"] = "retry"
+        """What follows a timeout: further attempts and then a probe, only a probe, or nothing."""
         self.reply_count = 0
         """Valid replies so far, without those to probes."""
         self._dialect = _DIALECTS[0]
@@ -136,6 +146,8 @@ class LanguageModel:
         result = self._client.retry(partial(self._call, prompt, dialect, budget))
         if not isinstance(result, Failure) or not (result.problem.code in _UNCLEAR_CODES or result.is_forbidden):
             return result
+        if result.problem.code == "LLM_LATE" and self.after_timeout == "stop":
+            return result
         accepted_dialect = self._find_dialect(prompt, budget)
         if isinstance(accepted_dialect, Failure):
             return replace(result, is_text_fault=False)
@@ -156,7 +168,7 @@ class LanguageModel:
             if isinstance(result, _Completion):
                 return dialect
             failure = result
-            if failure.problem.code != _REJECTION_CODE:
+            if failure.problem.code != _REJECTION_CODE or failure.exceeds_context:
                 return failure
         return failure
 
@@ -204,13 +216,24 @@ class LanguageModel:
         if isinstance(result, Failure):
             tracing.mark_failure(result.problem.code)
             budget.settle(reserved_tokens, estimate if result.is_billed else ModelUsage(int(result.is_sent)))
+            if result.problem.code == "LLM_LATE" and self.after_timeout != "stop":
+                log.warning("language model is late", problem=str(result.problem))  # What follows may take minutes.
+            if result.problem.code == "LLM_LATE" and self.after_timeout != "retry":
+                return replace(result, can_retry=False)
         else:
             usage = result.usage
             tracing.annotate(
                 {"gen_ai.usage.input_tokens": usage.input_tokens, "gen_ai.usage.output_tokens": usage.output_tokens}
             )
             budget.settle(reserved_tokens, usage)
+            _warn_if_cut(instructions + prompt.data, usage.input_tokens)
         return result
+
+
+def _warn_if_cut(text: str, input_tokens: int) -> None:
+    characters = len(re.sub(r"(.)\1{3,}", r"\1", text))  # An indentation or a rule is about one token.
+    if _SMALLEST_CUT_PROMPT <= input_tokens < characters / _MAX_CHARACTERS_PER_TOKEN:
+        log.warning("prompt probably cut off", characters=len(text), tokens_read=input_tokens, hint=_ENLARGE_CONTEXT)
 
 
 def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
@@ -218,7 +241,8 @@ def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
     try:
         response = orjson.loads(body)
         choice = response["choices"][0]
-        is_refused = choice.get("finish_reason") == "content_filter" or choice["message"].get("refusal")
+        # Gemini adds its reason after a colon.
+        is_refused = str(choice.get("finish_reason")).startswith("content_filter") or choice["message"].get("refusal")
         text = "" if is_refused else choice["message"]["content"] or ""
         if isinstance(text, list):  # Mistral's reasoning models send their thoughts as parts of another type.
             text = "".join(part["text"] for part in text if part["type"] == "text")
@@ -232,6 +256,8 @@ def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
         case {"prompt_tokens": int(input_tokens), "completion_tokens": int(output_tokens)} if (
             input_tokens >= 0 and output_tokens >= 0
         ):
+            if isinstance(total := response["usage"].get("total_tokens"), int):  # Only this has Gemini's thinking.
+                output_tokens = max(output_tokens, total - input_tokens)
             usage = ModelUsage(1, input_tokens, output_tokens)
         case _:
             usage = replace(estimate, output_tokens=len(text.encode()) // BYTES_PER_TOKEN)

@@ -23,7 +23,7 @@ from engine.llm.usage import RunBudget, UsageBudget
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
 from engine.text.fact_conversion import create_event
-from engine.text.fact_extractor import Extraction
+from engine.text.fact_extractor import Extraction, FactExtractor
 from memql.catalog.predicates import PREDICATES, Predicate
 from memql.errors import Refusal
 
@@ -42,7 +42,11 @@ class ModelFactExtractor:
 
     is_slow = True
 
-    def __init__(self, model: LanguageModel, clock: Clock, instructions: str = "") -> None:
+    def __init__(
+        self, model: LanguageModel, clock: Clock, instructions: str = "", fallback: FactExtractor | None = None
+    ) -> None:
+        """`fallback` reads the events on which the model fails."""
+        self.fallback = fallback
         self.method = f"{model.name}, prompt {PROMPT_VERSION}"
         self.model = model
         self.insight_writer = InsightWriter(model, clock)
@@ -83,6 +87,29 @@ class ModelFactExtractor:
     ) -> Extraction | Refusal:
         """Return the facts in the new events, as `FactExtractor` describes. Long texts take several calls. `names`
         aren't sent: a fact names things as the events do."""
+        extraction, failed_events = self._read(events, new_events, predicates)
+        if isinstance(extraction, Refusal):
+            return extraction
+        for problem in dict.fromkeys(extraction.rejections):
+            title = "part of a reply rejected" if problem.code in REJECTED_FACT_CODES else "event skipped for facts"
+            log.warning(title, id=problem.place, problem=str(problem))
+        failed_events -= {fact.event for fact in extraction.facts}
+        if not (self.fallback and failed_events):
+            return extraction
+        substitute = self.fallback.extract(events, failed_events, names, predicates)
+        if isinstance(substitute, Refusal):
+            return substitute
+        return replace(extraction, facts=extraction.facts + substitute.facts)
+
+    def extract_text(self, text: str, author: str, moment: int) -> Extraction | Refusal:
+        """Return what the model alone finds in a text that isn't recorded, as if `author` said it at `moment`."""
+        event = create_event(text, author, moment)
+        return self._read([event], {event.id}, PREDICATES)[0]
+
+    def _read(
+        self, events: Sequence[ItemState], new_events: Collection[str], predicates: Mapping[str, Predicate]
+    ) -> tuple[Extraction | Refusal, set[str]]:
+        """Return what the model finds, and the ids of the events on which it has failed."""
         options = self.model.options
         reading = FactReading(
             self._complete,
@@ -93,19 +120,7 @@ class ModelFactExtractor:
             options.context_characters,
         )
         groups = group_excerpts([event for event in events if event.id in new_events], options.request_characters)
-        extraction = reading.read(groups)
-        if isinstance(extraction, Extraction):
-            for problem in extraction.rejections:
-                is_fact = problem.code in REJECTED_FACT_CODES
-                log.warning(
-                    "fact rejected" if is_fact else "event skipped for facts", id=problem.place, problem=str(problem)
-                )
-        return extraction
-
-    def extract_text(self, text: str, author: str, moment: int) -> Extraction | Refusal:
-        """Return the facts in a text that isn't recorded, as if `author` said it at `moment`."""
-        event = create_event(text, author, moment)
-        return self.extract([event], {event.id}, [author])
+        return reading.read(groups), reading.failed_events
 
     def _complete(self, prompt: Prompt[FactsReply], first: Excerpt, budget: UsageBudget) -> CallResult:
         """Return the result of a prompt about excerpts from `first` on, from the cache if there is one."""

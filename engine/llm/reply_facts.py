@@ -14,6 +14,7 @@ from engine.llm.evidence import Evidence, Quotation, report_misquotation, spell_
 from engine.llm.fact_reply import FactReply
 from engine.llm.findings import ModelFact
 from engine.llm.grounding import find_details, find_name_parts, find_numbers, find_stems, may_be_english
+from engine.llm.mismatches import explain_mismatch
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
 from engine.text.fact_conversion import convert_fact
@@ -53,7 +54,7 @@ class FactReader:
     def __init__(self, evidence: Evidence, predicates: Mapping[str, Predicate]) -> None:
         self._evidence, self._predicates = evidence, predicates
         self._entity_types = evidence.background.entity_types
-        self._known_names = {entity.name for entity in evidence.background.known_entities}
+        self._known_types = {entity.name: entity.category for entity in evidence.background.known_entities}
 
     def read(self, reply: FactReply, quotation: Quotation) -> ModelFact | Problem:
         """Return the fact whose first quotation is at this place."""
@@ -114,13 +115,15 @@ class FactReader:
         # An instruction has its condition: "If a deploy fails, page Ada."
         kept_words = first.text if fact.category == "procedure" else reply.text
         doubt = explain_doubt(first.message.own_text, first.start, first.end, reply.object or reply.text, kept_words)
+        object_types = (reply.object_type or "").lower(), self._known_types.get(reply.object)
+        mismatch = explain_mismatch(fact, reply, object_types, " ".join(each.text for each in quotations))
         start, end = _join_spans(quotations)
         return replace(
             fact,
             start=start,
             end=end,
             other_sources=(sources or self._evidence.trace_details((), quotations) or ())[1:],
-            doubt=doubt or ("" if sources and is_supported else INVENTED),
+            doubt=doubt or (mismatch if sources and is_supported else INVENTED),
         )
 
     def _create_fact(self, reply: FactReply, predicate: Predicate, quotation: Quotation) -> Fact:
@@ -135,7 +138,7 @@ class FactReader:
             tense="present" if is_start else reply.tense, confidence=_EXPLICIT if reply.is_explicit else _IMPLIED,
             is_hedged=not reply.is_explicit, is_start=is_start, text=reply.text or None,
         )  # fmt: skip
-        is_entity = reply.object in self._known_names or _is_particular(reply.object, quotation.message.text)
+        is_entity = reply.object in self._known_types or _is_particular(reply.object, quotation.message.text)
         if value and reply.object_type and predicate.name != "named" and is_entity:
             fact = replace(fact, object_entity=_name_entity(value, self._find_type(reply.object_type), speaker))
         return _add_times(fact, reply, quotation.event, quotation.text)

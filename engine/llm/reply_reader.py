@@ -8,6 +8,7 @@ from engine.llm.evidence import Evidence, Quotation
 from engine.llm.fact_reply import FactsReply, VerdictReply, WorkReply
 from engine.llm.findings import EntityVerdict, FactVerdict, Findings, ModelFact, VerdictKind, Work
 from engine.llm.grounding import find_name_parts
+from engine.llm.mismatches import WRONG_TENSE, WRONG_TYPE
 from engine.llm.reply_facts import INVENTED, MAX_NAME_CHARACTERS, MAX_TEXT_CHARACTERS, FactReader, find_midnight
 from engine.text.control_characters import blank_control_characters
 from engine.text.time_expressions import DAY
@@ -16,6 +17,7 @@ from memql.catalog.predicates import Predicate
 from memql.errors import Problem
 from memql.types.values import iso
 
+_DOUBT_CODES = {INVENTED: "LLM_WORDS", WRONG_TYPE: "LLM_FACT", WRONG_TENSE: "LLM_FACT"}
 _SECOND = 1_000_000
 _DUE_YEARS = range(1900, 3000)
 """Some models write the first or last possible date for "none"."""
@@ -38,7 +40,8 @@ class ReplyReader:
         self._read_facts(reply)
         entries: list[VerdictReply | WorkReply] = [*reply.verdicts, *reply.work]
         for entry in dict.fromkeys(entries):
-            quotation = self._evidence.find_quotation(entry.quote, entry.event)
+            kind = "verdict" if isinstance(entry, VerdictReply) else "goal" if entry.kind == "goal" else "task"
+            quotation = self._evidence.find_quotation(entry.quote, entry.event, kind)
             if isinstance(quotation, Problem):
                 self.problems.append(quotation)
             elif isinstance(entry, VerdictReply):
@@ -61,7 +64,7 @@ class ReplyReader:
         for fact in sorted(places, key=places.__getitem__):
             (self.findings.doubtful_facts if fact.doubt else self.facts).append(fact)
             if fact.doubt:
-                code = "LLM_WORDS" if fact.doubt == INVENTED else "LLM_UNSTATED"
+                code = _DOUBT_CODES.get(fact.doubt, "LLM_UNSTATED")
                 self.problems.append(Problem(code, f"a fact {fact.doubt}, and is only proposed", fact.event))
 
     def _read_verdict(self, reply: VerdictReply, quotation: Quotation) -> None:

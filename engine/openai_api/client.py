@@ -41,6 +41,11 @@ _ERROR_STATUSES = {
 """The statuses of errors that have a name instead of a number. Others count as failures of the API."""
 _BAD_KEY = re.compile(r"(?:\w+ ){0,4}(?:api[ _]key|auth key|authorization header)\b", re.IGNORECASE)
 """Gemini responds to a bad key with status 400, and says so only in words."""
+_CONTEXT_ERRORS = (
+    re.compile(r"request \((?P<tokens>\d{1,9}) tokens\) exceeds the available context size \((?P<size>\d{1,9})"),
+    re.compile(r"This model's maximum context length is (?P<size>\d{1,9}) tokens\D{1,60}(?P<tokens>\d{1,9}) tokens"),
+)
+"""How the messages of llama.cpp, and of OpenAI and vLLM begin. Only their numbers are passed on."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -204,8 +209,9 @@ class ApiClient:
             retry_after = parse_retry_after(
                 error.response.headers.get("retry-after", ""), self._clock, MAX_PAUSE_SECONDS
             )
-            is_bad_key = error.status_code == 400 and _blames_key(error.body)
-            return self._explain_status(401 if is_bad_key else error.status_code, error.code, retry_after)
+            message = _read_message(error.body) if error.status_code == 400 else ""
+            status = 401 if _BAD_KEY.match(message) else error.status_code
+            return self._explain_context_error(message) or self._explain_status(status, error.code, retry_after)
         except openai.APITimeoutError:
             return self._timeout_failure()
         except openai.APIConnectionError:
@@ -236,6 +242,15 @@ class ApiClient:
         return Failure(
             self._names.problem("LATE", what, "try again later, or raise the timeout"), can_retry=True, is_billed=True
         )
+
+    def _explain_context_error(self, message: str) -> Failure | None:
+        match = next(filter(None, (pattern.match(message) for pattern in _CONTEXT_ERRORS)), None)
+        if match is None:
+            return None
+        names, tokens, size = self._names, int(match["tokens"]), int(match["size"])
+        what = f"the {names.title} rejects a request of {tokens:,} tokens, since the model's context holds {size:,}"
+        problem = names.problem("REFUSED", what, names.context_hint or names.rejection_hint)
+        return Failure(problem, is_text_fault=True, exceeds_context=True)
 
     def _explain_error_body(self, body: bytes) -> Failure | None:
         """Return the failure that a response with status 200 reports, or None. Gateways such as OpenRouter send the
@@ -281,9 +296,9 @@ class ApiClient:
         return Failure(names.problem("REFUSED", what, names.rejection_hint), is_text_fault=True)
 
 
-def _blames_key(body: object) -> bool:
-    """Return whether the message of an error begins with words about the key. Further on, it may quote users' texts."""
+def _read_message(body: object) -> str:
+    """Return the message of an error. Only its beginning is the API's own: further on, it may quote users' texts."""
     match body:
         case [inner] | {"error": inner} | {"message": inner}:
-            return _blames_key(inner)
-    return isinstance(body, str) and _BAD_KEY.match(body) is not None
+            return _read_message(inner)
+    return body if isinstance(body, str) else ""

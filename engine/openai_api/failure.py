@@ -18,6 +18,8 @@ class ApiNames:
     key_variable: str
     rejection_hint: str
     """What to check if the API rejects a request."""
+    context_hint: str = ""
+    """What to do if a request exceeds the model's context, unless that is `rejection_hint`."""
 
     def problem(self, code: str, message: str, hint: str, place: str = "") -> Problem:
         """Create a problem with the code `code` of this API."""
@@ -31,7 +33,8 @@ class Failure:
     `retry_after`: the seconds that the API asks to wait. `is_sent`: the API may have received the request. `is_billed`:
     it may cost money nevertheless. `is_text_fault`: the cause is the texts and not the API, so requests with other
     texts may succeed. `is_forbidden`: the status was 403, which APIs send for a key without permission and for a text
-    that their moderation has flagged; only a request with another text tells which.
+    that their moderation has flagged; only a request with another text tells which. `exceeds_context`: the API has said
+    that the request has more tokens than the model takes.
     """
 
     problem: Problem
@@ -42,6 +45,7 @@ class Failure:
     is_billed: bool = False
     is_text_fault: bool = False
     is_forbidden: bool = False
+    exceeds_context: bool = False
 
     @property
     def refusal(self) -> Refusal:

@@ -2,6 +2,7 @@
 open no tenant, so a server may run at the same time."""
 
 import sys
+import threading
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
@@ -19,6 +20,7 @@ if TYPE_CHECKING:
 
 TextArgument = Annotated[str, typer.Argument(metavar="TEXT", help="What somebody says.")]
 AuthorOption = Annotated[str, typer.Option(metavar="NAME", help="Who says it.")]
+_SILENT_SECONDS = 15
 
 
 def try_model(
@@ -37,12 +39,21 @@ def try_model(
     from engine.clock import SystemClock
     from memql.errors import Refusal
     from server.config.fact_extractor_choice import create_fact_extractor
+    from server.config.log_format import configure_logging
 
+    configure_logging(options.settings.log_format, "warning", sys.stderr)
     clock = SystemClock()
     extractor = create_fact_extractor(options.settings, clock)
     if extractor is None:
         exit_with_problems(["facts are found on this machine: set `fact_extractor` to openai to use a language model"])
-    extraction = extractor.extract_text(text, author, clock.now())
+    extractor.model.after_timeout = "stop"
+    note = f"waiting up to {extractor.model.options.timeout_seconds:g} seconds for the model (`llm.timeout_seconds`)"
+    timer = threading.Timer(_SILENT_SECONDS, print_note, [note])
+    timer.start()
+    try:
+        extraction = extractor.extract_text(text, author, clock.now())
+    finally:
+        timer.cancel()
     if isinstance(extraction, Refusal):
         exit_with_problems(extraction.problems)
     print_facts(extraction.facts, text, output_format)
@@ -53,7 +64,8 @@ def try_model(
         err=True,
     )
     if extraction.rejections:
-        exit_with_problems([replace(problem, place="") for problem in extraction.rejections])  # There is no event.
+        counts = Counter(str(replace(problem, place="")) for problem in extraction.rejections)  # There is no event.
+        exit_with_problems([line if count == 1 else f"{line}, {count} times" for line, count in counts.items()])
 
 
 def measure_model(

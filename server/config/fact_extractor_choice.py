@@ -5,11 +5,13 @@ No model is loaded, and no call is sent, before the first extraction.
 
 import os
 from collections.abc import Mapping
-from dataclasses import fields
+from dataclasses import fields, replace
 from typing import TYPE_CHECKING
+from urllib.parse import urlsplit
 
 from memql.errors import Problem
 from server.config.embedder_choice import find_key
+from server.config.listener import is_local
 from server.config.llm_providers import find_provider_problems
 from server.installation import program_name
 
@@ -27,6 +29,8 @@ MISSING_PARSER_NOTICE = (
     "`memql consolidate` reads the earlier messages"
 )
 """A notice of searches. Clients recognize it by its first five words."""
+_LOCAL_TIMEOUT_SECONDS = 300
+"""A model of 1.7 billion parameters took 262 seconds for its first call on one thread."""
 
 
 def create_parser(settings: "Settings") -> "Parser | None":
@@ -65,18 +69,24 @@ def choose_fact_extractor(settings: "Settings", clock: "Clock", parser: "Parser 
     from engine.text.parsing.extractor import ParserFactExtractor
     from engine.text.rule_extractor import RuleFactExtractor
 
-    return create_fact_extractor(settings, clock) or (ParserFactExtractor(parser) if parser else RuleFactExtractor())
+    by_parser = ParserFactExtractor(parser) if parser else None
+    return create_fact_extractor(settings, clock, fallback=by_parser) or by_parser or RuleFactExtractor()
 
 
 def create_fact_extractor(
-    settings: "Settings", clock: "Clock", environ: Mapping[str, str] = os.environ
+    settings: "Settings",
+    clock: "Clock",
+    environ: Mapping[str, str] = os.environ,
+    fallback: "FactExtractor | None" = None,
 ) -> "ModelFactExtractor | None":
     """Create the extractor with the language model of the settings, or return None if they choose none."""
     if settings.fact_extractor != "openai":
         return None
     from engine.llm.model_extractor import ModelFactExtractor
 
-    return ModelFactExtractor(create_language_model(settings, clock, environ), clock, settings.llm.instructions)
+    return ModelFactExtractor(
+        create_language_model(settings, clock, environ), clock, settings.llm.instructions, fallback
+    )
 
 
 def find_model_problems(settings: "Settings", environ: Mapping[str, str] = os.environ) -> list[Problem]:
@@ -95,4 +105,17 @@ def create_language_model(
     options = LanguageModelOptions(
         **{field.name: getattr(config, field.name) for field in fields(LanguageModelOptions)}
     )
-    return LanguageModel(options, clock, find_key("MEMQL_LLM_KEY", config.base_url, environ))
+    is_local_model = _is_on_this_machine(config.base_url)
+    if is_local_model and "timeout_seconds" not in config.model_fields_set:
+        options = replace(options, timeout_seconds=_LOCAL_TIMEOUT_SECONDS)
+    model = LanguageModel(options, clock, find_key("MEMQL_LLM_KEY", config.base_url, environ))
+    if is_local_model:  # Another attempt would wait behind the first, and be no faster.
+        model.after_timeout = "probe"
+    return model
+
+
+def _is_on_this_machine(url: str) -> bool:
+    try:
+        return is_local(urlsplit(url).hostname or "")
+    except ValueError:  # The first call reports it.
+        return False

@@ -1,25 +1,37 @@
 """The providers that the setting `language_model` names."""
 
 from collections.abc import Mapping
+from types import MappingProxyType
 from typing import Any, NamedTuple
 
 from memql.errors import Problem
 
 
 class Provider(NamedTuple):
-    """Defaults for the table `llm`. `key_variable` is the provider's usual variable for its key, if it needs one."""
+    """Defaults for the table `llm`. `key_variable` is the provider's usual variable for its key, if it needs one.
+    `options` are those that differ from the common defaults."""
 
     base_url: str
     model: str
     key_variable: str = ""
+    options: Mapping[str, float] = MappingProxyType({})
 
 
+_OLLAMA_OPTIONS = {
+    "temperature": 0.6,
+    # On a laptop the context has 4,096 tokens, of which the instructions take half.
+    "request_characters": 2_000,
+    "context_characters": 1_000,
+    # A long event is read as far as with larger calls.
+    "calls_per_segment": 120,
+    "tokens_per_segment": 600_000,
+}
 PROVIDERS = {
     "openai": Provider("https://api.openai.com/v1", "gpt-4.1-mini", "OPENAI_API_KEY"),
     "gemini": Provider(
         "https://generativelanguage.googleapis.com/v1beta/openai", "gemini-flash-latest", "GEMINI_API_KEY"
     ),
-    "ollama": Provider("http://127.0.0.1:11434/v1", "qwen3:8b"),
+    "ollama": Provider("http://127.0.0.1:11434/v1", "qwen3:8b", options=_OLLAMA_OPTIONS),
 }
 
 
@@ -39,7 +51,7 @@ def expand_language_model(values: Mapping[str, Any]) -> Mapping[str, Any]:
     name, _, model = str(values.get("language_model")).partition(":")
     if (provider := PROVIDERS.get(name)) is None:
         return values
-    table = {"base_url": provider.base_url, "model": provider.model, **dict(values.get("llm", {}))}
+    table = {"base_url": provider.base_url, "model": provider.model, **provider.options, **dict(values.get("llm", {}))}
     return {**values, "fact_extractor": "openai", "llm": table | ({"model": model} if model else {})}
 
 

@@ -34,7 +34,7 @@ class LanguageModelSettings(BaseModel):
     output_tokens: int = Field(8_000, ge=100)
     """Maximum length of a reply: some 60 facts. Models that think before they reply need more."""
     timeout_seconds: float = Field(120, gt=0)
-    """Timeout of a call. Models on this machine may need minutes."""
+    """Timeout of a call. For an API on this machine the default is 300, and no further attempt follows a timeout."""
     attempts: int = Field(3, ge=1, le=20)
     """Attempts while the API is busy, slow or failing, or the model's reply is invalid. The wait doubles with each."""
     wait_seconds: float = Field(20, ge=0)

@@ -54,6 +54,7 @@ def check_language_model(settings: Settings) -> Iterator[Finding]:
     )
     if extractor is None:
         return
+    extractor.model.after_timeout = "stop"
     result = extractor.extract_text(_SENTENCE, "Ada", clock.now())
     end_requests(extractor)
     if isinstance(result, Refusal):
