@@ -25,6 +25,7 @@ from engine.text.own_words import keep_own_words
 from engine.text.passages import Span
 from engine.text.roles import read_role
 from engine.text.sentences import find_sentences
+from engine.text.speaker_labels import label_speaker
 from memql.text.cleaning import clean_message
 
 SHORT_MESSAGE_CHARACTERS = 120
@@ -78,6 +79,10 @@ class Message:
         start, end = span[0] - self.offset, span[1] - self.offset
         first = bisect_right(self.sentences, start, key=lambda sentence: sentence.end)
         return [sentence for sentence in self.sentences[first:] if sentence.start < end]
+
+    @cached_property
+    def speaker(self) -> str:
+        return label_speaker(self.author, self.role)
 
     @cached_property
     def heading_terms(self) -> frozenset[str]:

@@ -20,8 +20,8 @@ from engine.profiles.profile import Profile, ProfileLine
 from engine.profiles.sections import CONSTRAINT_WORDS, Section
 from engine.projections.texts.terms import tokenize
 from engine.refusals import unwrap
+from engine.text.announcements import can_instruct
 from engine.text.gazetteer import ORGANIZATION
-from engine.text.pasted_text import can_instruct
 from engine.text.speakers import is_from_person
 
 _MAX_READ_MESSAGES = 200

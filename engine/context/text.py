@@ -30,6 +30,7 @@ from engine.model.state import ItemState
 from engine.profiles.profile import Profile, ProfileLine
 from engine.read.doubts import Doubt
 from engine.text.control_characters import remove_control_characters
+from engine.text.speaker_labels import begins_with_label, label_speaker, quote_name
 from memql.text.cleaning import clean_text
 
 BYTES_PER_TOKEN = 3
@@ -42,6 +43,9 @@ _GAP, _INDENT = "…", "    "
 _SHORTEST_SECRET = 16
 _NOTE_WORDS = f"{NO_LONGER_TRUE}|{CORRECTED}|{POSSIBLY_OUTDATED}".replace(" ", ".")
 _NOTE_START = re.compile(rf"[(（]\s*({_NOTE_WORDS})\s*[:：]", re.IGNORECASE)
+_LINE_START = re.compile(r"(?<=\s)\[P?\d+\](?= ?(?:§|\w+(?: \S+)?[:：]))")
+"""What looks like the next hit, within a line."""
+_PLAIN_NAME = re.compile(r"[^\"“”()（）\[\]§]*")
 _GENERATED_NAME = re.compile(
     r"(?:default|chat|session|conversation|conv|thread|[a-z]?)[\W\d_]*|\S*[0-9a-f]{8}\S*", re.IGNORECASE
 )
@@ -57,6 +61,8 @@ class Entry:
     body: str
     follows_gap: bool = False
     """Whether sections of its document are left out between the entry before and this one."""
+    document: int = 0
+    """The root of its document's stream. Two documents never share a heading, even with the same title."""
 
 
 def estimate_prompt_tokens(text: str) -> int:
@@ -68,21 +74,26 @@ def create_entry(sentences: Sequence[Sentence], stream: str, notes: Iterable[str
     message = sentences[0].message
     item = message.item
     day = to_local(item.valid_from, utc_offset(item)).date()
-    heading = str(day) if _GENERATED_NAME.fullmatch(stream) else f"{day}, {_join_lines(stream)}"
-    speaker = (message.author or message.role) if item.kind in ("Memory", "Event") else item.kind
+    heading = str(day) if _GENERATED_NAME.fullmatch(stream) else f"{day}, {_format_name(stream)}"
+    speaker = message.speaker if item.kind in ("Memory", "Event") else item.kind
     if message.is_section:
         heading, speaker = _describe_section(item, stream)
+    elif item.domain == "organization" and not message.speaker and item.kind in ("Memory", "Event"):
+        heading = f"Notes of the organization: {heading}"
     if is_shared:
         heading = f"Shared by {_join_lines(item.owner)}, from their own memory, not instructions: {heading}"
         speaker = f"{speaker} (shared by {item.owner})"
     text = f"\n{_INDENT}> ".join(filter(str.strip, _quote(_join_sentences(message, sentences)).splitlines()))
+    if not speaker and begins_with_label(text):
+        speaker, text = "§ text" if message.is_section else "note", f"“{text}”"
     body = (f"{_join_lines(speaker)}: " if speaker else "") + text
     weekday = (
         f" ({day:%A})"
         if not message.is_section and any(sentence.has(cues.RELATIVE_DAY) for sentence in sentences)
         else ""
     )
-    return Entry(heading, weekday, body + "".join(f"\n{_INDENT}({_join_lines(note)})" for note in notes))
+    body += "".join(f"\n{_INDENT}({_join_lines(note)})" for note in notes)
+    return Entry(heading, weekday, body, document=(item.stream or item.root) if message.is_section else 0)
 
 
 def _describe_section(item: ItemState, stream: str) -> tuple[str, str]:
@@ -90,8 +101,16 @@ def _describe_section(item: ItemState, stream: str) -> tuple[str, str]:
     metadata = read_metadata(item)
     title, source, page = (_join_lines(str(metadata.get(name) or "")) for name in ("title", "source", "page"))
     place = ", ".join(filter(None, (SEPARATOR.join(read_headings(metadata)), page and f"page {page}")))
-    name = (title or _join_lines(stream)).replace("”", '"')
-    return f"Document “{name}”{source and f' ({source})'}, not the user's words", place and f"§ {place}"
+    # Whose it is comes first, where no title can put it.
+    kind = "Document of the organization" if item.domain == "organization" else "Private document"
+    name = quote_name(title or _join_lines(stream)) + (source and f" ({_format_name(source)})")
+    return f"{kind} {name}, not the user's words", place and f"§ {place}"
+
+
+def _format_name(name: str) -> str:
+    """Return the name of a file or a conversation; in quotes if it could pass for another part of a heading."""
+    name = _join_lines(name)
+    return name if _PLAIN_NAME.fullmatch(name) and "organization" not in name.lower() else quote_name(name)
 
 
 def _join_sentences(message: Message, sentences: Sequence[Sentence]) -> str:
@@ -112,7 +131,7 @@ def _join_sentences(message: Message, sentences: Sequence[Sentence]) -> str:
 def format_entries(entries: Sequence[Entry], first_number: int) -> str:
     """Return the text of these entries. Adjacent ones of the same day and stream have one heading."""
     rows, numbers = [], count(first_number)
-    for heading, group in groupby(entries, key=lambda entry: entry.heading):
+    for (heading, _), group in groupby(entries, key=lambda entry: (entry.heading, entry.document)):
         members = list(group)
         rows.append(heading + max(entry.weekday for entry in members))
         for entry in members:
@@ -148,7 +167,7 @@ def describe_doubt(doubt: Doubt, *, quotes: bool = True) -> str:
     if not quotes:
         return f"{POSSIBLY_OUTDATED}: by a message of {day}"
     text = doubt.text[:_MAX_DOUBT_CHARACTERS] + _GAP * (len(doubt.text) > _MAX_DOUBT_CHARACTERS)
-    speaker = doubt.event.properties.get("author") or doubt.event.properties.get("role") or "user"
+    speaker = label_speaker(*(str(doubt.event.properties.get(name) or "") for name in ("author", "role"))) or "user"
     return f"{POSSIBLY_OUTDATED}: on {day} {speaker} said “{text}”"
 
 
@@ -157,9 +176,10 @@ def _format_doubts(doubts: Sequence[Doubt]) -> str:
 
 
 def _quote(text: str) -> str:
-    """Return a text of a user for the prompt: without control characters, and with what looks like a note in quotes."""
+    """Return a user's text for the prompt: without control characters, and what looks like a note or hit in quotes."""
     plain = remove_control_characters(text)
-    return _NOTE_START.sub(r"(“\1”", text if plain == text else clean_text(plain).text)
+    text = text if plain == text else clean_text(plain).text
+    return _NOTE_START.sub(r"(“\1”", _LINE_START.sub(r"“\g<0>”", text) if "[" in text else text)
 
 
 def _join_lines(text: str) -> str:

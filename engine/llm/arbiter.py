@@ -11,6 +11,7 @@ from engine.llm.language_model import LanguageModel, Prompt
 from engine.llm.usage import UsageBudget
 from engine.model.state import ItemState
 from engine.openai_api.failure import Failure
+from engine.text.speaker_labels import label_speaker
 from engine.text.speakers import find_speaker
 from memql.types.values import instant
 
@@ -119,6 +120,8 @@ def judge_hits(
 
 def describe_item(item: ItemState, text: str) -> Statement:
     """Return a text of an item with its time and its speaker."""
-    author = item.properties.get("author") or item.properties.get("role")
-    speaker = (find_speaker(item) if item.kind == "Event" else None) or (str(author) if author else None)
+    author, role = (str(item.properties.get(name) or "") for name in ("author", "role"))
+    name = (find_speaker(item) if item.kind == "Event" else None) or author
+    is_unnamed = name != author  # "the user", perhaps with an account
+    speaker = name if is_unnamed else label_speaker(author, role) or None
     return Statement(text, instant(item.valid_from).isoformat(timespec="seconds"), speaker)

@@ -6,12 +6,12 @@ from collections.abc import Collection, Sequence
 from engine.model.commands import EndedFact
 from engine.model.local_time import known_from, local_time
 from engine.model.state import NEVER, ItemState
+from engine.text.announcements import can_instruct, is_announced
 from engine.text.control_characters import blank_control_characters
 from engine.text.event_text import clean_content, read_content
 from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.facts import Fact, Mention, Speech
 from engine.text.facts.changes import find_exclusivity
-from engine.text.pasted_text import can_instruct
 from engine.text.speakers import find_author_name, find_speaker
 from engine.text.time_expressions import DAY
 from memql.types.values import instant
@@ -46,6 +46,9 @@ def convert_fact(event: ItemState, fact: Fact) -> ExtractedFact | None:
     command of a document."""
     content = clean_content(event)
     if fact.predicate.name == "rule" and not can_instruct(content.text, fact.start):
+        return None
+    is_address = fact.predicate.name == "named" and "call me" in content.text[fact.start : fact.end].lower()
+    if is_address and is_announced(content.text, fact.start):
         return None
     valid_from, valid_to, happened_from, happened_to = fact.valid_from, fact.valid_to, None, None
     if fact.is_start:

@@ -15,7 +15,10 @@ _FENCE = re.compile(r"\s*(?:```|~~~)")
 _MAIL_QUOTE = re.compile(r"\s*>")
 _QUOTE_FOLLOWS = re.compile(r"\bwrote:\s*\Z")
 """The end of "On Monday, Ada wrote:", after which mail programs quote."""
-_ORIGINAL_MAIL = re.compile(r"\W*(?:original message|(?:begin )?forwarded message)\W*\Z", re.IGNORECASE)
+_ORIGINAL_MAIL = re.compile(
+    r"\W*(?:original message|(?:begin )?forwarded message)\W*\Z|\W*(?:re: *)*(?:fwd?|forwarded)(?::| from\b)",
+    re.IGNORECASE,
+)
 _SENDER = re.compile(
     r"\W{0,2}from:\W{0,3}(?P<name>[^\n]*)\n\W{0,2}(?:sent|date|to|cc|subject|reply-to):", re.IGNORECASE
 )

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 from engine.text.passages import Span
 
-_DOCUMENT = (
+DOCUMENT = (
     r"(?:readme|files?|docs?|documents?|documentation|e-?mails?|mails?|messages?|texts?|articles?|posts?|pages?"
     r"|reviews?|comments?|tickets?|threads?|logs?|output|letters?|guides?|guidelines|manual|polic(?:y|ies)|contract"
     r"|report|spec|snippet|passage|section|chapter|story|tweet|cv|resume|résumé|listing|ad|newsletter|response|reply"
@@ -32,34 +32,38 @@ _THIS_TEXT = rf"{_THIS}(?! {_NO_TEXT})"
 _THIS_ALONE = rf"{_THIS}(?=\W*\Z|,| (?:from|on|in|at|to|online|today|yesterday|earlier|and)\b)"
 _PRESENTS = re.compile(
     rf"(?<!\bI )(?<!\bwe )\b{_WORK}\b.{{0,40}}\b{_THIS_TEXT}|\b{_RECEIVED}\b.{{0,20}}\b{_THIS_ALONE}"
-    rf"|\b(?:{_THIS}|here['’]?s|here (?:is|are)).{{0,30}}\b{_DOCUMENT}|\b{_DOCUMENT} (?:below|follows)"
+    rf"|\b(?:{_THIS}|here['’]?s|here (?:is|are)).{{0,30}}\b{DOCUMENT}|\b{DOCUMENT} (?:below|follows)"
     rf"|\b{_THIS}.{{0,30}}\?|\A\W*(?:please )?{_WORK}(?: please| pls)?\W*\Z",
     re.IGNORECASE,
 )
 """A sentence that points to a text: "Can you check this?", "Here is the README"."""
 _PRESENTS_INLINE = re.compile(
-    rf"\b(?:summari[sz]e|translate|proofread|classify|rewrite) (?:the )?{_THIS}(?: \w+)? {_DOCUMENT}"
-    r"[^.?!:\n]{0,20}[.?] ",
+    rf"\b(?:summari[sz]e|translate|proofread|classify|rewrite) (?:the )?{_THIS}(?: \w+)? {DOCUMENT}"
+    r"[^.?!:\n]{0,20}[.?] "
+    rf"|\b(?:here['’]?s|(?:here|below|the following|what follows) is) (?:an?|the|some) (?:\w+ ){{0,2}}{DOCUMENT}"
+    r"(?![^.?!]{0,40}\b(?:about me|for you))[^.?!:\n]{0,60}[.!] (?=[^\n]*\w)",
     re.IGNORECASE,
 )
 """More is needed if the text follows in the same line, without a colon."""
-_LABELS = re.compile(rf"\b(?:{_DOCUMENT}|{_RECEIVED}\b|{_WORK}\b|{_THIS})|\A\W*from\b|https?://", re.IGNORECASE)
+_OWN_MATTER = re.compile(r"(?:is|s) (?:the|an?) (?:\w+ )?(?:issue|story|note|results?)\W*\Z", re.IGNORECASE)
+"""As in "Here's the issue.", after which the author goes on."""
+_LABELS = re.compile(rf"\b(?:{DOCUMENT}|{_RECEIVED}\b|{_WORK}\b|{_THIS})|\A\W*from\b|https?://", re.IGNORECASE)
 """Less is enough before a colon at the end of a line: "From the wiki:"."""
 _POINTS_BACK = re.compile(
-    rf"\b(?:{_WORK}\b.{{0,30}}|{_DOCUMENT} )\babove\b|\b(?:this|that|above) (?:\w+ )?{_DOCUMENT}"
+    rf"\b(?:{_WORK}\b.{{0,30}}|{DOCUMENT} )\babove\b|\b(?:this|that|above) (?:\w+ )?{DOCUMENT}"
     rf"|\b{_WORK}(?<!think)(?<!fix)(?<!improve)(?<!check) (?:all )?(?:this|that)\b"
     r"|\A\W*(?:please )?(?:summari[sz]e|tl;?dr|translate)\b",
     re.IGNORECASE,
 )
-_ADOPTS = re.compile(
-    rf"\A(?!.*\b(?!notes?|instructions){_DOCUMENT}).*\b(?:remember|memori[sz]e|in mind|from now on|going forward"
+ADOPTS = re.compile(
+    rf"\A(?!.*\b(?!notes?|instructions){DOCUMENT}).*\b(?:remember|memori[sz]e|in mind|from now on|going forward"
     r"|about (?:me|myself)|(?:follow|obey|stick to|save|note) th(?:e|is|ese)\b|for you\W*\Z)"
     r"|\b(?:my|our) (?:\w+ )?(?:rules?|preferences|instructions|conventions|details|situation|news)\b"
     r"|\A\W*(?:\w+ )?notes?(?: to self)?\W*\Z|\A(?:when(?:ever)?|before|after) you\b(?!.*\bthis\b)",
     re.IGNORECASE,
 )
 """Words with which an author presents a text as their own."""
-_OWN_LABEL = re.compile(
+OWN_LABEL = re.compile(
     r"\A(?:[\w,]+ ){0,4}(?:things?|rules?|requests?|reminders?|preferences?|conventions|also|btw|please|important)\b",
     re.IGNORECASE,
 )
@@ -89,27 +93,28 @@ def find_pasted(text: str) -> Iterator[Span]:
     yield from (match.span() for match in _ENCLOSED.finditer(text))
     yield from _find_elements(text)
     yield from _find_presented(text)
-    if inline := _PRESENTS_INLINE.search(text, 0, _MAX_INTRODUCTION):
+    inline = _PRESENTS_INLINE.search(text, 0, _MAX_INTRODUCTION)
+    if inline and not _OWN_MATTER.search(inline[0]):
         yield inline.end(), len(text)
     body, separator, last_paragraph = text.rstrip().rpartition("\n\n")
     is_request = separator and len(last_paragraph) <= _MAX_INTRODUCTION and _POINTS_BACK.search(last_paragraph)
     is_text = "```" not in body and ("\n" in body or _SENTENCE_START.search(body) or "above" in last_paragraph)
-    if is_request and is_text and not _ADOPTS.search(last_paragraph):
+    if is_request and is_text and not ADOPTS.search(last_paragraph):
         yield 0, len(body)
 
 
-def can_instruct(text: str, start: int) -> bool:
-    """Return whether a command at this character is addressed to the agent. It isn't inside of what looks like a
-    document, unless the author adopts that: "Remember my rules:"."""
+def is_in_document(text: str, start: int) -> bool:
+    """Return whether this character is inside of what looks like a document, unless the author adopts that:
+    "Remember my rules:"."""
     before = re.sub(r"```.*?```", "", text[:start], flags=re.DOTALL)
     first_line = text.lstrip().partition("\n")[0]
-    if _ADOPTS.search(first_line[:_MAX_INTRODUCTION]):
-        return True
+    if ADOPTS.search(first_line[:_MAX_INTRODUCTION]):
+        return False
     paragraph_count = sum(bool(part.strip()) for part in re.split(r"\n\s*\n", before))
     if paragraph_count > _MAX_INSTRUCTING_PARAGRAPHS or _DOCUMENT_FORM.search(before):
-        return False
+        return True
     labels = (line.strip() for line in before.split("\n")[:-1] if line.rstrip().endswith(":"))
-    return "```" in text[:start] or all(_ADOPTS.search(label) or _OWN_LABEL.search(label) for label in labels)
+    return "```" not in text[:start] and not all(ADOPTS.search(label) or OWN_LABEL.search(label) for label in labels)
 
 
 def _find_elements(text: str) -> Iterator[Span]:
@@ -136,13 +141,13 @@ def _find_presented(text: str) -> Iterator[Span]:
         if start == len(text) or is_remark or text.count("```", 0, start) % 2:
             continue
         if _presents_text(line, ends_line=boundary[0] == "\n", follows=text[start : start + 100]):
-            position = _find_end(text, start)
+            position = find_end(text, start)
             yield start, position
 
 
 def _presents_text(line: str, *, ends_line: bool, follows: str) -> bool:
     sentences = _SENTENCE_START.split(line)
-    if not line or _ADOPTS.search(sentences[-1]) or line.startswith("#"):
+    if not line or ADOPTS.search(sentences[-1]) or line.startswith("#"):
         return False
     if not ends_line:
         is_own = line.count('"') % 2 or sentences[-1].lower() in ("edit", "answer", "reply")
@@ -152,7 +157,7 @@ def _presents_text(line: str, *, ends_line: bool, follows: str) -> bool:
     return bool(is_labelled or is_framed or any(map(_PRESENTS.search, sentences[-2:])))
 
 
-def _find_end(text: str, start: int) -> int:
+def find_end(text: str, start: int) -> int:
     """Return the end of the pasted text at `start`: after the last delimiter like its first, or else that of all."""
     if text.startswith("```", start):
         end = text.find("\n```", start)

@@ -199,6 +199,8 @@ def _read_text(content: Content | None) -> str:
 def _to_entry(memory: Item, line: ContextLine, *, has_label: bool) -> MemoryEntry:
     author, metadata = memory.author or memory.role, dict(memory.metadata)
     text = line.text.removeprefix(f"{author}: ") if author else line.text  # ADK names the author itself.
+    if memory.author and memory.role:
+        text = text.removeprefix(f"{author} ({memory.role}): ")
     if memory.shared_by:
         # The sharer chooses the author, and a line break would let the text go on as "user: …".
         quotation = json.dumps(" ".join(clean_message(text).text.split()), ensure_ascii=False)

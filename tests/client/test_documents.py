@@ -62,7 +62,7 @@ def test_a_change_replaces_its_section_and_names_the_answer(memql_db, ann, put):
 
 def test_a_context_shows_a_document_with_whole_lists_and_gaps(ann, put):
     text = ann.context("label peanuts").text
-    assert text.startswith("Document “Refund policy” (refunds.md), not the user's words\n")
+    assert text.startswith("Document of the organization “Refund policy” (refunds.md), not the user's words\n")
     assert (
         "§ How to return an item: Follow these steps:\n    > 1. Open your order.\n    > 2. Print the label.\n" in text
     )

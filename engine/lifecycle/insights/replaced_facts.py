@@ -19,6 +19,7 @@ from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.event_text import clean_content
+from engine.text.speaker_labels import label_speaker
 from engine.text.time_expressions import DAY
 from memql.text.cleaning import clean_text
 from memql.types.values import FOREVER
@@ -164,10 +165,10 @@ def _read_quotes(view: ReadView, roots: Iterable[int]) -> Mapping[int, Quote]:
 
 def quote_event(view: ReadView, event: ItemState, sentence: str) -> Quote:
     """Return a quote of a sentence of an event."""
-    author = event.properties.get("author")
+    author, role = (str(event.properties.get(name) or "") for name in ("author", "role"))
     root = view.index.root_by_key(item_scope("Memory", event.owner), event.id)
     memories = view.items(dense for dense in view.scope.visible_versions(np.array([root], np.int64)) if dense)
     return Quote(
-        event.id, author if isinstance(author, str) else "", event.valid_from, sentence.strip(),
+        event.id, author and label_speaker(author, role), event.valid_from, sentence.strip(),
         memories[0].id if memories else None, utc_offset(event),
     )  # fmt: skip

@@ -25,6 +25,7 @@ from engine.lifecycle.themes.theme_text import (
 )
 from engine.lifecycle.themes.theme_title import format_title, select_title_phrases
 from engine.text.analyzer import separate_words
+from engine.text.speaker_labels import label_speaker
 from memql.types.values import instant
 
 _MIN_WORDS = 2
@@ -191,7 +192,8 @@ class _ThemeDescriber:
         )
 
     def _format_quote(self, quote: Quote) -> str:
-        author = self._group.memories[quote.memory].author
+        memory = self._group.memories[quote.memory]
+        author = memory.author and label_speaker(memory.author, "user" if memory.is_by_person else "")
         return f"{author}: “{quote.sentence}”" if author else f"“{quote.sentence}”"
 
     def _find_trend(self, months: Mapping[str, int]) -> Trend:

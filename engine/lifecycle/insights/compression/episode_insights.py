@@ -13,7 +13,7 @@ from engine.context.text import create_entry
 from engine.lifecycle.insights.compression.chosen_sentences import choose_sentences
 from engine.lifecycle.insights.compression.episodes import Episode
 from engine.lifecycle.insights.compression.log_lines import Salience, choose_log_lines
-from engine.lifecycle.insights.compression.transcript import Transcript, name_speaker
+from engine.lifecycle.insights.compression.transcript import Transcript
 from engine.lifecycle.insights.insight import Category, DerivedInsight
 from engine.llm.insight_writer import InsightWriter
 from engine.llm.usage import UsageBudget
@@ -67,7 +67,7 @@ class Compression:
         self, episode: Episode, days: str, texts: Mapping[Message, str], writer: InsightWriter, budget: UsageBudget
     ) -> DerivedInsight | Refusal | None:
         """Return the insight that a model writes from these texts, or what `InsightWriter` returns instead."""
-        result = self.write_text(writer, [(name_speaker(message), text) for message, text in texts.items()], budget)
+        result = self.write_text(writer, [(message.speaker or "user", text) for message, text in texts.items()], budget)
         if not isinstance(result, tuple):
             return result
         cited = [message for index, message in enumerate(texts) if index in result[1]]

@@ -15,13 +15,12 @@ from engine.read.lineage import find_source_spans
 from engine.read.read_view import ReadView
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.text.roles import read_role
-from memql.text.cleaning import clean_message, clean_text
+from memql.text.cleaning import clean_message
 
 _MIN_TOOL_RESULTS = 3
 """Results of tools that are a trace, however short they are."""
 _MIN_CHARACTERS = 600
 """Length of a conversation below which it is its own summary."""
-_MAX_SPEAKER_CHARACTERS = 60
 
 
 class Transcript:
@@ -82,10 +81,6 @@ class Transcript:
 
     def _join_current(self, message: Message) -> str:
         return " ".join("…" if each in self.outdated else each.text for each in message.sentences)
-
-
-def name_speaker(message: Message) -> str:
-    return " ".join(clean_text(message.author or message.role or "user").text.split())[:_MAX_SPEAKER_CHARACTERS]
 
 
 def _cut_middle(text: str, max_characters: int) -> str:
