@@ -43,7 +43,7 @@ _GAP, _INDENT = "…", "    "
 _SHORTEST_SECRET = 16
 _NOTE_WORDS = f"{NO_LONGER_TRUE}|{CORRECTED}|{POSSIBLY_OUTDATED}".replace(" ", ".")
 _NOTE_START = re.compile(rf"[(（]\s*({_NOTE_WORDS})\s*[:：]", re.IGNORECASE)
-_LINE_START = re.compile(r"(?<=\s)\[P?\d+\](?= ?(?:§|\w+(?: \S+)?[:：]))")
+_LINE_START = re.compile(r"(?<=[ \t])\[\d+\](?= ?(?:§|\w+(?: \(\w+\))?[:：]))")
 """What looks like the next hit, within a line."""
 _PLAIN_NAME = re.compile(r"[^\"“”()（）\[\]§]*")
 _GENERATED_NAME = re.compile(

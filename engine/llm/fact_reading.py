@@ -62,7 +62,7 @@ class FactReading:
     predicates: Mapping[str, Predicate]
     context_characters: int
     failed_events: set[str] = field(default_factory=set)
-    """The ids of events that were skipped, or that have no fact from a reply of which some facts failed a check."""
+    """The ids of events that were skipped, or have no fact or verdict from a reply whose facts failed a check."""
     _findings: Findings = field(default_factory=Findings)
     _facts: list[ModelFact] = field(default_factory=list)
     _rejections: list[Problem] = field(default_factory=list)
@@ -127,7 +127,9 @@ class FactReading:
         self._findings.extend(reader.findings)
         self._rejections += reader.problems
         if len(reader.facts) < len(set(reply.facts)):  # Nobody knows which event a wrong quotation was meant for.
-            self.failed_events |= {each.event.id for each in group} - {fact.event for fact in reader.facts}
+            judged_events = {each.sources[0].id for each in reader.findings.fact_verdicts if not each.doubt}
+            read_events = {fact.event for fact in reader.facts} | judged_events
+            self.failed_events |= {each.event.id for each in group} - read_events
         return None
 
     def _call(

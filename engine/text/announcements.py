@@ -32,7 +32,8 @@ _OPENING = r"\A\W*(?:\w+, |(?:and|but|so|also|now|please) )?"
 _ANNOUNCES = _compile(
     # It presents something: "Here is …", "This is from …".
     rf"{_CLAUSE}here(?:'?s| (?:is|are|comes?|goes|it|they|you))\b",
-    r"\b(?:the following|follows|below(?=\W*\Z|,| is| are| you)|attached|enclosed|verbatim|word for word|not (?:mine|my words))\b",
+    r"\b(?:the following|follows|below(?=\W*\Z|,| is| are| you)|attached|enclosed"
+    r"|verbatim|word for word|not (?:mine|my words))\b",
     rf"\b(?:this|these|next|the rest) (?:\w+ ){{0,2}}(?:is|are|was|were|came|comes) "
     rf"(?:what|how(?! I)|{_PREPOSITION})",
     rf"\b(?:this|these) (?:is|are|was) .{{0,40}}{_TEXT}",
