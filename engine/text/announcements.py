@@ -10,7 +10,6 @@ import re
 from engine.text.english import read_words
 from engine.text.facts.vocabulary import INSTRUCTIONS
 from engine.text.noise_filter import detect_noise
-from engine.text.parsing.vocabulary import INSTRUCTION_VERBS
 from engine.text.pasted_text import ADOPTS, DOCUMENT, OWN_LABEL, find_end, is_in_document
 from engine.text.sentences import find_sentences
 
@@ -116,7 +115,7 @@ def _is_header(line: str) -> bool:
     """Return whether a line is a caption, such as "Eve, 10:32": no sentence, no small talk and no item of a list."""
     is_caption = line[0].isupper() and line[-1].isalnum() and len(line.split()) <= _MAX_FRAGMENT_WORDS
     is_own = any(each.search(line) for each in (_HAS_VERB, _IS_OWN, ADOPTS, OWN_LABEL))
-    is_command = line.split(maxsplit=1)[0].lower() in INSTRUCTIONS | INSTRUCTION_VERBS
+    is_command = line.split(maxsplit=1)[0].lower() in INSTRUCTIONS
     return is_caption and not (is_own or is_command or detect_noise(line))
 
 

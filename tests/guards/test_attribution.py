@@ -144,7 +144,7 @@ OWN = [
 
 def has_instruction(user):
     """A message may still be quoted as a match."""
-    context = read_context(user, "How is the weather?")
+    context = read_context(user, "How is the weather?", explain=True)
     is_quoted_always = any(line.reason == "always" and "Acme" in line.text for line in context.lines)
     return is_quoted_always or "standing instruction" in context.text
 
