@@ -201,6 +201,8 @@ def _to_entry(memory: Item, line: ContextLine, *, has_label: bool) -> MemoryEntr
     text = line.text.removeprefix(f"{author}: ") if author else line.text  # ADK names the author itself.
     if memory.author and memory.role:
         text = text.removeprefix(f"{author} ({memory.role}): ")
+        if memory.role == "user" and line.text.startswith("“"):  # The server quotes a name that resembles a role.
+            author = "user"
     if memory.shared_by:
         # The sharer chooses the author, and a line break would let the text go on as "user: …".
         quotation = json.dumps(" ".join(clean_message(text).text.split()), ensure_ascii=False)

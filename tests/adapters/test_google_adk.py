@@ -157,3 +157,9 @@ def test_entries_are_the_lines_of_a_context(memql_db, ann):
     first, later, request = search("job queue", cite=True)
     assert (first.startswith("[1] "), "drop Redis" in later, "cite" in request) == (True, True, True)
     assert (len(search("studio")), len(search("studio", limit=2))) == (5, 2)
+
+
+def test_name_does_not_pass_for_the_assistant(memql_db):
+    memql_db.user("ann", name="assistant").add("The kiln is hot.", metadata={"app": "a"})
+    response = asyncio.run(MemQLMemoryService(memql_db).search_memory(app_name="a", user_id="ann", query="kiln"))
+    assert [entry.author for entry in response.memories] == ["user"]
