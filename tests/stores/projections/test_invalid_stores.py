@@ -246,6 +246,7 @@ def test_full_disk_loses_no_acknowledged_write(small_disk: Path) -> None:
     refusal_codes: set[str] = set()
     for number in range(60):
         if number == 20:
+            assert tenant.wait_for_stores(60)  # Otherwise they take space while the ballast is written.
             ballast.write_bytes(bytes(shutil.disk_usage(small_disk).free - 600_000))
         text = f"tea {number} " + "x" * 30_000
         result = tenant.write_sync(Remember(text=text), ADMIN, f"k{number}")
