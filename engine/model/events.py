@@ -1,6 +1,6 @@
 """Events: the facts that the journal's records hold, and the catalog that results from them.
 
-Events are never changed. They are still not frozen dataclasses, because creating one would take four times as long (2.1
+Recorded events never change. They are not frozen dataclasses, because creating one would take four times as long (2.1
 instead of 0.5 µs), and an import or a rebuild creates one for every item.
 """
 
