@@ -8,6 +8,7 @@ from engine.refusals import RefusedError
 from engine.tenant.registry import TenantRegistry
 from engine.tenant.tenant import Tenant
 from server.cluster.etcd import Condition, Delete, EtcdError, Get, Operation, Put, TransactionResult, prefix_end
+from server.cluster.log.cluster_log import ClusterLog
 from server.cluster.membership import Ownership
 from server.cluster.tenants import ETCD_UNAVAILABLE, ClusterTenants
 from server.webhooks.store import WebhookChange
@@ -67,10 +68,11 @@ class ClusterWebhooks:
         return self._transact(conditions, Put(key, encode_webhooks(webhooks)) if webhooks else Delete(key)).succeeded
 
     def _find_ownership(self, tenant: Tenant) -> Ownership:
-        ownership = self._tenants.membership.find_ownership(self._keys.shard_of(tenant.journal.uid))
-        if ownership is None or not tenant.log.is_current():
+        """Return the ownership in which the tenant was opened. A handover refuses new requests, but waits for those
+        that have the tenant."""
+        if not (isinstance(tenant.log, ClusterLog) and tenant.log.is_current()):
             raise RefusedError(NOT_OWNER)
-        return ownership
+        return tenant.log.tail.ownership
 
     def _transact(self, conditions: tuple[Condition, ...], *operations: Operation) -> TransactionResult:
         try:

@@ -22,8 +22,14 @@ REMEMBER = "mutation ($text: String!) { remember(input: {text: $text}) { ... on 
 
 
 def subscribe(server, receiver, tenant="default"):
-    payload = server.execute(CREATE_WEBHOOK, tenant, input={"url": receiver.url, "kinds": ["Memory"]})
-    receiver.secret = payload["createWebhook"]["secret"]
+    """On a busy machine, a node can lose its short lease during the request, and then asks to repeat it."""
+    for _ in range(3):
+        input_ = {"url": receiver.url, "kinds": ["Memory"]}
+        payload = server.execute(CREATE_WEBHOOK, tenant, input=input_)["createWebhook"]
+        if payload != {"problems": [{"code": "NOT_OWNER"}]}:
+            break
+    assert "secret" in payload, payload
+    receiver.secret = payload["secret"]
 
 
 def write(server, count, tenant="default"):
