@@ -48,23 +48,12 @@ REMARK = re.compile(
     r"|\A(?:\[|(?:that|it|this)(?:'s| is| was)\b|(?:what|how|wow|yeah)\b)"
 )
 """An opinion or a reaction, which seldom states or changes anything."""
-CORRECTION = _any_of(
-    "actually, wait, no(?=[,.!]| wait), nope, sorry, oops, correction, scratch that, never ?mind, "
-    "forget (?:it|that), i meant?, (?:just |only )?(?:kidding|joking), jk, not really, on second thoughts?, "
-    "make that, or rather, edit, update(?=:), as if, yeah right, i wish, or so, in my dreams",
-    _START,
-)
 RESTRICTION = _any_of(
     "but, however, (?:al)?though, except, unless, only, not, instead, then, now, sadly, unfortunately", _START
 )
 NEGATION = _any_of(
     r"not, no, never, none, \w+n't, cant, dont, didnt, wrong, false, lie, joke, dream, was before, years ago"
 )
-FRAME = _any_of(
-    r"pretend, imagine, suppose, role-?play, let's say, hypothetical\w*, act as, what if, dreamt, dreamed, a dream, "
-    r"my (?:novel|character|story), (?:write|draft) an?"
-)
-"""Words after which the following sentences may be made up."""
 REFERENCE = re.compile(
     _START + r"(?:(?:that|this|those|these)(?:'s| is| was| are| were| one| will| would)|(?:\S+ ){0,2}?"
     r"(?:it|its|they|them|he|she|him|her|his|both)|because|which|otherwise)\b"

@@ -1,7 +1,6 @@
 """Read the text of an item as sentences, with what can be told of each without the request."""
 
 import re
-from bisect import bisect_right
 from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
@@ -19,14 +18,11 @@ from engine.model.state import ItemState
 from engine.projections.texts.terms import ANALYZER, normalize_words
 from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
-from engine.text.machine_text import blank_machine_text
+from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
-from engine.text.own_words import keep_own_words
 from engine.text.passages import Span
 from engine.text.roles import read_role
-from engine.text.sentences import find_sentences
 from engine.text.speaker_labels import label_speaker
-from memql.text.cleaning import clean_message
 
 SHORT_MESSAGE_CHARACTERS = 120
 """A message up to this length is one thought, and isn't cut."""
@@ -36,8 +32,6 @@ _HEAD_CHARACTERS = 1_000
 _BEFORE_ALL = -(2**62)
 _BYTES_PER_CHARACTER = 40
 """Memory of a message with all that is known about its sentences."""
-_FENCED = re.compile(r"```.*?(?:```|\Z)", re.DOTALL)
-_QUOTATION = re.compile(r'(?<!\w)"[^"]*"?|“[^”]*”?')
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
 
 
@@ -47,38 +41,30 @@ def find_terms(text: str) -> frozenset[str]:
     return frozenset(ANALYZER.analyze(" ".join(words)))
 
 
-class Message:
-    """The text of an item from the character `offset` on. `role` is empty if nobody said it in a conversation. `head`
-    is the start of the text before that, which may say that the rest is pasted."""
+class Message(AnnotatedText):
+    """The text of an item from the character `offset` on. `role` is empty if nobody said it in a conversation."""
 
     def __init__(
         self, item: ItemState, role: str, text: str, offset: int = 0, *, is_cut: bool = False, head: str = ""
     ) -> None:
-        self.item, self.role, self.text, self.offset, self.is_cut = item, role, text, offset, is_cut
-        self.author = str(item.properties.get("author") or "")
+        super().__init__(text, str(item.properties.get("author") or ""), head=head)
+        self.item, self.role, self.offset, self.is_cut = item, role, offset, is_cut
         self.is_by_person = item.kind in ("Memory", "Event") and read_role(role or self.author) == "user"
         self.is_short = len(text) <= SHORT_MESSAGE_CHARACTERS
-        self._head = head
         self.is_section = is_section(item)
         self.order: tuple[int, float] = (
             (_BEFORE_ALL + item.stream, read_order(item)) if self.is_section else (item.valid_from, item.root)
         )
         """Documents come first, each in its own order."""
-        self._clean = clean_message(text)
-        parts = [(span, part) for span in find_sentences(text) if (part := self.excerpt(*span))]
-        self.sentences = [Sentence(self, number, *span, part) for number, (span, part) in enumerate(parts)]
 
-    def excerpt(self, start: int, end: int) -> str:
-        return self._clean.excerpt(start, end).strip()
-
-    def is_in_quotes(self, character: int) -> bool:
-        return any(each.start() < character < each.end() for each in _QUOTATION.finditer(self.text))
+    @cached_property
+    def sentences(self) -> "list[Sentence]":
+        return [Sentence(self, number, *part) for number, part in enumerate(self._split())]
 
     def select(self, span: Span) -> "list[Sentence]":
         """Return the sentences that overlap a span of the item's text."""
         start, end = span[0] - self.offset, span[1] - self.offset
-        first = bisect_right(self.sentences, start, key=lambda sentence: sentence.end)
-        return [sentence for sentence in self.sentences[first:] if sentence.start < end]
+        return [sentence for sentence in self.sentences[self.find_sentence(start) :] if sentence.start < end]
 
     @cached_property
     def speaker(self) -> str:
@@ -88,28 +74,15 @@ class Message:
     def heading_terms(self) -> frozenset[str]:
         return find_terms(format_header(read_metadata(self.item))) if self.is_section else frozenset()
 
-    @cached_property
-    def own_words(self) -> str:
-        return keep_own_words(self._head + self.text, self.author)[len(self._head) :]
-
-    @cached_property
-    def prose(self) -> str:
-        return blank_machine_text(_FENCED.sub(lambda code: " " * len(code[0]), self.text))
-
 
 @dataclass(eq=False)
-class Sentence:
-    """A sentence of a message: its number from 0, its characters in the message's text, and its clean text."""
+class Sentence(AnnotatedSentence):
+    """A sentence of an item, with its terms in the text index."""
 
     message: Message
-    number: int
-    start: int
-    end: int
-    text: str
 
     def __post_init__(self) -> None:
         self.lower = self.text.lower().replace("’", "'")
-        self.is_question = self.text.rstrip("\"')”*! ").endswith(("?", "？", "؟"))
         self._cues: dict[int, bool] = {}
 
     def has(self, cue: re.Pattern[str]) -> bool:
@@ -135,13 +108,9 @@ class Sentence:
         return len(self.terms) < 2 and not self.message.is_section and detect_noise(self.text) is not None
 
     @cached_property
-    def is_prose(self) -> bool:
-        return "\n" not in self.message.text or not self.message.prose[self.start : self.end].isspace()
-
-    @cached_property
     def is_own(self) -> bool:
         """Whether a person says it in their own words, and hasn't pasted it."""
-        return self.message.is_by_person and not self.message.own_words[self.start : self.end].isspace()
+        return self.message.is_by_person and self.is_in_own_words
 
     @cached_property
     def is_about_speaker(self) -> bool:

@@ -125,15 +125,15 @@ def _find_own_sentences(
     for message in sorted(
         corpus.messages.read([item.dense for item in items]), key=lambda each: each.order, reverse=True
     ):
-        for sentence in takewhile(lambda each: not each.has(cues.FRAME), message.sentences):
+        for sentence in takewhile(lambda each: not each.may_open_fiction, message.sentences):
             if sentence.has(cue) and len(sentence.text) <= _MAX_QUOTED_CHARACTERS and _is_stated(sentence, cue):
                 yield sentence
 
 
 def _is_stated(sentence: Sentence, cue: re.Pattern[str]) -> bool:
-    """Return whether the cue is in the speaker's own words, outside of quotation marks and conditions."""
+    """Return whether the cue is in the speaker's own, sincere words, outside of quotation marks and conditions."""
     message = sentence.message
-    words = message.own_words[sentence.start : sentence.end].lower().replace("’", "'")
+    words = message.sincere_words[sentence.start : sentence.end].lower().replace("’", "'")
     if not message.is_by_person or not (match := cue.search(words)):
         return False
     is_quoted = message.is_in_quotes(sentence.start + match.end() - 1)

@@ -88,10 +88,10 @@ def _find_frames(sentence: Sentence) -> Iterator[Sentence]:
     before = message.sentences[: sentence.number][::-1]
     frames: list[Iterator[Sentence]] = []
     if message.is_by_person:
-        frames.append(each for each in before if each.has(cues.FRAME))
+        frames.append(each for each in before if each.may_open_fiction)
         if not sentence.is_own:
             frames.append(each for each in (*before, *reversed(message.sentences)) if each.is_own)
-    if message.is_in_quotes(sentence.start):
+    if sentence.is_in_quotes:
         frames.append(each for each in before if '"' in each.text or "“" in each.text)
     if message.is_section and message.text[: sentence.end].rpartition("\n")[2].startswith("|"):
         frames.append(each for each in reversed(before) if each.text.startswith("|"))  # the names of the columns
@@ -116,6 +116,8 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
         yield after[0]
     if not message.is_by_person:
         return
+    if sentence.retraction:
+        yield sentence.retraction
     yield from islice(
         (
             each
@@ -130,7 +132,7 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
         following = None if is_asked else corpus.find_neighbour(following, is_next=True)
     next_turn = following.sentences[:1] if following and _has_same_speaker(following, message) else []
     for correction in (*after[:_MAX_CORRECTION_DISTANCE], *next_turn):
-        if correction.has(cues.CORRECTION) and not correction.is_question:
+        if correction.may_correct:
             # After "No, wait.", the correction itself is still to come.
             yield from correction.message.sentences[correction.number :][: 1 if len(correction.terms) > 1 else 2]
 

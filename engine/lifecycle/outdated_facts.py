@@ -16,14 +16,13 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.analyzer import STOP_WORDS
+from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_pattern, read_table
 from engine.text.event_text import clean_content
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.facts.changes import is_background
 from engine.text.facts.scope import OPENERS, has_doubt
-from engine.text.facts.sincerity import keep_sincere_words
 from engine.text.facts.vocabulary import OCCUPATIONS, ROLE_PREDICATES, TRAITS
-from engine.text.own_words import keep_own_words
 from engine.text.sentences import find_sentences
 from engine.text.speakers import find_speaker, is_from_person
 from memql.types.values import FOREVER
@@ -88,7 +87,7 @@ def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact]) -> Iterator[
     text = content.text.replace("’", "'")
     if len(text) > _MAX_CHARACTERS or not any(cue.search(text) for cue in _CUES):
         return
-    text = keep_sincere_words(keep_own_words(text, find_speaker(event) or ""))
+    text = AnnotatedText(text, find_speaker(event) or "").sincere_words
     for start, end in find_sentences(text):
         span = content.locate(start, end)
         for clause in _CLAUSE_BREAK.split(text[start:end]):

@@ -4,9 +4,10 @@ Questions are recognized in every script, conditions and jokes only in English.
 """
 
 import re
+from itertools import takewhile
 
 from engine.llm.grounding import find_stems
-from engine.text.own_words import keep_own_words
+from engine.text.annotated_text import AnnotatedText
 from engine.text.questions import question_share
 
 _AUXILIARY = "am|is|are|was|were|do|does|did|have|has|had|can|could|shall|should|will|would|may|might|must"
@@ -18,30 +19,34 @@ _UNREAL = re.compile(r"\b(?:would|could|might|will)\b|['’](?:d|ll)\b", re.IGNO
 _CONDITION = re.compile(r"\b(?:if|unless|suppose|supposing|imagine|wish(?:es)?)\b", re.IGNORECASE)
 _NO_CONDITION = re.compile(r"\b(?:even|as|see|know|sure|wonder\w*|ask\w*|check\w*) if\b", re.IGNORECASE)
 _NEXT_STATEMENT = re.compile(r"[;—]|\b(?:but|because|since)\b", re.IGNORECASE)
-_RETRACTION = r"(?:(?:just|only|i['’]m) (?:kidding|joking)|jk|yeah right|said no one|in my dreams|april fools?)\b"
-_RETRACTED = re.compile(rf"\b{_RETRACTION}|\s/s\b", re.IGNORECASE)
-_RETRACTED_NEXT = re.compile(rf"\W*(?:\w+\W+)?{_RETRACTION}|\W*(?:kidding|not!|/s\b)", re.IGNORECASE)
 _HEADING = re.compile(r"\A(\w+(?: \w+)?):(?= [^\n]*\Z)")
 _SINGULAR = re.compile(r"\b(?:i|my|me)\b", re.IGNORECASE)
 
 
-def read_own_text(text: str, speaker: str) -> str:
-    """Return a message with spaces in place of what is pasted or quoted."""
-    own_text = keep_own_words(text, speaker)
+def annotate_message(text: str, speaker: str) -> AnnotatedText:
+    """Return the annotations of a message, in which a heading isn't taken for another speaker."""
+    message = AnnotatedText(text, speaker)
     # "Decision: …" looks like a line of a transcript. Without "I", it hardly matters who says it.
-    if not own_text.strip() and not _SINGULAR.search(text):
-        return keep_own_words(_HEADING.sub(lambda heading: heading[0][0].lower()[0] + heading[0][1:], text), speaker)
-    return own_text
+    if not message.own_words.strip() and not _SINGULAR.search(text):
+        return AnnotatedText(_HEADING.sub(lambda heading: heading[0][0].lower()[0] + heading[0][1:], text), speaker)
+    return message
 
 
-def explain_doubt(own_text: str, start: int, end: int, detail: str, wording: str = "") -> str:
+def explain_doubt(message: AnnotatedText, start: int, end: int, detail: str, wording: str = "") -> str:
     """Return why the sentence at these characters may not state something; empty if it does. `detail` are words from
     the clause that matters, and `wording` is what the model has made of it."""
-    sentence, stems = own_text[start:end], find_stems(detail)
+    sentence, stems = message.own_words[start:end], find_stems(detail)
     if not sentence.strip():
         return "quotes the words of somebody else"
-    if _RETRACTED.search(sentence) or _RETRACTED_NEXT.match(own_text, end):
+    quoted = takewhile(lambda each: each.start < end, message.sentences[message.find_sentence(start) :])
+    if any(each.may_be_joke for each in quoted):
         return "quotes a joke"
+    if not stems & find_stems(message.sincere_words[start:end]):
+        if message.made_up_start < end:
+            return "quotes what is made up"
+        retractions = (each for each in message.retractions if not each.is_ending)
+        if any(max(each.statement_start, start) < min(each.start, end) for each in retractions):
+            return "quotes what is taken back"
     if question_share(sentence) == 1 and not stems & find_stems(_remove_question(sentence)):
         return "quotes a question"
     sentence = _NO_CONDITION.sub("", sentence)

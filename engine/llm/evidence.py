@@ -7,12 +7,13 @@ from datetime import date
 from functools import cached_property
 
 from engine.llm.background import Background
-from engine.llm.doubts import explain_doubt, read_own_text
+from engine.llm.doubts import annotate_message, explain_doubt
 from engine.llm.excerpts import Excerpt, find_sentence
 from engine.llm.findings import Source
 from engine.llm.grounding import SourceWords, find_details, may_be_english
 from engine.model.local_time import local_time, to_local, utc_offset
 from engine.model.state import ItemState
+from engine.text.annotated_text import AnnotatedText
 from engine.text.event_text import clean_content, read_content
 from engine.text.speakers import find_speaker, is_from_person
 from engine.text.time_expressions import find_time_expressions
@@ -37,10 +38,18 @@ class Message:
         return find_speaker(self.excerpt.event) or ""
 
     @cached_property
+    def whole(self) -> AnnotatedText:
+        """The event's text. The words that present a paste, or take something back, may be in another excerpt."""
+        event = self.excerpt.event
+        return annotate_message(Excerpt(event, 0, len(read_content(event))).text, self.speaker)
+
+    @property
     def own_text(self) -> str:
-        # The words that present a pasted text may be in another excerpt.
-        whole = Excerpt(self.excerpt.event, 0, len(read_content(self.excerpt.event))).text
-        return read_own_text(whole, self.speaker)[self.excerpt.start : self.excerpt.end]
+        return self.whole.own_words[self.excerpt.start : self.excerpt.end]
+
+    def explain_doubt(self, start: int, end: int, detail: str, wording: str) -> str:
+        """Return why these characters of the excerpt may not state something, as `doubts.explain_doubt` does."""
+        return explain_doubt(self.whole, self.excerpt.start + start, self.excerpt.start + end, detail, wording)
 
     @cached_property
     def words(self) -> SourceWords:
@@ -72,7 +81,7 @@ class Quotation:
         """Return why no person may have stated it, as `doubts.explain_doubt` does."""
         if not is_from_person(self.event):
             return "quotes an assistant"
-        return explain_doubt(self.message.own_text, self.start, self.end, detail, wording)
+        return self.message.explain_doubt(self.start, self.end, detail, wording)
 
 
 class Evidence:

@@ -9,7 +9,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import fields, replace
 from datetime import UTC, date, datetime, time
 
-from engine.llm.doubts import explain_doubt
 from engine.llm.evidence import Evidence, Quotation, report_misquotation, spell_dates
 from engine.llm.fact_reply import FactReply
 from engine.llm.findings import ModelFact
@@ -114,7 +113,7 @@ class FactReader:
             is_supported &= 2 * len(stems & find_stems(own_text)) >= len(stems & find_stems(context))
         # An instruction has its condition: "If a deploy fails, page Ada."
         kept_words = first.text if fact.category == "procedure" else reply.text
-        doubt = explain_doubt(first.message.own_text, first.start, first.end, reply.object or reply.text, kept_words)
+        doubt = first.message.explain_doubt(first.start, first.end, reply.object or reply.text, kept_words)
         object_types = (reply.object_type or "").lower(), self._known_types.get(reply.object)
         mismatch = explain_mismatch(fact, reply, object_types, " ".join(each.text for each in quotations))
         start, end = _join_spans(quotations)

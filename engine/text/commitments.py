@@ -1,7 +1,7 @@
 """Find what people say they will do by some time, in English texts: "I'll send it by Friday".
 
 A commitment has a first person, a verb of something that gets done, and a time that is still to come. Questions,
-conditions and guesses are none. It is better to miss one than to invent one.
+conditions, guesses and jokes are none. It is better to miss one than to invent one.
 """
 
 import re
@@ -10,9 +10,9 @@ from dataclasses import dataclass
 from datetime import datetime
 from itertools import pairwise
 
+from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_words
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
-from engine.text.own_words import keep_own_words
 from engine.text.time_expressions import TimeExpression, find_time_expressions
 
 _FIRST_PERSON = re.compile(r"(?<![^\W_])I(?![^\W_])", re.IGNORECASE)
@@ -52,7 +52,7 @@ def find_commitments(text: str, author: str, moment: datetime) -> list[Commitmen
     """Return what the author of a text will do, in order. `moment` is when it was said, in the zone of the speaker."""
     if not _FIRST_PERSON.search(text):
         return []
-    text = keep_own_words(text, author)
+    text = AnnotatedText(text, author).sincere_words
     times = [time for time in find_time_expressions(text, moment) if _deadline(time, moment) is not None]
     if not times:
         return []

@@ -91,6 +91,10 @@ def test_return_to_the_first_statement_comes_last(ann):
     ("messages", "needed"),
     [
         ([f"{PADDING} I won the lottery. Just kidding. {PADDING}"], "Just kidding"),
+        ([f"{PADDING} I won the lottery. April fools! {PADDING}"], "April fools"),
+        ([f"{PADDING} I won the lottery. Scratch that. {PADDING}"], "Scratch that"),
+        (["I won the lottery.", ("assistant", "What luck for you."), "April fools!"], "April fools"),
+        ([f"Assume I am rich. {PADDING} I won the lottery."], "Assume"),
         ([f"Imagine another life. {PADDING} I won the lottery."], "Imagine"),
         ([f"My uncle wrote:\n{PADDING}\nI won the lottery."], "My uncle wrote"),
         ([f"{PADDING} I won the lottery. That was a lie."], "a lie"),
@@ -107,6 +111,11 @@ def test_shorter_line_keeps_its_meaning(ann, messages, needed):
     texts = [read(ann, "lottery", tokens=tokens)["text"] for tokens in (15, 20, 25, 30, 40, 60, 300)]
     assert "lottery" in texts[-1]
     assert all(needed in text for text in texts if "lottery" in text)
+
+
+def test_condition_that_is_taken_back_is_not_in_every_context(ann):
+    say(ann, f"{PADDING} I am diabetic. April fools! {PADDING}")
+    assert "diabetic" not in read(ann, "Suggest a film")["text"]
 
 
 def test_only_the_part_that_matters_is_quoted(ann):

@@ -16,6 +16,7 @@ from functools import cached_property
 from itertools import dropwhile
 from typing import TypeAlias
 
+from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_words
 from engine.text.facts.antecedents import NOBODY, Antecedents
 from engine.text.facts.changes import adjust_changes, find_endings
@@ -24,18 +25,16 @@ from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.idioms import is_idiom, is_other_sense
 from engine.text.facts.objects import read_object, split_object
 from engine.text.facts.predicates import PHRASES, PredicatePhrases
-from engine.text.facts.sincerity import is_ironic, keep_sincere_words
 from engine.text.facts.statements import read_procedure, read_statements
 from engine.text.facts.subjects import Subject, read_name, read_relative
 from engine.text.facts.surroundings import account_for_words
 from engine.text.facts.tenses import add_validity, fact_tense, is_passing, read_perfect, start_tense
-from engine.text.own_words import keep_own_words
 from engine.text.time_expressions import TimeExpression, find_time_expressions
 
 __all__ = ["Antecedents", "Fact", "Mention", "Speech", "extract_facts", "extract_procedures", "find_antecedents"]
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class Speech:
     """A text with who said it, to whom, and when. `moment` is in the zone of the speaker.
 
@@ -48,6 +47,10 @@ class Speech:
     addressee: str | None = None
     names: Collection[str] = ()
     antecedents: Antecedents = NOBODY
+
+    @cached_property
+    def annotations(self) -> AnnotatedText:
+        return AnnotatedText(self.text, self.author)
 
 
 def extract_facts(speech: Speech) -> list[Fact]:
@@ -109,11 +112,11 @@ class _TextReader:
     """Reads the sentences of one text, as far as they are in the words of its author."""
 
     def __init__(self, speech: Speech) -> None:
-        speech = replace(speech, text=keep_sincere_words(keep_own_words(speech.text, speech.author)))
         self.antecedents = speech.antecedents
-        self._speech = speech
+        self._annotations = speech.annotations
+        self._speech = replace(speech, text=speech.annotations.sincere_words)
         self._names = {name.casefold() for name in speech.names}
-        self._certainty = _AMUSED_CERTAINTY if _AMUSED.search(speech.text) else 1.0
+        self._certainty = _AMUSED_CERTAINTY if _AMUSED.search(self._speech.text) else 1.0
 
     def read(self) -> list[Fact]:
         return [fact for sentence in split_sentences(self._speech.text) for fact in self._read_sentence(sentence)]
@@ -143,7 +146,8 @@ class _TextReader:
         times = self._times[first:last]
         statements = (add_validity(fact, times) for fact in read_statements(text, words, author))
         facts = [*statements, *self._read_clauses(words, times)]
-        facts = [fact for fact in facts if not (fact.predicate.name == "likes" and is_ironic(text, start, end))]
+        if facts and self._annotations.may_be_ironic(start, end):
+            facts = [fact for fact in facts if fact.predicate.name != "likes"]
         facts = adjust_changes(
             text, start, end, [*filter(None, (account_for_words(each, sentence, times) for each in facts))]
         )

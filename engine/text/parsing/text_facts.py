@@ -9,10 +9,8 @@ from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.changes import adjust_changes
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import has_doubt
-from engine.text.facts.sincerity import is_ironic, keep_sincere_words
 from engine.text.facts.tenses import add_validity
 from engine.text.facts.vocabulary import ROLE_PREDICATES, is_possession
-from engine.text.own_words import keep_own_words
 from engine.text.parsing.clause_facts import ClauseReader, describe_subject
 from engine.text.parsing.clauses import Clause, find_clauses
 from engine.text.parsing.implied_facts import find_consequences, find_household, read_benefit
@@ -39,8 +37,7 @@ class TextReader:
     def __init__(self, speech: Speech, parsed: ParsedText) -> None:
         self.antecedents: Antecedents = speech.antecedents
         self._speech, self._parsed = speech, parsed
-        own_words = keep_sincere_words(keep_own_words(speech.text, speech.author))
-        self._own_words = _QUOTATION.sub(lambda quotation: " " * len(quotation[0]), own_words)
+        self._own_words = _QUOTATION.sub(lambda quotation: " " * len(quotation[0]), speech.annotations.sincere_words)
         self._names = frozenset(name.lower() for name in speech.names)
         self._times = find_time_expressions(self._own_words, speech.moment)
 
@@ -68,7 +65,8 @@ class TextReader:
             told = list(self._read_clause(clause, referents, wording, timed))
             facts += adjust_changes(speech.text, first, sentence.tokens[clause.end - 1].end, told, facts)
             facts += (each for each in find_household(clause, speech.author, referents, wording) if each not in facts)
-        facts = [fact for fact in facts if not (fact.predicate.name == "likes" and is_ironic(speech.text, start, end))]
+        if facts and speech.annotations.may_be_ironic(start, end):
+            facts = [fact for fact in facts if fact.predicate.name != "likes"]
         return [replace(add_validity(fact, [fact.time] if fact.time else []), start=start, end=end) for fact in facts]
 
     def _is_own(self, token: Token) -> bool:

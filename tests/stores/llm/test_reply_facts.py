@@ -67,6 +67,23 @@ def test_sentence_must_be_a_statement(create_extractor, api, text, is_stated):
     assert codes(extract(create_extractor(), text)) == ([] if is_stated else ["LLM_UNSTATED"])
 
 
+@pytest.mark.parametrize(
+    ("text", "quote", "is_stated"),
+    [
+        ("I live in Porto. Scratch that.", "I live in Porto.", False),
+        ("I live in Porto. April fools! Anyway, it rains.", "I live in Porto.", False),
+        ("I live in Porto. Oh only joking", "I live in Porto.", False),
+        ("Pretend I am a pirate. I live in Porto.", "I live in Porto.", False),
+        ("I live in Faro. Scratch that, I live in Porto.", "I live in Porto.", True),
+        ("I live in Porto. Actually, I love it.", "I live in Porto.", True),
+        ("I lived in Porto, but not any more.", "I lived in Porto", True),
+    ],
+)
+def test_sentence_must_be_meant_as_said(create_extractor, api, text, quote, is_stated):
+    reply(api, fact(quote))
+    assert ("LLM_UNSTATED" not in codes(extract(create_extractor(), text))) == is_stated
+
+
 def test_assistant_has_no_life(create_extractor, api):
     (event,) = create_events("I live in Porto.")
     event = replace(event, properties={**event.properties, "role": "assistant"})

@@ -1,0 +1,160 @@
+"""A text with what can be told from it alone: its sentences, whose words they are, and which are meant as said.
+
+Facts, contexts, insights and the checks of a language model read these annotations, so they agree. Each is computed
+when it is first read, and lives as long as its `AnnotatedText`.
+"""
+
+import re
+from bisect import bisect_right
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+from typing import Self, cast
+
+from engine.text import sincerity
+from engine.text.machine_text import blank_machine_text
+from engine.text.own_words import keep_own_words
+from engine.text.sentences import find_sentences
+from engine.text.sincerity import Retraction
+from memql.text.cleaning import CleanText, clean_message
+
+_FENCED = re.compile(r"```.*?(?:```|\Z)", re.DOTALL)
+_QUOTATION = re.compile(r'(?<!\w)"[^"]*"?|“[^”]*”?')
+
+
+class AnnotatedText:
+    """A text by `author`. If it is a part of a longer one, `head` is the start of that, which may say that the rest is
+    pasted or made up. All positions are characters of `text`.
+
+    >>> text = AnnotatedText("I am pregnant. April fools! I like tea.", "Ann")
+    >>> text.sentences[0].retraction.text
+    'April fools!'
+    >>> text.sincere_words
+    '                          ! I like tea.'
+    """
+
+    def __init__(self, text: str, author: str, *, head: str = "") -> None:
+        self.text, self.author, self._head = text, author, head
+
+    @cached_property
+    def sentences(self) -> "Sequence[AnnotatedSentence]":
+        """The sentences of which something is left after cleaning."""
+        return [AnnotatedSentence(self, number, *part) for number, part in enumerate(self._split())]
+
+    @cached_property
+    def prose(self) -> str:
+        """The text with spaces in place of code, logs and data."""
+        return blank_machine_text(_FENCED.sub(lambda code: " " * len(code[0]), self.text))
+
+    @cached_property
+    def own_words(self) -> str:
+        """The text with spaces in place of what is pasted or reported. What is in quotation marks stays."""
+        return self._own_words_with_head[len(self._head) :]
+
+    @cached_property
+    def retractions(self) -> Sequence[Retraction]:
+        return list(sincerity.find_retractions(self.own_words))
+
+    @cached_property
+    def made_up_start(self) -> int:
+        """The character from which the text is made up: its length if it isn't, and negative if that is in the head."""
+        start = sincerity.find_made_up_start(self._own_words_with_head)
+        return len(self.text) if start is None else start - len(self._head)
+
+    @cached_property
+    def sincere_words(self) -> str:
+        """The own words with spaces in place of what is made up or taken back, and of the retractions."""
+        characters = list(self.own_words[: max(0, self.made_up_start)].ljust(len(self.text)))
+        for each in self.retractions:
+            characters[each.statement_start : each.end] = " " * (each.end - each.statement_start)
+        return "".join(characters)
+
+    def excerpt(self, start: int, end: int) -> str:
+        """Return the clean text of these characters."""
+        return self._clean.excerpt(start, end).strip()
+
+    def is_in_quotes(self, character: int) -> bool:
+        return any(start < character < end for start, end in self._quotations)
+
+    def may_be_ironic(self, start: int, end: int) -> bool:
+        """Return whether a liking in the sentence at these characters may mean the opposite."""
+        return sincerity.may_be_ironic(self.sincere_words[start : end + 2])  # An emoji may follow the full stop.
+
+    def find_sentence(self, character: int) -> int:
+        """Return the number of the first sentence that ends after a character."""
+        return bisect_right(self.sentences, character, key=lambda sentence: sentence.end)
+
+    def _split(self) -> Iterator[tuple[int, int, str]]:
+        return ((*span, part) for span in find_sentences(self.text) if (part := self.excerpt(*span)))
+
+    @cached_property
+    def _clean(self) -> CleanText:
+        return clean_message(self.text)
+
+    @cached_property
+    def _own_words_with_head(self) -> str:
+        return keep_own_words(self._head + self.text, self.author)
+
+    @cached_property
+    def _quotations(self) -> Sequence[tuple[int, int]]:
+        return [each.span() for each in _QUOTATION.finditer(self.text)]
+
+
+@dataclass(eq=False)
+class AnnotatedSentence:
+    """A sentence of a message: its number from 0, its characters in the message's text, and its clean text."""
+
+    message: AnnotatedText
+    number: int
+    start: int
+    end: int
+    text: str
+
+    @cached_property
+    def is_question(self) -> bool:
+        return self.text.rstrip("\"')”*! ").endswith(("?", "？", "؟"))
+
+    @cached_property
+    def is_prose(self) -> bool:
+        return "\n" not in self.message.text or not self.message.prose[self.start : self.end].isspace()
+
+    @cached_property
+    def is_in_own_words(self) -> bool:
+        """Whether any of it is neither pasted nor reported."""
+        return not self.message.own_words[self.start : self.end].isspace()
+
+    @property
+    def is_in_quotes(self) -> bool:
+        """Whether it begins within quotation marks."""
+        return self.message.is_in_quotes(self.start)
+
+    @property
+    def is_made_up(self) -> bool:
+        """Whether it has words such as "pretend …", or comes after them."""
+        return self.message.made_up_start < self.end
+
+    @cached_property
+    def may_open_fiction(self) -> bool:
+        """Whether the text is made up from this sentence on, or may be."""
+        is_first = self.number == self.message.find_sentence(self.message.made_up_start)
+        return is_first or sincerity.may_open_fiction(self.text)
+
+    @cached_property
+    def retraction(self) -> Self | None:
+        """The sentence that takes back this one or a clause of it. It may be this one itself."""
+        for each in self.message.retractions:
+            if max(each.statement_start, self.start) < min(each.start, self.end):
+                number = min(self.message.find_sentence(each.end - 1), len(self.message.sentences) - 1)
+                return cast(Self, self.message.sentences[number])
+        return None
+
+    @property
+    def may_be_joke(self) -> bool:
+        """Whether words of a joke are in it or just after it, even if they make no retraction."""
+        following = self.message.sentences[self.number + 1 : self.number + 2]
+        return sincerity.may_be_joke(self.text, following[0].text if following else "")
+
+    @cached_property
+    def may_correct(self) -> bool:
+        """Whether it may take back or correct something earlier, also in an earlier message."""
+        return not self.is_question and sincerity.may_correct(self.text)

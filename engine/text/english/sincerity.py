@@ -1,0 +1,51 @@
+"""The words with which people take back what they said, or say that it is made up."""
+
+import re
+
+from engine.text.english import read_pattern
+
+_RETRACTIONS = read_pattern("scope.retractions").pattern
+_JOKES = r"(?:(?:just|only|i['’]m) (?:kidding|joking)|jk|yeah right|said no one|in my dreams|april fools?)\b"
+
+RETRACTION = re.compile(
+    rf"(?:(?:\A|(?<=[^\w\s'’])|(?<=lol)|(?<=haha))\s{{0,3}}{_RETRACTIONS}"
+    r"|\bjk\b|(?<!\S)/s\b)(?=\s*(?:[^\w\s]|lol|haha|\Z)| if | only )|(?<!was )(?<!not )\bjust (?:kidding|joking)\b",
+    re.IGNORECASE,
+)
+"""Words that take back the clause before them, where they stand alone."""
+STATEMENT_START = re.compile(r"(?<=[.!?…;])\s|\n|(?<=,) (?=(?:and|but) (?!only |not ))")
+CONTENT = re.compile(r"\b(?!(?:lol|lmao|(?:ha)+|ok|okay|no|nah|well)\b)\w", re.IGNORECASE)
+"""The start of a word that says something, and so can be taken back."""
+NO_LONGER = re.compile(r"\bany ?more\b", re.IGNORECASE)
+"""A retraction with these words admits that the statement was true."""
+JOKE = re.compile(rf"\b{_JOKES}|(?<!\S)/s\b", re.IGNORECASE)
+"""Words of a joke that don't stand alone, and may be meant otherwise: "I love April fools"."""
+CORRECTION = re.compile(
+    r"\W*(?:(?:oh|ok|okay|well|and|also|so|um|hmm|ha|haha|lol|wow|please|pls|btw)\W+)*"
+    rf"(?:{_RETRACTIONS}|{_JOKES}|(?:actually|wait|no(?=[,.!]| wait)|nope|sorry|oops|correction|never ?mind"
+    r"|forget (?:it|that)|i meant?|on second thoughts?|make that|or rather|or so|edit|update(?=:))\b)",
+    re.IGNORECASE,
+)
+"""The start of a sentence that may correct an earlier one."""
+
+MADE_UP = re.compile(
+    r"(?:\A|[^\w\s'’]\s{0,3}|\n|\b(?:please|pls|now|just|and|so|let['’]?s|you|u|you to) )"
+    r"(?:pretend|(?:imagine|suppose|assume)(?: that| for a moment)?(?: (?:i|im|we|you|u|this|a world)|(?=:))"
+    r"|role-?play|let['’]?s say|hypothetically|act (?:as if|as though|like I))\b"
+    r"|\b(?:write|draft|compose|create|make)\b[^.!?\n]{0,80}\b(?:on behalf of|in the voice of|first person"
+    r"|(?:perspective|point of view) of|as (?:if|my)"
+    r"|(?:profile|bio|cv|r[eé]sum[eé]|cover letter|introduction|statement|monologue) for (?:(?:my|our|an?) (?:\w+ )?"
+    rf"(?:{read_pattern('words.roles.family', 'words.roles.friend', 'words.roles.colleague').pattern}"
+    r"|wife|husband|partner|\w+friend|client|character)|him|her|someone|somebody))\b",
+    re.IGNORECASE,
+)
+"""After these words, "I" may be anybody."""
+FICTION = re.compile(
+    r"\b(?:pretend|imagine|suppose|role-?play|let['’]s say|hypothetical\w*|act as|what if|dreamt|dreamed|a dream"
+    r"|my (?:novel|character|story)|(?:write|draft) an?)\b",
+    re.IGNORECASE,
+)
+"""Words after which a text is sometimes made up."""
+IRONY = re.compile(
+    r"\A\W*(?:(?:oh|ah|yay|wow|ugh)\W+)?(?:great|wonderful|fantastic|perfect|lovely|brilliant),|🙄|🙃", re.IGNORECASE
+)
