@@ -9,9 +9,8 @@ from engine.text.control_characters import blank_control_characters
 from engine.text.event_text import read_content
 from engine.text.sentences import find_sentences
 
-_UP_TO_SENTENCE = re.compile(r".*(?:[.!?…]\s|[。！？\n])", re.DOTALL)
 _UP_TO_WORD = re.compile(r".*\s", re.DOTALL)
-"""What comes before the last sentence of a text, and before its last word."""
+"""What comes before the last word of a text."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,8 +56,9 @@ def _split_text(excerpt: Excerpt, max_characters: int) -> Iterator[Excerpt]:
     text = _text(event)[: excerpt.end]
     while len(text) - start > max_characters:
         window = text[start : start + max_characters]
-        match = _UP_TO_SENTENCE.match(window) or _UP_TO_WORD.match(window)
-        end = start + (match.end() if match else max_characters)
+        # One more character shows whether a sentence begins at the window's end.
+        sentences, words = find_sentences(f"{window}A", max_characters + 1), _UP_TO_WORD.match(window)
+        end = start + (sentences[-1][0] if len(sentences) > 1 else words.end() if words else max_characters)
         yield Excerpt(event, start, end)
         start = end
     if text[start:].strip():

@@ -7,6 +7,7 @@ from decimal import Decimal
 from itertools import pairwise
 
 from engine.text.analyzer import STOP_WORDS, separate_words
+from engine.text.sentences import split_sentences
 
 _WORD = re.compile(r"[^\W\d_]+")
 _UNSPACED = re.compile("[\u0e00-\u0eff\u3040-\u9fff\uac00-\ud7af]+")
@@ -15,7 +16,6 @@ _POSSESSIVE = re.compile("[的の]")
 """What follows it in such a script is a role, and no name."""
 _ADJECTIVE, _PLACE_ENDINGS = re.compile(r"(\w{4,}?)(?:i?an|ese|ish)"), ("", "a", "e", "i", "o", "y", "ia", "en", "ey")
 """How the adjective of a place is made of its name: "Italian" of "Italy"."""
-_SENTENCE_END = re.compile(r"[.!?:]\s")
 _FUNCTION_WORDS = frozenset(STOP_WORDS) | frozenset(
     "a an the s t is are was were be been has have had do does did will not no longer to of in on at for with from by "
     "as and his her their its i my we our user der die das den dem ein eine und ist".split()
@@ -84,7 +84,8 @@ def find_details(text: str, quotation: str = "") -> list[str]:
     >>> find_details("Ada pays Norvik 22k.")
     ['22000', 'Norvik']
     """
-    sentences = () if _GERMAN.search(f"{text} {quotation}") else _SENTENCE_END.split(text)
+    parts = () if _GERMAN.search(f"{text} {quotation}") else text.split(": ")
+    sentences = (sentence for part in parts for sentence in split_sentences(part))
     return [*find_numbers(text), *(word for each in sentences for word in _split_words(each)[1:] if _is_name(word))]
 
 

@@ -10,10 +10,10 @@ from engine.read.read_view import ReadView
 from engine.search.duplicates import is_quotation, read_events
 from engine.search.question_parser import Question
 from engine.search.ranking import DenseIds, Ranking
-from engine.search.sentences import split_sentences
 from engine.text.noise_filter import detect_noise
 from engine.text.questions import question_share
 from engine.text.roles import read_role
+from engine.text.sentences import split_sentences
 
 MIN_REPEAT_RELEVANCE = 0.5
 """Relevance from which an earlier question that nobody answered is taken to ask the same."""

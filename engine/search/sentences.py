@@ -4,7 +4,6 @@ The vector of a passage is an average. One sentence about a cello after ten abou
 """
 
 import math
-import re
 from dataclasses import replace
 
 import numpy as np
@@ -13,6 +12,7 @@ from engine.read.read_view import ReadView
 from engine.search.passages import find_passages
 from engine.search.query_vectors import QueryVectors
 from engine.search.ranking import MIN_BEST_RELEVANCE, Ranking
+from engine.text.sentences import split_sentences
 
 MAX_TEXTS, MAX_SENTENCES = 3, 16
 """Texts whose best passage is embedded again, and sentences of each: a tenth of a second for a local model."""
@@ -20,11 +20,6 @@ _MIN_CHARACTERS = 300
 """Length of a passage or text from which one of its sentences may be lost in it."""
 _TOP_HITS = 10
 """If other items are relevant, a text is compared again only if it has one of these first ranks."""
-_SENTENCE_END = re.compile(r"(?<=[.!?؟…])\s+|(?<=[。！？])|\n")
-
-
-def split_sentences(text: str) -> list[str]:
-    return [sentence for part in _SENTENCE_END.split(text) if (sentence := part.strip())]
 
 
 def rescore_long_texts(view: ReadView, ranking: Ranking, query_vectors: QueryVectors) -> Ranking:

@@ -3,9 +3,9 @@
 import re
 
 from engine.text.control_characters import remove_control_characters
+from engine.text.sentences import find_sentences, split_sentences
 from memql.text.cleaning import clean_message
 
-_SENTENCE = re.compile(r"\S.*?(?:[.!?…]+(?=\s|\Z)|[。！？]|(?=\n)|\Z)")
 _WORD = re.compile(r"[-+]?\w+[+#]*|[?%$€£<>]")
 """A word or a sign that changes the meaning. Case, spaces and other punctuation don't."""
 
@@ -18,11 +18,11 @@ def still_says(correction: str, original: str, span: tuple[int, int] | None = No
     cleaned = clean_message(original)
     start, end = cleaned.move(*(span or (0, len(original))))
     correction, original = clean_message(correction).text, cleaned.text
-    sentences = {_words(match[0]) for match in _SENTENCE.finditer(correction)}
+    sentences = set(map(_words, split_sentences(correction)))
     return all(
-        _words(match[0]) in sentences
-        for match in _SENTENCE.finditer(original)
-        if match.start() < end and start < match.end() and _words(match[0])
+        words in sentences
+        for first, last in find_sentences(original, len(original))
+        if first < end and start < last and (words := _words(original[first:last]))
     )
 
 

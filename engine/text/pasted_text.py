@@ -8,6 +8,7 @@ import re
 from collections.abc import Iterator
 
 from engine.text.passages import Span
+from engine.text.sentences import split_sentences
 
 DOCUMENT = (
     r"(?:readme|files?|docs?|documents?|documentation|e-?mails?|mails?|messages?|texts?|articles?|posts?|pages?"
@@ -69,7 +70,6 @@ OWN_LABEL = re.compile(
 )
 """A line before the author's own commands: "Two more things:"."""
 _BOUNDARY = re.compile(r"\n|:(?=[ \t]+\S)")
-_SENTENCE_START = re.compile(r"(?<=[.!?])\s+(?=\S)")
 _DELIMITER = re.compile(r"^[ \t]*(?:[-=_*]{3,}+(?:[^\n]{0,60}[-=_*]{3})?|\"\"\"|'''|```[\w+-]*)[ \t\r]*$", re.MULTILINE)
 _HEADING = re.compile(r"^ {0,3}#{1,6} +\S[^\n]*|^\S[^\n]{0,80}\n={3,}\r?$", re.MULTILINE)
 _OPENING_TAG = re.compile(r"(?<!`)<([A-Za-z][\w:-]{0,40})(?:\s[^<>]{0,500})?>")
@@ -98,7 +98,7 @@ def find_pasted(text: str) -> Iterator[Span]:
         yield inline.end(), len(text)
     body, separator, last_paragraph = text.rstrip().rpartition("\n\n")
     is_request = separator and len(last_paragraph) <= _MAX_INTRODUCTION and _POINTS_BACK.search(last_paragraph)
-    is_text = "```" not in body and ("\n" in body or _SENTENCE_START.search(body) or "above" in last_paragraph)
+    is_text = "```" not in body and ("\n" in body or len(split_sentences(body)) > 1 or "above" in last_paragraph)
     if is_request and is_text and not ADOPTS.search(last_paragraph):
         yield 0, len(body)
 
@@ -146,7 +146,7 @@ def _find_presented(text: str) -> Iterator[Span]:
 
 
 def _presents_text(line: str, *, ends_line: bool, follows: str) -> bool:
-    sentences = _SENTENCE_START.split(line)
+    sentences = split_sentences(line)
     if not line or ADOPTS.search(sentences[-1]) or line.startswith("#"):
         return False
     if not ends_line:

@@ -2,7 +2,7 @@
 
 import re
 
-_SENTENCE_END = re.compile("[.!?。！？؟…]")
+_FINAL_MARK = re.compile("[.!?。！？؟…]")
 
 
 def question_share(text: str) -> float:
@@ -11,7 +11,7 @@ def question_share(text: str) -> float:
         return 0.0
     start = length = 0
     mark = ""
-    for match in _SENTENCE_END.finditer(text):
+    for match in _FINAL_MARK.finditer(text):
         mark = match[0]
         if mark in "?？؟":
             length += match.end() - start

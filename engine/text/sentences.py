@@ -1,5 +1,6 @@
-"""Split a message into the sentences that a context can quote. Line breaks separate too, as in lists, but not within a
-paragraph that was wrapped."""
+"""Split a message into sentences. Line breaks separate too, as in lists, but not within a paragraph that was wrapped.
+
+Stored vectors refer to these spans, so the results for a text must not change."""
 
 import re
 from collections.abc import Iterator
@@ -22,14 +23,19 @@ _ABBREVIATION = re.compile(
 _MIN_WRAPPED_LINE = 50
 
 
-def find_sentences(text: str) -> list[Span]:
+def split_sentences(text: str) -> list[str]:
+    """Return the texts of the sentences, each whole, however long it is."""
+    return [text[start:end] for start, end in find_sentences(text, len(text))]
+
+
+def find_sentences(text: str, max_characters: int = MAX_SENTENCE_CHARACTERS) -> list[Span]:
     """Return the spans of the sentences in their order, without the white space around them."""
     spans, start = [], 0
     for end in (*_find_ends(text), len(text)):
         while start < end:
             cut = end
-            if end - start > MAX_SENTENCE_CHARACTERS:
-                cut = text.rfind(" ", start, start + MAX_SENTENCE_CHARACTERS) + 1 or start + MAX_SENTENCE_CHARACTERS
+            if end - start > max_characters:
+                cut = text.rfind(" ", start, start + max_characters) + 1 or start + max_characters
             part = text[start:cut]
             if part.strip():
                 spans.append((cut - len(part.lstrip()), start + len(part.rstrip())))

@@ -19,6 +19,7 @@ from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.text.event_text import read_content
 from engine.text.questions import question_share
+from engine.text.sentences import split_sentences
 from engine.text.time_expressions import DAY, find_time_expressions
 
 _MAX_AGE = 90 * DAY
@@ -37,7 +38,6 @@ _OFFER = re.compile(
     re.IGNORECASE,
 )
 """Questions that offer something, or that nobody expects to be answered."""
-_SENTENCE_START = re.compile(r"(?<=[.!?…])\s+(?=\S)|\n+")
 
 
 def find_open_questions(group: GroupData) -> Iterator[DerivedInsight]:
@@ -72,7 +72,7 @@ def _find_question(event: ItemState, present: int) -> str | None:
     content = read_content(event)
     if question_share(content) < 1:
         return None
-    sentences = _SENTENCE_START.split(content.strip())
+    sentences = split_sentences(content)
     if _OFFER.search(sentences[-1]):
         return None
     text = ""

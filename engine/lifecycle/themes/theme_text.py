@@ -10,6 +10,7 @@ from functools import cached_property
 from engine.text.analyzer import separate_words
 from engine.text.english import read_words
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
+from engine.text.sentences import split_sentences
 
 _GENERAL_WORDS = frozenset(
     "able above add all almost already always another anything appreciate april around ask asked asks august away bad "
@@ -41,7 +42,7 @@ _MIN_KEYWORD_LIFT = 2.0
 """How much more often a keyword occurs in the theme than elsewhere."""
 _STEM_LENGTH = 4
 """Letters after which words with the same beginning count as forms of one word."""
-_SENTENCE_END = re.compile(r"(?<=[.!?…])\s+|(?<=[。！？])|\n+|(?=\[)|(?<=\])")
+_DESCRIPTION = re.compile(r"\[[^\[\]\n]*\]?")
 _MIN_SENTENCE_WORDS, _MAX_SENTENCE_LENGTH = 5, 240
 _REPEATED_SHARE = 0.3
 """What a keyword still counts for a further sentence when an earlier one has it."""
@@ -110,7 +111,7 @@ class Quote:
 
 def find_quotes(memory: int, text: str, is_by_person: bool) -> Iterator[Quote]:
     """Yield the statements of a memory, without questions and without sentences that have code or markup."""
-    for sentence in split_sentences(text):
+    for sentence in find_prose_sentences(text):
         is_statement = not sentence.endswith(("?", "？")) and not _MARKUP.search(sentence)
         has_words = len(sentence.split()) >= _MIN_SENTENCE_WORDS or not sentence.isascii()
         if is_statement and has_words and len(sentence) <= _MAX_SENTENCE_LENGTH:
@@ -118,11 +119,9 @@ def find_quotes(memory: int, text: str, is_by_person: bool) -> Iterator[Quote]:
             yield Quote(memory, sentence, words, _sentence_weight(sentence) / (5 + len(words)), is_by_person)
 
 
-def split_sentences(text: str) -> Iterator[str]:
-    """Yield the sentences of a text, without descriptions in brackets and data such as JSON."""
-    for part in _SENTENCE_END.split(text):
-        if (sentence := part.strip()) and not sentence.startswith(("[", "{")):
-            yield sentence
+def find_prose_sentences(text: str) -> list[str]:
+    """Return the sentences of a text, without descriptions in brackets and data such as JSON."""
+    return [each for part in _DESCRIPTION.split(text) for each in split_sentences(part) if not each.startswith("{")]
 
 
 def select_quotes(

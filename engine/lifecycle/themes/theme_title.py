@@ -10,7 +10,7 @@ from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 
-from engine.lifecycle.themes.theme_text import Quote, informative_words, split_sentences, word_stem
+from engine.lifecycle.themes.theme_text import Quote, find_prose_sentences, informative_words, word_stem
 
 _MAX_PHRASE_WORDS, _MAX_TITLE_WORDS, _MAX_PHRASES = 3, 4, 2
 _MAX_WORD_LENGTH = 24
@@ -93,7 +93,7 @@ def _collect_phrases(texts: Mapping[int, str], quotes: Sequence[Quote]) -> Mappi
     quotable_sentences = {quote.sentence for quote in quotes}
     fold_word = cache(_fold_word)  # For this call only: a lasting cache would keep words that were erased.
     for memory, text in texts.items():
-        for sentence in split_sentences(text):
+        for sentence in find_prose_sentences(text):
             for words, spelling, is_noun in _find_phrases(sentence, fold_word):
                 phrase = phrases[words]
                 phrase.memories.add(memory)

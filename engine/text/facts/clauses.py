@@ -50,7 +50,10 @@ _CLOSING_MARKS = frozenset(")]”’»")
 
 def split_sentences(text: str) -> Iterator[list[Word]]:
     """Iterate over the sentences of a text. Each ends with its punctuation mark, if it has one. A bracket that closes
-    after the mark belongs to no sentence."""
+    after the mark belongs to no sentence.
+
+    Unlike `find_sentences`, this also cuts at an ellipsis and after an initial. The released results of the rules
+    depend on that: "I live in Oslo... do you?" has a fact."""
     sentence: list[Word] = []
     is_complete, end = False, 0
     for word in _split_words(text):
