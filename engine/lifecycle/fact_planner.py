@@ -16,6 +16,7 @@ from engine.model.commands import Link, Propose, RememberFact
 from engine.model.item_names import normalize_name
 from engine.model.local_time import known_from, known_until
 from engine.model.state import ItemState
+from engine.text.english import read_words
 from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.gazetteer import EntityRef
 from engine.text.speakers import find_speaker, is_unnamed_speaker
@@ -25,8 +26,7 @@ from memql.types.values import Value, instant
 
 DOUBTFUL_CATEGORY = "doubtful_fact"
 
-_PRONOUNS = frozenset(["they", "them", "their", "he", "him", "his", "she", "her"])
-"""Where an object has one of these, another method may have written a name."""
+_PRONOUNS = read_words("words.fact_planner.pronouns")
 
 
 @dataclass(frozen=True, slots=True)

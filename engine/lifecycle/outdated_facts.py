@@ -17,7 +17,7 @@ from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedText
-from engine.text.english import read_pattern, read_table
+from engine.text.english import read_pattern, read_table, read_words
 from engine.text.event_text import clean_content
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.facts.changes import is_background
@@ -53,7 +53,7 @@ _OTHER_SUBJECT = re.compile(
 _ELLIPSIS = re.compile(r"(?i)(?:\b(?:it|them|not)|n't)(?: now| any ?more| after all| these days)?\W*\Z")
 """The end of a clause that leaves out what it is about."""
 _PHRASE_END = re.compile(r"[,;(]|\A for ")
-_FEELINGS = frozenset(tokenize("allergic allergy enjoy fan hate like love mind off stand"))
+_FEELINGS = frozenset(tokenize(" ".join(sorted(read_words("words.outdated_facts.feelings")))))
 _EMPTY_TERMS = frozenset(tokenize(" ".join([*STOP_WORDS, "mg daily day lot"])))
 
 

@@ -7,6 +7,7 @@ from decimal import Decimal
 from itertools import pairwise
 
 from engine.text.analyzer import STOP_WORDS, separate_words
+from engine.text.english import read_words
 from engine.text.sentences import split_sentences
 
 _WORD = re.compile(r"[^\W\d_]+")
@@ -16,10 +17,7 @@ _POSSESSIVE = re.compile("[的の]")
 """What follows it in such a script is a role, and no name."""
 _ADJECTIVE, _PLACE_ENDINGS = re.compile(r"(\w{4,}?)(?:i?an|ese|ish)"), ("", "a", "e", "i", "o", "y", "ia", "en", "ey")
 """How the adjective of a place is made of its name: "Italian" of "Italy"."""
-_FUNCTION_WORDS = frozenset(STOP_WORDS) | frozenset(
-    "a an the s t is are was were be been has have had do does did will not no longer to of in on at for with from by "
-    "as and his her their its i my we our user der die das den dem ein eine und ist".split()
-)
+_FUNCTION_WORDS = STOP_WORDS | read_words("words.grounding.function_words")
 _GERMAN = re.compile(
     r"\b(?:[Dd](?:er|as|em|es)|Die|die(?= [A-ZÄÖÜ])|eine?[mnrs]?|und|ist|sind|wird|nicht|für|mit|bei|zu[mr]?|auf"
     r"|[Ii]ch|[Ww]ir)\b"
@@ -39,8 +37,7 @@ _NUMBER_WORDS = {
     )
     for index, word in enumerate(words.split())
 }
-_COUNTS = frozenset("three four five six seven eight nine ten eleven twelve".split())
-"""Words that are checked as numbers. "One" and "two" also stand for "a" and "both"."""
+_COUNTS = read_words("words.grounding.counts")
 _STEM_LETTERS, _MAX_ENDING = 4, 2
 """Letters that two forms of a word have in common, and those in which two cases of a name may differ."""
 

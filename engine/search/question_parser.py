@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from engine.text.analyzer import STOP_WORDS, compose, fold, whole_words_pattern
+from engine.text.english import read_words
 from engine.text.roles import ROLE_NAMES
 from engine.text.time_expressions import TimeExpression, TimeSpan, find_time_expressions, to_datetime
 
@@ -36,15 +37,7 @@ _REPLY_QUESTION = re.compile(
 )
 """Questions about what the listener has said: "What did you recommend?", "the recipe that you gave me"."""
 _ABOUT_QUESTIONS = re.compile(r"\b(?:ask(?:ed|ing|s)?|questions?)\b", re.IGNORECASE)
-_NO_TOPICS = frozenset(
-    [
-        *STOP_WORDS,
-        *"anything discuss discussed going happen happened happening new news say said talk talked".split(),
-        *"everything know known remember tell told".split(),
-    ]
-)
-"""Words of questions that ask only for what was at some time, or for a person: "What happened in May?", "What do you
-know about Ada?"."""
+_NO_TOPICS = STOP_WORDS | read_words("words.question_parser.no_topics")
 _WORD = re.compile(r"[^\W_]+")
 _POSSESSIVE = r"(?:'s\b)?"
 

@@ -15,15 +15,9 @@ from functools import cache
 from itertools import pairwise
 
 from engine.text.control_characters import remove_control_characters
+from engine.text.english import read_words
 
-STOP_WORDS = (
-    "a about after also am an and any are as at be been before being but by can could d did do does doing don during "
-    "each few for from further had has have having he her here hers him his how i if in into is it its itself just ll "
-    "m may me might more most my of off on once only or other our out over own re s same shall she should so some such "
-    "t than that the their them then there these they this those through to too under until up us ve was we were what "
-    "when where which while who whom whose why will with would you your yours"
-).split()
-"""English words that say little by themselves."""
+STOP_WORDS = read_words("words.analyzer.stop_words")
 
 # Scripts, as parts of character classes
 

@@ -20,18 +20,15 @@ _ACTIONS = read_words("words.commitments.actions")
 _VERBS = VerbReader(sorted(_ACTIONS))
 _OBLIGATIONS = frozenset([("need", "to"), ("have", "to")])
 _UNCERTAIN = read_words("words.commitments.uncertain")
-_LINKS = frozenset("and but so also then ok okay yes yeah yep sure sorry thanks well oh hi hey plus anyway".split())
-"""Words that may stand before a clause."""
-_CLAUSE_ENDS = frozenset("but because so when once while after before until as since although though".split())
-_INNER_CLAUSES = frozenset("that which who whether".split())
-"""Words after which a time may be that of something else: "the report that Ada sends on Friday"."""
-_BEFORE_NAME = frozenset("because when while once although though".split())
+_LINKS = read_words("words.commitments.links")
+_CLAUSE_ENDS = read_words("words.commitments.clause_ends")
+_INNER_CLAUSES = read_words("words.commitments.inner_clauses")
+_BEFORE_NAME = read_words("words.commitments.before_name")
 _APPOINTMENTS = read_words("words.commitments.appointments")
 _OPENINGS = frozenset([("calling", "about"), ("calling", "to"), ("writing", "about"), ("writing", "to")])
 """What somebody is doing, and not going to do."""
-_SUBJECTS = frozenset("i you we he she they it let then".split())
-_EMPTY_OBJECTS = frozenset("up out back in off down on over the a an my to".split())
-"""Words that alone don't say what gets done."""
+_SUBJECTS = read_words("words.commitments.subjects")
+_EMPTY_OBJECTS = read_words("words.commitments.empty_objects")
 _MAX_WORDS = 40
 """Words of a commitment. A longer clause tells a story."""
 _SECOND = 1_000_000

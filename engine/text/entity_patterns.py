@@ -37,37 +37,32 @@ _URL = re.compile(r"https?://[^\s<>\"'`|\\^{}]+", re.IGNORECASE)
 _EMAIL = re.compile(r"(?<![\w.+-])[\w.+-]{1,64}@[\w-]+(?:\.[\w-]+)*\.[^\W\d_]{2,}(?![\w-])")
 _HANDLE = re.compile(r"(?<![\w@./])@([^\W\d_][\w-]{1,38}\w)")
 _TICKET = re.compile(r"(?<![\w-])([A-Z][A-Z0-9]{1,9})-\d{1,6}(?![\w-])")
-_STANDARDS = frozenset("UTF ISO SHA RFC GPT COVID MD AES RSA HTTP TLS IEEE DIN EN USB MP PEP ES CVE".split())
-"""Prefixes that are followed by a number and are no tickets."""
+_STANDARDS = read_words("words.entity_patterns.standards")
 _QUOTED_TITLE = re.compile(r"[\"“]([^\W\d_a-z][^\"“”\n]{2,80})[.,!]?[\"”]")
 _OWNED_TITLE = re.compile(
     r"\b(?:re)?(?:read|reading|watch|watched|watching|book|novel|movie|film|musical|song|album|titled)\s+"
     r"([^\W\d_a-z][\w-]*['’]s(?:\s+(?:(?:of|the)\s+){0,2}[^\W\d_a-z][\w-]*)+)"
 )
 """The title of a work that begins with a possessive: "reading Charlotte's Web"."""
-_TITLE_SMALL_WORDS = frozenset("a an and at by for from in into is it no not of off on or the to up vs with".split())
+_TITLE_SMALL_WORDS = read_words("words.entity_patterns.title_small_words")
 _CODE = re.compile(r"```.*?(?:```|\Z)|`[^`\n]*`", re.DOTALL)
 _WORD = re.compile(r"[^\W_]+(?:[-'’&][^\W_]+|\.[a-z]{2,3}(?![a-z]))*")
 _CONTRACTED = re.compile(r"['’](?:m|d|s|t|ve|ll|re)\Z|n['’]t\Z")
-_STATES = frozenset("NEW OLD END BUG TAP HOT OFF RUN MAX MIN SET ERR BAD TOO ADD SUM ACK".split())
-"""Short words that programs print in capitals."""
-_ACRONYMS = frozenset("nato nasa unesco unicef fifa uefa opec asean ikea nafta darpa noaa osha epcot".split())
-"""Acronyms that look like words."""
+_STATES = read_words("words.entity_patterns.states")
+_ACRONYMS = read_words("words.entity_patterns.acronyms")
 _ONSETS = read_words("words.entity_patterns.onsets")
 _LETTERS = re.compile(r"[^\W\d_]+(?:-[^\W\d_]+)*")
 _VOWEL = re.compile("[aeiouy]")
 _POSSESSIVE = re.compile(r"['’][sS]?\Z")
 _ENDS_SENTENCE = re.compile(r"[.!?…:;\n\r\"“”«»()\[\]{}*•|>—–]|^\s*-\s|\s-\s")
-_TITLES = frozenset("dr mr mrs ms mx prof st sir sgt capt lt col gen rev hon".split())
-_JOINS = frozenset("of the de la le du des del della di da dos das van von der den ter zu y e".split())
+_TITLES = read_words("words.entity_patterns.titles")
+_JOINS = read_words("words.entity_patterns.joins")
 
 _TIMES = read_words("words.entity_patterns.times")
 _NO_NAMES = read_words("words.entity_patterns.no_names")
 _OPENERS = read_words("words.entity_patterns.openers")
-_SMALL = frozenset("the an and or of to in for on with at by from is are was your our my you how what why do".split())
-"""Words that have a capital letter only in headings."""
-_FUNCTION = frozenset(STOP_WORDS)
-_NEVER_NAMES = _FUNCTION | _TIMES | _NO_NAMES
+_SMALL = read_words("words.entity_patterns.small")
+_NEVER_NAMES = STOP_WORDS | _TIMES | _NO_NAMES
 
 
 def find_mentions(text: str) -> list[EntityMention]:
@@ -244,7 +239,7 @@ def _has_meaningless_capitals(line: str, tokens: list[_Token]) -> bool:
 def _capitalizes_nouns(tokens: list[_Token]) -> bool:
     """Return whether many words are capitalized and few are English, so that they may be nouns as well as names."""
     capitals = sum(token.can_be_name and not token.starts_sentence for token in tokens)
-    english = sum(token.folded in _FUNCTION for token in tokens)
+    english = sum(token.folded in STOP_WORDS for token in tokens)
     return len(tokens) >= 8 and capitals > 0.25 * len(tokens) and english < 0.15 * len(tokens)
 
 

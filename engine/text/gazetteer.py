@@ -18,7 +18,6 @@ from engine.text.speakers import is_unnamed_speaker
 ORGANIZATION = "organization"
 
 _ORDINARY_WORDS = read_words("words.gazetteer.ordinary_words")
-_FUNCTION = frozenset(STOP_WORDS)
 _SENTENCE_START = re.compile(r"(?:\A|[.!?…:;\n\r\"“”«»()\[\]{}*•|>—])\s*\Z")
 _MAX_ACRONYM_LENGTH = 3
 """Letters of a name in capitals that counts only as written: "IT", "WHO"."""
@@ -72,7 +71,7 @@ class _SurfaceForm:
 
     def _is_name(self, text: str, start: int, end: int) -> bool:
         occurrence = text[start:end]
-        if self.folded in _FUNCTION or self.folded in _ORDINARY_WORDS:
+        if self.folded in STOP_WORDS or self.folded in _ORDINARY_WORDS:
             is_as_written = occurrence == self.name and any(map(str.isupper, occurrence))
             return is_as_written and not _SENTENCE_START.search(text, max(0, start - 8), start)
         return not (self.name.isupper() and len(self.name) <= _MAX_ACRONYM_LENGTH) or occurrence == self.name
@@ -253,7 +252,7 @@ def to_entity_ref(state: ItemState, *, named_by: str | None = None) -> EntityRef
 
 def is_ordinary_word(name: str) -> bool:
     """Return whether the name is an ordinary word as well, and so unsuitable as an alias."""
-    return fold_name(name) in _ORDINARY_WORDS or fold_name(name) in _FUNCTION
+    return fold_name(name) in _ORDINARY_WORDS or fold_name(name) in STOP_WORDS
 
 
 def external_key(name: str, domain: str) -> str:

@@ -44,7 +44,7 @@ _ASSENT = read_words("words.noise_filter.assent")
 _YES_AND_NO = read_words("words.noise_filter.yes_and_no")
 _FILLERS = read_words("words.noise_filter.fillers")
 _NON_LATIN = read_words("words.noise_filter.non_latin")
-UNINFORMATIVE_WORDS = frozenset(STOP_WORDS) | _GREETINGS | _ASSENT | _FILLERS | _NON_LATIN
+UNINFORMATIVE_WORDS = STOP_WORDS | _GREETINGS | _ASSENT | _FILLERS | _NON_LATIN
 """Words that mean nothing by themselves."""
 _SOCIAL = _GREETINGS | _ASSENT | _NON_LATIN
 

@@ -7,15 +7,13 @@ from engine.model.documents import (
     is_section,
 )
 from engine.model.state import ItemState
+from engine.text.english import read_words
 from engine.text.roles import ROLE_NAMES, read_role
 
 THE_USER = "the user"
 """The name of an owner's entity until they tell another one, and its alias afterwards."""
 
-_GENERIC_AUTHORS = frozenset(
-    [*ROLE_NAMES, *"me you i visitor guest customer client caller unknown anonymous none null n/a".split(), THE_USER]
-)
-"""Names of authors that name nobody."""
+_GENERIC_AUTHORS = read_words("words.speakers.generic_authors") | {*ROLE_NAMES, THE_USER}
 _MIN_ACCOUNT_DIGITS = 3
 """Digits from which an author in one word is an account number."""
 _CLIENT_KEY = re.compile(r"[0-9a-f]{20}[-=][0-9a-f]{20}|own-[0-9a-f]{32}")

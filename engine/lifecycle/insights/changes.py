@@ -9,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from engine.lifecycle.insights.group_data import GroupData
 from engine.lifecycle.insights.insight import DerivedInsight
 from engine.lifecycle.insights.replaced_facts import ReplacedFact
+from engine.text.english import read_words
 from engine.text.facts.changes import tells_of_change
 from memql.catalog.predicates import PREDICATES, Predicate
 
@@ -24,11 +25,7 @@ _CHANGES = {
 }
 """Predicates of which another object always means a change."""
 _CHANGE_OF_DECLARED = "{subject}: {predicate} changed from {old} to {new}."
-_CHANGING_ATTRIBUTES = frozenset(
-    "email|email address|phone number|address|username|handle|time zone|timezone|job|job title|major|surname|last name|"
-    "license plate|budget|dream job".split("|")
-)
-"""Attributes that last for long, but not forever. An order number belongs to an order."""
+_CHANGING_ATTRIBUTES = read_words("words.insights.changing_attributes")
 
 
 def find_changes(group: GroupData) -> Iterator[DerivedInsight]:

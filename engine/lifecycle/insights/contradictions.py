@@ -9,6 +9,7 @@ from collections.abc import Iterator
 from engine.lifecycle.insights.group_data import GroupData
 from engine.lifecycle.insights.insight import DerivedInsight
 from engine.lifecycle.insights.replaced_facts import ReplacedFact, ToldFact
+from engine.text.english import read_words
 from engine.text.time_expressions import find_time_expressions
 from memql.catalog.predicates import PREDICATES
 from memql.types.values import FOREVER, instant
@@ -17,7 +18,7 @@ _LASTING = frozenset(["allergic_to", "comes_from", "born_in", "speaks"])
 """Predicates of what hardly ever changes."""
 _CHANGING = frozenset(["is", "lives_in", "works_at", "works_as", "studies"])
 """Predicates of what is true or not on a given day. A preference depends on the circumstances."""
-_LASTING_ATTRIBUTES = frozenset("blood type|star sign|middle name|first name|native language|mother tongue".split("|"))
+_LASTING_ATTRIBUTES = read_words("words.insights.lasting_attributes")
 
 
 def find_contradictions(group: GroupData) -> Iterator[DerivedInsight]:

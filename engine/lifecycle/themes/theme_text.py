@@ -12,28 +12,12 @@ from engine.text.english import read_words
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 from engine.text.sentences import split_sentences
 
-_GENERAL_WORDS = frozenset(
-    "able above add all almost already always another anything appreciate april around ask asked asks august away bad "
-    "become below best better big both bring call called calls came change check come comes completely cost costs "
-    "december down eight else end enough especially even every everyone everything excited february feels felt "
-    "finally find first five found four friday full gets getting give goes guys half happen happened hard help helped "
-    "helping helps high hold hundred image important inspired inspiring instead interesting january joy july june "
-    "keeps kept kind knew last lately least left less life little lots low made make makes making many march matter "
-    "mean means meant moment moments monday month months move must nearly need needs never new news next nine none "
-    "not nothing november number numbers october often old one others part past people per person photo photography "
-    "pic picture piece place plan pretty proud put puts quite rather ready real recently remember reminds said "
-    "saturday saw say says second seeing seen september set seven several share shared shares sharing short show "
-    "shows since six someone something sometimes special spoke start started stay sunday support takes taking talked "
-    "tell tells ten thinking third though three thursday today together told tomorrow tonight took tough tried try "
-    "trying tuesday twice two use used using wanna want wanted wants wednesday week weekend weeks went whole without "
-    "words work working works world worth year years yesterday".split()
-)
-"""Words that can be said about any subject."""
+_GENERAL_WORDS = read_words("words.themes.general_words")
 _FILLER_WORDS = read_words("words.rules.links") | read_words("words.objects.trailing")
 """Words around a clause, such as "btw" and "now". They show how somebody writes, and not about what."""
 _IGNORED_WORDS = UNINFORMATIVE_WORDS | _GENERAL_WORDS | _FILLER_WORDS
-_SPEAKER_WORDS = frozenset("i my me mine we our us i'm i've we're we've i'll".split())
-_ADDRESSEE_WORDS = frozenset("you your yours you're you've u".split())
+_SPEAKER_WORDS = read_words("words.themes.speaker_words")
+_ADDRESSEE_WORDS = read_words("words.themes.addressee_words")
 _REPLY_WEIGHT = 0.4
 """What a sentence counts that is about the listener and not the speaker: it is a reply to what says more."""
 _MIN_WORD_LENGTH = 3

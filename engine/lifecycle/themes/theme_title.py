@@ -11,15 +11,14 @@ from dataclasses import dataclass, field
 from functools import cache
 
 from engine.lifecycle.themes.theme_text import Quote, find_prose_sentences, informative_words, word_stem
+from engine.text.english import read_words
 
 _MAX_PHRASE_WORDS, _MAX_TITLE_WORDS, _MAX_PHRASES = 3, 4, 2
 _MAX_WORD_LENGTH = 24
 """Characters of a word in a title. Longer ones are addresses, or whole clauses of a script without spaces."""
 _TOKEN = re.compile(r"[^\s,;:.!?()\[\]\"“”*…—–/]+(?:[./][^\s,;:.!?()\[\]\"“”*…—–/]+)*|\S")
 _PLAIN_WORD = re.compile(r"[^\W\d_][^\s'’@/_=]*")
-_BEFORE_NOUNS = frozenset(
-    "a an the my our your his her their its these those some any no of for in on at with from about by into".split()
-)
+_BEFORE_NOUNS = read_words("words.themes.before_nouns")
 _AFTER_VERBS = re.compile(r" (?:a|an|the|my|your|our|me|us|it)\b")
 _VERB_OR_ADVERB = re.compile(r"\w{2,}(?:[^e]ed|(?:al|ful|ous|te|ve|nt|ct|er|re|ck)ly)\Z")
 _PROGRAM_WEIGHT = 0.3

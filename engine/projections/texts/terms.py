@@ -11,7 +11,6 @@ from tantivy import Filter, TextAnalyzer, TextAnalyzerBuilder, Tokenizer
 
 from engine.text.analyzer import STOP_WORDS, separate_words
 
-_STOP_WORDS = frozenset(STOP_WORDS)
 _APOSTROPHE_S = re.compile(r"(?<=\w)['’][sS]\b")
 MAX_WORD_BYTES = 64
 """Longer words are not indexed: they are encoded data, not language."""
@@ -51,5 +50,5 @@ def tokenize_query(text: str) -> Counter[str]:
     """Return the terms of a query and how often each occurs. Stop words are left out, unless there are no others:
     almost every document contains them, so they cost the most and say the least."""
     words = normalize_words(_APOSTROPHE_S.sub("", text)).split()
-    content_words = [word for word in words if word not in _STOP_WORDS]
+    content_words = [word for word in words if word not in STOP_WORDS]
     return Counter(ANALYZER.analyze(" ".join(content_words or words)))

@@ -103,7 +103,7 @@ _AMUSED_CERTAINTY = 0.7
 """The part of the confidence that remains beside laughter."""
 _CERTAINTY = {1: 0.9, 2: 0.7, 3: 0.8}
 """How reliable a statement is, by the person of its subject."""
-_CONDITIONS = frozenset("if unless imagine suppose assuming pretend wish whenever maybe perhaps".split())
+_CONDITIONS = read_words("words.rules.conditions")
 _LINKS = read_words("words.rules.links")
 _CIRCUMSTANCES = read_words("words.rules.circumstances")
 

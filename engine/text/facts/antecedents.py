@@ -15,18 +15,9 @@ _PRONOUNS: dict[str, _Pronoun] = {
     "she": "she", "her": "she", "hers": "she", "herself": "she",
 }  # fmt: skip
 _ROLES: dict[_Pronoun, frozenset[str]] = {
-    "he": frozenset(
-        "father dad papa brother son grandfather grandpa granddad uncle nephew stepfather stepbrother stepson "
-        "father-in-law brother-in-law son-in-law grandson godfather godson husband boyfriend fiancé landlord "
-        "mr".split()
-    ),
-    "she": frozenset(
-        "mother mom mum mama sister daughter grandmother grandma granny aunt auntie niece stepmother stepsister "
-        "stepdaughter mother-in-law sister-in-law daughter-in-law granddaughter godmother goddaughter wife girlfriend "
-        "fiancée landlady mrs ms".split()
-    ),
+    "he": read_words("words.antecedents.he"),
+    "she": read_words("words.antecedents.she"),
 }
-"""Roles and titles that tell which pronoun stands for a person."""
 _BEFORE_PERSON = read_words("words.antecedents.before_person")
 
 

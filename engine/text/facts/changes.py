@@ -45,10 +45,8 @@ _ADDITION = re.compile(
     re.IGNORECASE,
 )
 _ALSO = re.compile(r"(?<=\w )also\b", re.IGNORECASE)
-_ONE_AT_A_TIME = frozenset("drives weighs earns costs runs_on reports_to is_hosted_on expires_on".split())
-"""Open predicates that mostly have one object at a time."""
-HOLDING_PREDICATES = frozenset("owns leads manages maintains heads chairs is_responsible_for".split())
-"""Open predicates whose object mostly has one subject at a time."""
+_ONE_AT_A_TIME = read_words("words.changes.one_at_a_time")
+HOLDING_PREDICATES = read_words("words.changes.holding_predicates")
 
 
 def find_endings(phrases: PredicatePhrases, object_text: str) -> tuple[str, ...]:

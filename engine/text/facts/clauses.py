@@ -19,7 +19,7 @@ _TOKEN = re.compile(
 )
 """Words, quotations, addresses and punctuation marks."""
 _CONTRACTION = re.compile(r"(?:n['’]t|['’](?:m|re|ve|ll|d|s))\Z", re.IGNORECASE)
-ABBREVIATIONS = frozenset("dr mr mrs ms prof st vs etc e.g i.e".split())
+ABBREVIATIONS = read_words("words.verb_groups.abbreviations")
 _STOPS = frozenset(".!?…\n")
 
 
@@ -103,8 +103,8 @@ _AUXILIARIES = {
     for word in words.split()
 }
 """Each auxiliary verb, and what counts as one. "Would" stands for all words after which nothing is said to be true."""
-_PAST_AUXILIARIES = frozenset("was were had did".split())
-_THIRD_PERSON = frozenset("has does".split())
+_PAST_AUXILIARIES = read_words("words.verb_groups.past_auxiliaries")
+_THIRD_PERSON = read_words("words.verb_groups.third_person")
 _ADVERBS = read_words("words.verb_groups.adverbs")
 
 

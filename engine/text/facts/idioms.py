@@ -2,32 +2,24 @@
 
 from collections.abc import Sequence
 
-from engine.text.english import read_words
+from engine.text.english import read_table, read_words
 from engine.text.facts.clauses import VerbGroup, Word
 from engine.text.facts.predicates import PredicatePhrases
 from engine.text.facts.vocabulary import FAMILIAR_THINGS
 
-_TASTES = frozenset("like love enjoy adore hate dislike prefer".split())
-_BEGINNINGS = frozenset("start begin stop".split())
+_TASTES = read_words("words.idioms.tastes")
+_BEGINNINGS = read_words("words.idioms.beginnings")
 _INNER_VERBS = read_words("words.idioms.inner_verbs")
-_POLITE_VERBS = frozenset("ask say admit bother interrupt break disagree disappoint nag believe imagine hear".split())
-"""What people "hate to" do without disliking it."""
-_DETERMINERS = frozenset("a an some my your his her our their".split())
-_OTHER_OBJECTS = {
-    "joins": "meeting call conversation chat discussion queue line party zoom webex skype",
-    "loses": "mind temper way voice balance patience appetite track hope interest",
-    "plays": "role part advocate trick tricks joke fool safe along catch-up games",
-    "allergic_to": "meetings work bullshit nonsense drama mornings mondays deadlines commitment effort exercise fun",
-}
-"""Words near the beginning of an object with which a phrase is meant differently."""
+_POLITE_VERBS = read_words("words.idioms.polite_verbs")
+_DETERMINERS = read_words("words.idioms.determiners")
+_OTHER_OBJECTS: dict[str, str] = read_table("words")["other_objects"]
 _OTHER_CONTINUATIONS = {
     "engaged": frozenset(["in", "on", "with"]),
     "blind": frozenset(["to"]),
     "deaf": frozenset(["to"]),
 }
 """Words after a trait with which it is meant differently: "deaf to complaints"."""
-_LEFT_BEHIND = _DETERMINERS | frozenset("in out off on alone behind open waiting hanging".split())
-"""Words after the name of who or what stays where it is: "I left Ada in charge"."""
+_LEFT_BEHIND = _DETERMINERS | read_words("words.idioms.left_behind")
 
 
 def is_idiom(phrases: PredicatePhrases, group: VerbGroup, words: Sequence[Word]) -> bool:

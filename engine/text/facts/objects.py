@@ -14,29 +14,20 @@ from engine.text.tense import IRREGULAR_PASTS, PAST_PARTICIPLES
 MAX_WORDS = 12
 """Words of an object. A longer one is rather a story than a value."""
 
-POSSESSIVES = frozenset("my our his her their".split())
-_DETERMINERS = frozenset("a an the some another".split())
-_SUBJECTS = frozenset("i you he she we they".split())
+POSSESSIVES = read_words("words.objects.possessives")
+_DETERMINERS = read_words("words.objects.determiners")
+_SUBJECTS = read_words("words.objects.subjects")
 _REFERENCES = read_words("words.objects.references")
-_PRONOUNS = (
-    _SUBJECTS
-    | _REFERENCES
-    | frozenset(
-        "our what how when where why who whom which everything something anything nothing everyone someone anyone "
-        "both all each being if whether whatever more less such not no few hard out up down off away back".split()
-    )
-)
-"""Words that an object can't begin with."""
+_PRONOUNS = _SUBJECTS | _REFERENCES | read_words("words.objects.pronouns")
 _CLAUSE_WORDS = read_words("words.objects.clause_words")
 _AND = re.compile(r" and (?:an?|another) (?!bit\b|little\b|lot\b|few\b)")
 """What separates two objects."""
-_PREDICATES_AFTER_AND = frozenset("my had was is have will".split())
-_PREPOSITIONS = frozenset("with for from to at by about on in of near around without over under".split())
+_PREDICATES_AFTER_AND = read_words("words.objects.predicates_after_and")
+_PREPOSITIONS = read_words("words.objects.prepositions")
 _TRAILING = read_words("words.objects.trailing")
 _ADVERBIALS = frozenset([("one", "day"), ("any", "more"), ("any", "longer")])
 _EMPTY_HEADS = read_words("words.objects.empty_heads")
-_PLACES = frozenset("bed work school church town college university prison jail hospital home court class".split())
-"""Nouns without an article after "going to"."""
+_PLACES = read_words("words.objects.places")
 
 
 def read_object(text: str, words: Sequence[Word], kind: ObjectKind, *, is_infinitive: bool = False) -> Mention | None:

@@ -12,7 +12,7 @@ FILLERS = read_pattern("scope.fillers")
 OPENERS = read_pattern("scope.fillers", "scope.openers")
 FRAMES = read_pattern("scope.frames")
 HEDGES = read_pattern("scope.hedges")
-NEGATIONS = frozenset(["not", "n't", "nt", "never", "no"])
+NEGATIONS = read_words("words.scope.negations")
 DROPPED_ADVERBS, KEPT_ADVERBS = read_words("scope.dropped_adverbs"), read_words("scope.kept_adverbs")
 LIMITING_ADVERBS, _NEGATED_ADVERBS = read_words("scope.limiting_adverbs"), read_words("scope.negated_adverbs")
 _DOUBTS, _GOVERNORS = read_pattern("scope.doubts"), read_pattern("scope.doubts", "scope.governors")
@@ -66,4 +66,4 @@ def narrows(rest: Sequence[str], *, is_negated: bool = False) -> bool:
 
 
 _ADVERBS = DROPPED_ADVERBS | KEPT_ADVERBS
-_CIRCUMSTANCES = frozenset("before during each every except in on only sometimes until when whenever while".split())
+_CIRCUMSTANCES = read_words("words.scope.circumstances")

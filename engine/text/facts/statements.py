@@ -3,6 +3,7 @@
 import re
 from collections.abc import Iterator, Sequence
 
+from engine.text.english import read_words
 from engine.text.facts.clauses import Word
 from engine.text.facts.fact import Fact, Mention, quote_words
 from engine.text.facts.subjects import read_name, read_relative
@@ -14,12 +15,11 @@ _MAX_TOPIC = 4
 """Words of a topic or an attribute, as in "my favourite lunch place"."""
 _MAX_VALUE = 8
 """Words of its value."""
-_BEFORE_VALUE = frozenset("on in the a an probably definitely still".split())
-_REFERENCES = frozenset("this that these those it when how what where to being".split())
-"""Words with which a value refers to something else."""
-_LINKS = frozenset("and so because".split())
-_SUBJECTS = frozenset("i you he she it we they my".split())
-_AFTER_AGE = frozenset("years and now yesterday today last".split())
+_BEFORE_VALUE = read_words("words.statements.before_value")
+_REFERENCES = read_words("words.statements.references")
+_LINKS = read_words("words.statements.links")
+_SUBJECTS = read_words("words.statements.subjects")
+_AFTER_AGE = read_words("words.statements.after_age")
 _AFTER_VALUE = frozenset(["", ".", "!", ",", ";", ")", "(", "-", "–", "—", "…", "\n", ":"])
 """What may follow a number that stands alone, unlike "90%" and "6'2"."""
 _BIRTHDAYS = frozenset(["birthday", "birth date", "date of birth"])

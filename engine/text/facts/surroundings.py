@@ -5,13 +5,14 @@ from collections.abc import Sequence
 from dataclasses import replace
 from itertools import pairwise, takewhile
 
+from engine.text.english import read_words
 from engine.text.facts import scope
 from engine.text.facts.clauses import Word
 from engine.text.facts.fact import Fact
 from engine.text.time_expressions import TimeExpression
 
-_LINKS = frozenset("and but so because although though".split())
-_LIMITS = frozenset("only except when whenever until before during".split())
+_LINKS = read_words("words.surroundings.links")
+_LIMITS = read_words("words.surroundings.limits")
 
 
 def account_for_words(fact: Fact, sentence: Sequence[Word], times: Sequence[TimeExpression]) -> Fact | None:

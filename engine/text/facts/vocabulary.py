@@ -29,7 +29,7 @@ def is_trait(phrase: str, head: str) -> bool:
 
 
 _JOB_ENDINGS = ("er", "or", "ist", "ian", "ant", "man", "woman", "ista", "eer", "ent")
-_JOBS = frozenset("aide chef chief clerk guide head lead nanny nurse pa pro temp ceo cfo coo cto pm vp".split())
+_JOBS = read_words("words.people.jobs")
 
 
 def is_job(phrase: str, head: str) -> bool:
@@ -63,14 +63,8 @@ def is_possession(head: str) -> bool:
 
 
 SOFTWARE = read_words("words.people.software")
-_NO_PLACES = SOFTWARE | frozenset(
-    "accounting api app branch bug bugs channel chapter column config design desk engineering error errors exception "
-    "finance floor folder gate group headquarters hq hr inbox issue legal level marketing office offices operations "
-    "page phase plan platform product release research room row sales seat section server settings sheet slide stage "
-    "step support tab table team tier unit version".split()
-)
-"""Words in capitalized names after "we moved to" and "I met" that are products, teams or parts of something."""
-_PLACE_ACRONYMS = frozenset("DC LA NYC NZ SF UAE UK US USA".split())
+_NO_PLACES = SOFTWARE | read_words("words.people.no_places")
+_PLACE_ACRONYMS = read_words("words.people.place_acronyms")
 _PRODUCT_LIKE = re.compile(r"[a-z][A-Z](?<!Mc[A-Z])(?<!Mac[A-Z])|\A\W*\d[\d.]*\Z|\A[\w-]*\.[\w.]+\Z")
 """Names such as "DigitalOcean", "3.12" and "Node.js"."""
 

@@ -12,21 +12,17 @@ from engine.text.english import read_words
 from engine.text.facts import scope
 from engine.text.parsing.tree import SUBJECTS, Sentence, Token
 
-REASONS = frozenset("because cause 'cause cuz bc since as".split())
-_LINKS = frozenset("and but so although though whereas plus then & yet".split())
+REASONS = read_words("words.boundaries.reasons")
+_LINKS = read_words("words.boundaries.links")
 _BREAKS = frozenset("- – — -- ; : ( ... .. … ! ? .".split())
-_CIRCUMSTANCES = frozenset("in at on for during after when every each over".split())
-"""They begin what stands before a subject and says when or where."""
-_ASIDES = frozenset(
-    "since because as although though while even besides despite apart aside speaking to with other".split()
-)
-"""They begin what stands before a subject and leaves the clause true."""
+_CIRCUMSTANCES = read_words("words.boundaries.circumstances")
+_ASIDES = read_words("words.boundaries.asides")
 _FREQUENCIES = scope.LIMITING_ADVERBS - {"once", "first"}
 _BEFORE_DENIED_REASON = frozenset(["not", "n't", "just", "as"])
 _NO_OBJECTS = ("punct", "advmod", *SUBJECTS)
 _MAX_REPORT_WORDS = 6
-_COMMENTS = frozenset("which who where".split())
-_PRONOUNS = frozenset("i we he she they it".split())
+_COMMENTS = read_words("words.boundaries.comments")
+_PRONOUNS = read_words("words.boundaries.pronouns")
 _TALK_VERBS, _TASTE_VERBS = read_words("verbs.classes.talk"), read_words("verbs.classes.taste")
 
 

@@ -14,9 +14,8 @@ from engine.text.parsing.tree import Sentence, Token, join_tokens
 
 _ANY_NAME = "~"
 _ADVERBS = (DROPPED_ADVERBS | KEPT_ADVERBS | {"back", "over", "remotely"}) - LIMITING_ADVERBS
-_NONE = frozenset("no not none nothing never nowhere zero".split())
-_PAIRS = frozenset(["fish chips", "mac cheese", "macaroni cheese", "rock roll", "gin tonic", "salt vinegar"])
-"""Words that name one thing with "and" between them."""
+_NONE = read_words("words.catalog_phrases.none")
+_PAIRS = read_words("words.catalog_phrases.pairs")
 
 
 @dataclass(frozen=True, slots=True)

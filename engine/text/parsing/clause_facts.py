@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import replace
 from itertools import takewhile
 
-from engine.text.english import read_table
+from engine.text.english import read_table, read_words
 from engine.text.facts.changes import find_endings
 from engine.text.facts.clauses import Tense
 from engine.text.facts.fact import Fact, Mention
@@ -33,12 +33,13 @@ from memql.catalog.predicates import OPPOSITES, PARTNER_ROLES, PREDICATES, Predi
 _NAMED_KINDS = ("name", "place", "person", "language", "employer", "street")
 _CATEGORIES = {"employer": "organization", "place": "place", "street": "place", "person": "person"}
 """The category of the entity that an object of each kind names."""
-_ARTICLES = frozenset(["a", "an", "the", "some", "this", "these"])
+_ARTICLES = read_words("words.clause_facts.articles")
 _CATALOG_CONFIDENCE, _OPEN_CONFIDENCE = 0.9, 0.8
 _TENSES: Mapping[str, Mapping[str, Tense]] = read_table("verbs")["tenses"]
-_CAREER_WORDS = frozenset("career found freelance good job join position role start startup study work".split())
+_CAREER_WORDS = read_words("words.clause_facts.career_words")
 _ABILITIES = ("dislikes", "speaks", "eats", "drinks", "plays")
 """Predicates that "can" and "can't" express too."""
+_PLAN_VERBS = read_words("words.clause_facts.plan_verbs")
 
 
 class ClauseReader:
@@ -109,7 +110,7 @@ class ClauseReader:
         is_present = self._clause.aspect in ("present", "progressive") and self._subject.category != "thing"
         if not is_present or self._time is None or self._time.relation != "during":
             return False
-        is_plan_verb = self._clause.verb.lemma in ("plan", "hope", "intend", "want", "be", "have")
+        is_plan_verb = self._clause.verb.lemma in _PLAN_VERBS
         return not is_plan_verb and self._time.time_span.start > self._wording.moment.timestamp() * 1e6
 
     def _is_passing(self, predicate: Predicate) -> bool:

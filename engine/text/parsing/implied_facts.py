@@ -21,14 +21,15 @@ _OWNS, _USES, _VALUES = (
     Predicate("uses", "attribute"),
     Predicate("values", "preference"),
 )
-_SWITCH_VERBS = frozenset(["switch", "migrate", "move", "change", "upgrade"])
-_HELPING_VERBS = frozenset("help inspire motivate calm let allow teach relax fascinate cheer empower".split())
-_GIVING_VERBS = frozenset("be give bring keep make mean".split())
+_SWITCH_VERBS = read_words("words.implied_facts.switch_verbs")
+_HELPING_VERBS = read_words("words.implied_facts.helping_verbs")
+_GIVING_VERBS = read_words("words.implied_facts.giving_verbs")
 _BENEFITS = read_words("words.implied_facts.benefits")
-_MOMENTS = frozenset("see have know hear be get".split())
-_HOUSEHOLD = frozenset("wife husband girlfriend boyfriend fiancé fiancée son daughter kid child dog cat".split())
+_MOMENTS = read_words("words.implied_facts.moments")
+_HOUSEHOLD = read_words("words.implied_facts.household")
 _IMPLIED_CONFIDENCE = 0.7
 _MAX_WORDS = 8
+_NO_EMPLOYMENT = read_words("words.implied_facts.no_employment")
 
 
 def find_consequences(clause: Clause, facts: Sequence[Fact], referents: Referents) -> list[Fact]:
@@ -67,9 +68,7 @@ def _find_employer(clause: Clause, fact: Fact, referents: Referents) -> Mention 
     is_job = fact.predicate.name == "works_as" or (
         fact.predicate.name == "is" and bool(words) and is_trait(" ".join(words), words[-1])
     )
-    is_job = (
-        is_job and fact.tense == "present" and {"student", "volunteer", "former", "retired", "ex"}.isdisjoint(words)
-    )
+    is_job = is_job and fact.tense == "present" and _NO_EMPLOYMENT.isdisjoint(words)
     if not (is_job or (fact.predicate.name == "starts" and fact.tense == "past" and "job" in words[:3])):
         return None
     nouns = (token.child("pobj") for token in clause.tail[:8] if token.lower == "at")

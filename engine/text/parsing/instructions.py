@@ -2,6 +2,7 @@
 
 import re
 
+from engine.text.english import read_words
 from engine.text.entity_patterns import can_be_name
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import OPENERS
@@ -29,7 +30,7 @@ _REPLACED = re.compile(
 )
 """An instruction without a circumstance that names the one that it replaces."""
 _VERBS = INSTRUCTIONS | INSTRUCTION_VERBS | {"keep"}
-_VAGUE_OBJECTS = frozenset(["it", "them", "that", "this", "up", "your", "yourself", "going", "pushing", "in", "on"])
+_VAGUE_OBJECTS = read_words("words.instructions.vague_objects")
 _MAX_WORDS = 40
 
 

@@ -18,18 +18,17 @@ _CATEGORIES = {
 }  # fmt: skip
 """The categories of entities, by the types of spaCy that name one."""
 _NO_NAME_TYPES = frozenset("NORP LANGUAGE DATE TIME MONEY PERCENT QUANTITY ORDINAL CARDINAL".split())
-_JOINS = frozenset("of the de la le du del di da van von der for and in on".split())
+_JOINS = read_words("words.names.joins")
 _MARKS = frozenset("- & ' 's . /".split())
 _SUBJECTS = ("nsubj", "nsubjpass", "poss")
-_SLANG = frozenset("kinda ido woah y'all lemme wanna gonna looky ill iam ive im yum yikes welp dude bro".split())
-_INTRODUCING_WORDS = frozenset("named called at in to from is joined left".split())
-"""Words after which an ordinary word with a capital is a name."""
-_IMPERSONAL_VERBS = frozenset("be help make bring give keep mean let sound have".split())
-_BEFORE_PLACE = frozenset("in near around across throughout".split())
-_BEFORE_ORGANIZATION = frozenset("at joined join left".split())
-_BEFORE_PERSON = frozenset("meet tell ask marry invite thank talk speak".split())
+_SLANG = read_words("words.names.slang")
+_INTRODUCING_WORDS = read_words("words.names.introducing_words")
+_IMPERSONAL_VERBS = read_words("words.names.impersonal_verbs")
+_BEFORE_PLACE = read_words("words.names.before_place")
+_BEFORE_ORGANIZATION = read_words("words.names.before_organization")
+_BEFORE_PERSON = read_words("words.names.before_person")
 _TRAVEL_VERBS = read_words("verbs.classes.travel")
-_GREETINGS = frozenset("hi hey hello dear thanks bye morning congrats sorry".split())
+_GREETINGS = read_words("words.names.greetings")
 _PRODUCT_SHAPE = re.compile(
     r"[a-z][A-Z](?<!Mc[A-Z])(?<!Mac[A-Z])(?<!Le[A-Z])|\w\.[a-z]{2}|\A\w[+#]|[A-Za-z]\d|\A[A-Z]{2,}[a-rt-z]"
 )

@@ -25,7 +25,7 @@ _ATTACHED_DASH = re.compile(r"(?<=[a-z]{2})-(?= (?!and |or |to ))")
 MASK_AS_WORD = "secret_x"
 """As long as a mask, whose brackets the parser would take for the end of a phrase."""
 _WORD = re.compile(r"[^\W\d_]+")
-_ENGLISH = frozenset("the and i my we our is are was have has to of for with you it that this at on not".split())
+_ENGLISH = read_words("words.paragraphs.english")
 _FOREIGN = read_words("words.paragraphs.foreign")
 _MAX_WORDS_PER_FREQUENT_WORD = 80
 """In sentences, about every fourth word is a frequent one. A list of names has none, and is very slow to parse."""

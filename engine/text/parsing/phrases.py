@@ -24,7 +24,7 @@ _MAX_WORDS = 32
 _MAX_NOUN_WORDS, _MAX_MEASURE_CHARACTERS = 6, 100
 _EVENT_ASPECTS = ("past", "perfect", "progressive", "perfect progressive")
 _CAUSATIVE_VERBS = read_words("verbs.classes.causative")
-_EXAMPLES = frozenset("especially including like particularly specifically such".split())
+_EXAMPLES = read_words("words.complements.examples")
 _THING_PRONOUNS = {"it": "NN", "its": "NN", "they": "NNS", "them": "NNS", "their": "NNS"}
 """With the tag of a noun that they can refer to."""
 

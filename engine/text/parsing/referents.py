@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
+from engine.text.english import read_words
 from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.fact import Mention
 from engine.text.facts.vocabulary import ROLE_PREDICATES, is_possession
@@ -18,15 +19,15 @@ from engine.text.parsing.vocabulary import (
     singular_role,
 )
 
-SPEAKER_WORDS = frozenset("i me my we us our".split())
-_NAMING_WORDS = frozenset(["is", "'s", "name", "called", "named", ",", "are", "-"])
-"""Words between a role and a name: "my sister's name is Ada"."""
-_FORMER = frozenset("ex former late future imaginary".split())
-_OWNING_VERBS = frozenset("have adopt get rescue own buy welcome".split())
+SPEAKER_WORDS = read_words("words.referents.speaker_words")
+_NAMING_WORDS = read_words("words.referents.naming_words") | {","}
+_FORMER = read_words("words.referents.former")
+_OWNING_VERBS = read_words("words.referents.owning_verbs")
 _PARTS = frozenset("poss compound amod nmod nummod conj punct case".split())
-_ENDEARMENTS = frozenset("amazing awesome beautiful beloved cute dear darling lovely own poor sweet wonderful".split())
-"""Adjectives that don't tell two people apart."""
+_ENDEARMENTS = read_words("words.referents.endearments")
 _MAX_NAMING_WORDS = 3
+_PART_WORDS = read_words("words.referents.part_words")
+_PERSON_PRONOUNS = read_words("words.referents.person_pronouns")
 
 
 @dataclass(frozen=True, slots=True)
@@ -85,9 +86,7 @@ class Referents:
                 or self._sentence.word_at(child.first - 1) == ","
                 or (is_named and child.index > head.index and child.dep != "cc")
             )
-            is_part = (
-                child.dep in _PARTS or self.find_name(child) or child.lower in ("the", "and", "both", "all", "for")
-            )
+            is_part = child.dep in _PARTS or self.find_name(child) or child.lower in _PART_WORDS
             if not (is_aside or is_part) or (is_named and child.lower in _FORMER - {"ex", "former", "late"}):
                 return False
         return True
@@ -229,7 +228,7 @@ class Referents:
         for token in self._sentence.tokens:
             if token.lower in SPEAKER_WORDS and token.index not in quoted and _is_pronoun(self._sentence, token):
                 self.pronouns[token.index] = self._speaker
-            elif token.lower in ("he", "him", "his", "she", "her"):
+            elif token.lower in _PERSON_PRONOUNS:
                 if name := (antecedents.he if token.lower in ("he", "him", "his") else antecedents.she):
                     self.pronouns[token.index] = name
             elif token.dep not in ("compound", "npadvmod", "appos") and token.pos in ("NOUN", "PROPN"):

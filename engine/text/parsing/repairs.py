@@ -2,12 +2,13 @@
 
 from collections.abc import Sequence
 
+from engine.text.english import read_words
 from engine.text.facts.vocabulary import TRAITS
 from engine.text.parsing.tree import Token, join_tokens
 from engine.text.parsing.vocabulary import HUMAN_VERBS, LASTING_ADJECTIVES, TASTE_VERBS
 
-_BEFORE_NOUN = frozenset(["eat", "drink", "avoid", "allergic to", "intolerant to", "n't stand"])
-_BE = frozenset("am 'm m is 's are 're".split())
+_BEFORE_NOUN = read_words("words.repairs.before_noun")
+_BE = read_words("words.repairs.be")
 
 
 def repair_parse(tokens: Sequence[Token]) -> None:

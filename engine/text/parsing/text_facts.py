@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
+from engine.text.english import read_words
 from engine.text.facts import Speech, extract_procedures
 from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.changes import adjust_changes
@@ -27,7 +28,7 @@ from memql.catalog.predicates import PREDICATES
 MAX_SENTENCE_TOKENS = 150
 """A longer sentence is a list or a table rather than speech."""
 _QUOTATION = re.compile(r'"[^"\n]{0,2000}"|“[^“”]{0,2000}”')
-_BOOKING_VERBS = frozenset("sign register book enroll enrol apply reserve schedule plan".split())
+_BOOKING_VERBS = read_words("words.text_facts.booking_verbs")
 _DATE_WITHOUT_YEAR = re.compile(r"(?:in|on|for) (?!.*\d{4}).*")
 
 

@@ -19,12 +19,14 @@ from memql.catalog.predicates import PREDICATES
 
 _CHANGE_VERBS = read_words("words.value_facts.change_verbs")
 _BIRTHDAYS = frozenset(["birthday", "birth date", "date of birth"])
-_AIMS = frozenset("goal dream aim plan ambition".split())
+_AIMS = read_words("words.value_facts.aims")
 _ADDRESS = re.compile(r"\w[.:/@]\w|\d")
 """The shape of a host, a path or a number."""
 _MAX_VALUE_WORDS = 12
 _RECENT = 300 * DAY
 """Whoever turned 35 longer ago may be older by now."""
+_VAGUE_TOPICS = read_words("words.value_facts.vague_topics")
+_BEFORE_VALUE = read_words("words.value_facts.before_value")
 
 
 def read_value_fact(
@@ -106,7 +108,7 @@ class _ValueReader:
             )
         first, _, rest = topic.partition(" ")
         if first in ("favorite", "favourite", "fave", "fav") and rest and is_specific(head, self._tokens):
-            if any(word in rest.split() for word in ("part", "thing", "one", "way", "moment", "memory")):
+            if any(word in rest.split() for word in _VAGUE_TOPICS):
                 return None
             return self._create(author, "favorite", value, qualifier=rest, text=text, head=head)
         if subject.lower in _AIMS and head.pos == "VERB" and is_specific(head, self._tokens):
@@ -161,7 +163,7 @@ class _ValueReader:
         )
 
     def _write_value(self, tokens: Sequence[Token]) -> str:
-        while len(tokens) > 1 and tokens[0].lower in ("a", "an", "the", "at", "on", "in", "to", "for"):
+        while len(tokens) > 1 and tokens[0].lower in _BEFORE_VALUE:
             tokens = tokens[1:]
         return self._wording.write(tokens)
 

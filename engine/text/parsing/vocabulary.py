@@ -4,8 +4,7 @@ from engine.text.english import read_words
 
 VAGUE_NOUNS = read_words("words.clauses.vague_nouns")
 ALWAYS_VAGUE_NOUNS = read_words("words.clauses.always_vague_nouns")
-QUANTITIES = frozenset("lot lots bit bunch ton tons couple kind sort type pair number variety plenty some few".split())
-"""Nouns after which "of" leads to what is meant."""
+QUANTITIES = read_words("words.clauses.quantities")
 
 TALK_VERBS, TASTE_VERBS, LIGHT_VERBS, SOLITARY_VERBS, WORK_VERBS, HUMAN_VERBS, REQUEST_VERBS = (
     read_words(f"verbs.classes.{name}") for name in ("talk", "taste", "light", "solitary", "work", "human", "request")
@@ -20,7 +19,7 @@ INSTRUCTION_VERBS = read_words("words.clauses.instruction_verbs")
 _PLURAL_ROLES = {
     "kids": "kid", "children": "child", "twins": "twin", "puppies": "puppy", "babies": "baby", "parents": "parent",
 }  # fmt: skip
-GROUP_ROLES = frozenset("family parents grandparents siblings team".split())
+GROUP_ROLES = read_words("words.clauses.group_roles")
 ANONYMOUS_ROLES = read_words("words.clauses.anonymous_roles")
 
 

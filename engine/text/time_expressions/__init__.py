@@ -15,6 +15,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta, tzinfo
 from typing import Literal, TypeAlias
 
+from engine.text.english import read_words
 from engine.text.time_expressions.periods import Period, Precision
 from engine.text.time_expressions.phrases import Phrase, find_phrases, is_date
 from engine.text.time_expressions.resolution import PhraseResolver
@@ -61,7 +62,7 @@ _RELATIONS: dict[str, Relation] = {
     "before": "before", "after": "after",
 }  # fmt: skip
 _RANGE_STARTS = frozenset(["from", "between"])
-_RANGE_ENDS = frozenset(["to", "until", "till", "through", "and"])
+_RANGE_ENDS = read_words("words.phrases.range_ends")
 _MAX_GROUP = 4
 """Phrases that name one time together: "at 8pm", "on Friday", "evening" and "next week"."""
 _ONWARD = re.compile(r"\s+on(?:wards?)?\b(?=[,.;!?]|\s+(?:i|we)\b|\Z)")

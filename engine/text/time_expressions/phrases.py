@@ -111,8 +111,8 @@ _WORD_START = re.compile(r"(?<![\w$€£#/.@-])[\w'’]")
 
 _FOLLOWERS = read_words("words.phrases.followers")
 _NEXT_WORD = re.compile(r"[ \t]+([a-z][\w'’]*)|-\w")
-_EDGES = frozenset("since starting until till by before after from for".split())
-_RANGED = frozenset("from to between and through".split())
+_EDGES = read_words("words.phrases.edges")
+_RANGED = read_words("words.phrases.ranged")
 _DATED = _EDGES | _RANGED | {"on"}
 _PLACED = _EDGES | _RANGED | {"in", "during", "around"}
 _PREPOSITIONS = {
@@ -129,8 +129,7 @@ _NEEDS_PREPOSITION = frozenset(
     ["ordinal", "month", "year", "season", "decade", "quarter", "holiday", "weekend", "counted"]
 )
 """Kinds that are no times without a preposition, a year, or a part such as "early"."""
-_HOMONYMS = frozenset("may march mar sat sun mon wed dec".split())
-"""Abbreviations and names that are also other words, unless they have a capital letter or a clear preposition."""
+_HOMONYMS = read_words("words.phrases.homonyms")
 
 _ORDINAL = re.compile(r"\d(?:st|nd|rd|th)")
 _HABIT = re.compile(r"\b(?:every|each|usually|always|often|normally|typically|generally)\b")

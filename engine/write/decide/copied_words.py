@@ -11,7 +11,6 @@ from engine.text.citations import remove_unknown_citations
 from memql.types.values import Value
 
 _ITEM_TEXTS = ("text", "content", "object", "name", "author", "payload", "metadata", "tags")
-_STOP_WORDS = frozenset(STOP_WORDS)
 _STEM_LETTERS = 5
 """Words that begin with as many equal letters count as one: "allergy" repeats "allergic"."""
 
@@ -55,5 +54,5 @@ def _join_words(value: object) -> str:
 
 def _find_stems(words: str) -> set[str]:
     return {
-        word.removesuffix("s")[:_STEM_LETTERS] if word.isalpha() else word for word in set(words.split()) - _STOP_WORDS
+        word.removesuffix("s")[:_STEM_LETTERS] if word.isalpha() else word for word in set(words.split()) - STOP_WORDS
     }
