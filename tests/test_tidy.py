@@ -1,10 +1,11 @@
-"""Rules for the tree: which module may import which, that the language has no side effects, and that no text is
-unfinished. The sources are read, not imported."""
+"""Rules for the tree: which module may import which, that the language has no side effects, where English words are,
+and that no text is unfinished. The sources are read, not imported."""
 
 import ast
 import os
 import re
 import sys
+import tomllib
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping
 from functools import cache
@@ -69,6 +70,44 @@ THIRD_PARTIES_OF_MEMQL = frozenset({"lark", "rapidfuzz", "re2"})
 OUTSIDE_ENGINE = frozenset(
     "socket socketserver ssl http urllib httpx starlette strawberry graphql uvicorn etcd etcd3 grpc typer rich".split()
 )
+
+ENGLISH = "engine.text.english"
+"""The package with the words by which the engine reads English."""
+NO_ENGLISH_READING = (
+    # Error messages of stores and APIs, and Cypher.
+    "engine.backup.store_errors",
+    "engine.openai_api.client",
+    "engine.projections.graph",
+    # Logs and code.
+    "engine.lifecycle.insights.compression.log_lines",
+    "engine.lifecycle.themes.theme_text._CODE_LINE",
+    "engine.text.machine_text",
+    # Identifiers: types, roles, keys, tags, labels of the parser, and the shapes of names in code.
+    "engine.llm.background.ENTITY_TYPES",
+    "engine.llm.fact_prompt._EXAMPLES",
+    "engine.llm.mismatches._OBJECT_TYPES",
+    "engine.query.writes.statement._STEP_PLACE",
+    "engine.text.facts.vocabulary._PRODUCT_LIKE",
+    "engine.text.parsing.clause_facts._NAMED_KINDS",
+    "engine.text.parsing.names._CODE_SHAPE",
+    "engine.text.parsing.names._NO_NAME_TYPES",
+    "engine.text.parsing.names._PRODUCT_SHAPE",
+    "engine.text.parsing.referents._PARTS",
+    "engine.text.parsing.vocabulary.TALK_VERBS",
+    "engine.text.parsing.worth",
+    "engine.text.pasted_text._INLINE_TAGS",
+    "engine.text.roles.ROLE_NAMES",
+    "engine.text.speakers._CLIENT_KEY",
+)
+"""Modules and constants whose words only look like English."""
+ENGLISH_UNTIL_CLASSIFIER = (
+    "engine.context",
+    "engine.lifecycle.insights.compression.chosen_sentences",
+    "engine.profiles.sections",
+    "engine.query.importance",
+    "engine.search.weights",
+)
+"""Modules that keep their English words until a trained classifier replaces them."""
 
 TEXT_SUFFIXES = frozenset({"", *".py .md .toml .sh .lark .memql .yml .yaml .ts .tsx .conf .service .tpl".split()})
 OUR_DOT_FOLDERS = frozenset({".ci", ".github"})
@@ -240,6 +279,60 @@ def find_side_effects(tree: ast.AST) -> Iterator[str]:
                 yield f"reads a clock: .{name}"
 
 
+MIN_LISTED_WORDS = 5
+"""Fewer words are a part of a rule, and easier to read in it: `word in ("a", "an", "the")`."""
+REGEX_SYNTAX = re.compile(r"\\[bswWAZ]|\(\?[:=!<P]|[a-z]\|[a-z]")
+NO_WORDS = re.compile(r"\\.|\[(?:\\.|[^]])*]|\(\?P[<=]\w+|\(\?[a-z]+[:)]|https\?|www")
+"""Letters of a regular expression that are no words: escapes, classes, names of groups, flags and URLs."""
+
+
+@cache
+def english_words() -> frozenset[str]:
+    """Return the words of the engine's own tables, which serve as a dictionary."""
+    tables = (tomllib.loads(path.read_text("utf-8")) for path in (ROOT / ENGLISH.replace(".", "/")).glob("*.toml"))
+    return frozenset(word for table in tables for word in re.findall(r"[a-z]+", str(table)))
+
+
+def find_english(tree: ast.AST) -> Iterator[str]:
+    """Yield the regular expressions with English words, and the lists of English words."""
+    match tree:
+        case ast.Expr(value=ast.Constant()) | ast.Subscript(value=ast.Name(id="Literal")):
+            return  # a docstring or a type
+        case ast.Constant(value=str(text)) if REGEX_SYNTAX.search(text) and _has_english(text):
+            yield f"{tree.lineno}: a pattern"
+        case ast.Call(func=ast.Attribute(value=ast.Name(id="re")), args=[ast.Constant(value=str(text)), *_]) if (
+            _has_english(text)
+        ):
+            yield f"{tree.lineno}: a pattern"
+        case ast.Call(func=ast.Attribute(value=ast.Constant(value=str(text)), attr="split")) if _has_english(text):
+            yield f"{tree.lineno}: a list"
+        case ast.Tuple(elts=entries) | ast.List(elts=entries) | ast.Set(elts=entries) | ast.Dict(keys=entries) if (
+            _is_word_list(entries)
+        ):
+            yield f"{tree.lineno}: a list"
+        case _:
+            for child in ast.iter_child_nodes(tree):
+                yield from find_english(child)
+
+
+def _has_english(pattern: str) -> bool:
+    return not english_words().isdisjoint(re.findall(r"[a-z]{2,}", NO_WORDS.sub(" ", pattern).lower()))
+
+
+def _is_word_list(entries: Iterable[ast.expr | None]) -> bool:
+    texts = [each.value for each in entries if isinstance(each, ast.Constant) and isinstance(each.value, str)]
+    count = sum(english_words().issuperset(re.split("[ ']+", text.strip("'"))) for text in texts)
+    return count >= max(MIN_LISTED_WORDS, 0.8 * len(texts))
+
+
+def defined_name(statement: ast.stmt) -> str:
+    """Return the name of the first constant, function or class that a statement defines; empty if it defines none."""
+    match statement:
+        case ast.Assign(targets=[target, *_]) | ast.AnnAssign(target=target):
+            return ast.unparse(target).strip("()").partition(",")[0]
+    return getattr(statement, "name", "")
+
+
 UNFINISHED = re.compile(r"\b(TODO|FIXME|XXX|HACK)\b")
 ISSUE = re.compile(r"(?<![\w&/#])#\d+\b|\bissue \d+", re.IGNORECASE)
 MACHINE = re.compile(r"(?<![\w.*~])/(home|Users|root|work|opt|tmp)/\w|\b[A-Z]:\\Users|file:///[\w:.-]+/")
@@ -285,6 +378,19 @@ def test_modules_import_only_what_they_may() -> None:
 def test_the_language_has_no_side_effects() -> None:
     paths = (path for path in python_files("memql") if not is_in(module_name(path), *CLIENT))
     report(f"{path} {effect}" for path in paths for effect in find_side_effects(parse(path)))
+
+
+def test_english_words_are_in_one_package() -> None:
+    """Readers that have their own lists come to disagree."""
+    report(
+        f"{path}:{problem} of English words belongs in {ENGLISH}"
+        for path in python_files("engine")
+        for statement in parse(path).body
+        if not is_in(
+            f"{module_name(path)}.{defined_name(statement)}", ENGLISH, *NO_ENGLISH_READING, *ENGLISH_UNTIL_CLASSIFIER
+        )
+        for problem in find_english(statement)
+    )
 
 
 def test_every_module_has_a_docstring() -> None:
@@ -345,6 +451,34 @@ def test_a_forbidden_import_is_found(module: str, source: str) -> None:
 @pytest.mark.parametrize("source", ["async def f(): ...", "open('x')", "datetime.now()"])
 def test_a_side_effect_is_found(source: str) -> None:
     assert list(find_side_effects(ast.parse(source)))
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        r're.compile(r"\b(?:quit|left)\b")',
+        'def f(text): return re.search("just kidding", text)',
+        r'PART = rf"(?:my|our) {NOUN}"',
+        'frozenset("but because".split())',
+        'word in ("i", "we", "my", "our", "i\'m")',
+        '{"one": 1, "two": 2, "three": 3, "four": 4, "five": 5}',
+    ],
+)
+def test_english_is_found(source: str) -> None:
+    assert list(find_english(ast.parse(source)))
+
+
+@pytest.mark.parametrize(
+    "source",
+    [
+        r're.compile(r"(?P<name>[a-z]+)\s\d|https?://")',
+        'Literal["day", "week", "month", "quarter", "year"]',
+        'raise ValueError("the name is too long")',
+        'word in ("a", "an", "the")',
+    ],
+)
+def test_other_strings_are_not_taken_for_english(source: str) -> None:
+    assert not list(find_english(ast.parse(source)))
 
 
 @pytest.mark.parametrize("line", ["# TODO: later", "see #12", "/home/me/memql", "in issue 7", r"C:\Users\me"])

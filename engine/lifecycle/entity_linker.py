@@ -14,9 +14,10 @@ from engine.model.commands import Command, Curate, Link, NameEntity, Relate, Rev
 from engine.model.local_time import known_from
 from engine.model.state import ItemState
 from engine.profiles.own_names import choose_own_entities
+from engine.text.english.names import SYSTEM_WORDS
+from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.entity_patterns import MAX_NAME_LENGTH, EntityMention
 from engine.text.fact_extractor import EntityDescription
-from engine.text.facts.vocabulary import ROLE_PREDICATES
 from engine.text.gazetteer import (
     BLOCKED,
     ORGANIZATION,
@@ -35,8 +36,6 @@ from memql.types.values import Value, instant
 
 _MIN_FIRST_NAME = 3
 """Letters from which a first name becomes an alias."""
-_SYSTEM_WORDS = ("service", "system", "app", "project", "team")
-"""What people leave out of a name: "Billing" is the billing service."""
 _STATEMENT = "// what an event says about an entity"
 
 
@@ -202,7 +201,7 @@ class EntityLinker:
         if is_unnamed_speaker(name) and fold_name(name) != fold_name(self._speaker):
             return None
         if category == "thing" and not self._find_all(name):
-            variants = (f"{self._speaker}'s {name}", *(f"{name} {word}" for word in _SYSTEM_WORDS))
+            variants = (f"{self._speaker}'s {name}", *(f"{name} {word}" for word in SYSTEM_WORDS))
             name = next((variant for variant in variants if self._find_all(variant)), name)
         model = name.rpartition(" ")[2]
         if any(map(str.isdigit, model)) and not self._find_all(name) and self._find_all(model):

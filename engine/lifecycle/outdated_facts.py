@@ -18,11 +18,13 @@ from engine.refusals import unwrap
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_pattern, read_table, read_words
+from engine.text.english.changes import DOSE, ELLIPSIS, OTHER_SUBJECT
+from engine.text.english.grammar import BEFORE_SUBJECT, FIRST_PERSON, PHRASE_END
 from engine.text.event_text import clean_content
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.facts.changes import is_background
 from engine.text.facts.scope import OPENERS, has_doubt
-from engine.text.facts.vocabulary import OCCUPATIONS, ROLE_PREDICATES, TRAITS
+from engine.text.facts.vocabulary import OCCUPATIONS, TRAITS
 from engine.text.sentences import find_sentences
 from engine.text.speakers import find_speaker, is_from_person
 from memql.types.values import FOREVER
@@ -38,21 +40,10 @@ _MAX_PLAIN_WORDS = 9
 _STATES = ("attribute", "preference", "relationship", "procedure")
 _ENDINGS, _DENIALS, _NEWS = (read_pattern(f"verbs.changes.{name}") for name in ("endings", "denials", "news"))
 _OUTDATING = {name: read_pattern(f"verbs.outdating.{name}") for name in read_table("verbs")["outdating"]}
-_INTENTIONS, _AMOUNT = read_pattern("verbs.changes.intentions"), re.compile(r"\b\d[\d.]* ?(?:mg|mcg|ml|units)\b")
+_INTENTIONS = read_pattern("verbs.changes.intentions")
 _CUMULATIVE = ("likes", "dislikes", "has", "is", "values", "allergic_to", "rule", "uses")
 """Predicates of which a new object says nothing about the others."""
-_CUES = (_AMOUNT, _ENDINGS, _DENIALS, _NEWS, *_OUTDATING.values())
-_CLAUSE_BREAK = re.compile(
-    r"(?:,? (?:and|but|so|because|cause)|[,;:]| [-–—]) (?=(?:I|i|we|my|it|s?he|they|you|can|what|how|[A-Z]\w+ \w+ed)\b)"
-)
-_FIRST_PERSON = re.compile(r"(?i)\b(?:i|im|ive|we|me|my|our)\b")
-_OTHER_SUBJECT = re.compile(
-    rf"(?i)\b(?:my|our) (?:\w+ )?(?:{'|'.join(ROLE_PREDICATES)}|parent)s?\b(?! and i\b| \w+ m[ey]\b)"
-    r"|\b(?:s?he|they|you)\b"
-)
-_ELLIPSIS = re.compile(r"(?i)(?:\b(?:it|them|not)|n't)(?: now| any ?more| after all| these days)?\W*\Z")
-"""The end of a clause that leaves out what it is about."""
-_PHRASE_END = re.compile(r"[,;(]|\A for ")
+_CUES = (DOSE, _ENDINGS, _DENIALS, _NEWS, *_OUTDATING.values())
 _FEELINGS = frozenset(tokenize(" ".join(sorted(read_words("words.outdated_facts.feelings")))))
 _EMPTY_TERMS = frozenset(tokenize(" ".join([*STOP_WORDS, "mg daily day lot"])))
 
@@ -90,7 +81,7 @@ def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact]) -> Iterator[
     text = AnnotatedText(text, find_speaker(event) or "").sincere_words
     for start, end in find_sentences(text):
         span = content.locate(start, end)
-        for clause in _CLAUSE_BREAK.split(text[start:end]):
+        for clause in BEFORE_SUBJECT.split(text[start:end]):
             if (
                 any(cue.search(clause) for cue in _CUES)
                 and "?" not in clause
@@ -130,12 +121,12 @@ def _is_same_thing(clause: _Clause, fact: ItemState, object_terms: frozenset[str
         is_other_sense = is_background(clause.text) or any(each.predicate == "uses" for each in clause.facts)
         return not (is_negated or is_denial or is_other_sense) and (not has_object or predicate == "partner")
     rivals = [each for each in clause.facts if (each.predicate, each.negated) == (predicate, is_negated)]
-    if rivals and (is_news or _AMOUNT.search(clause.text)) and not (is_denial or is_ending):
+    if rivals and (is_news or DOSE.search(clause.text)) and not (is_denial or is_ending):
         is_same_topic = any(each.qualifier == fact.properties.get("qualifier") for each in rivals)
         is_instead = (
             len(clause.text.split()) <= _MAX_PLAIN_WORDS and is_news and is_same_topic and predicate not in _CUMULATIVE
         )
-        is_other_amount = bool(_AMOUNT.search(str(fact.properties.get("object")))) and object_terms <= clause.terms
+        is_other_amount = bool(DOSE.search(str(fact.properties.get("object")))) and object_terms <= clause.terms
         return "also" not in clause.text and (
             is_instead or is_other_amount or (is_news and has_object and predicate == "rule")
         )
@@ -157,14 +148,14 @@ def _find_terms_beside(text: str, cues: Sequence[re.Pattern[str]]) -> frozenset[
     """Return the terms that some words of change can be about: "my bike was stolen", "sold my old bike"."""
     words: list[str] = []
     for match in (match for cue in cues for match in cue.finditer(text)):
-        words += [*text[: match.start()].split()[-2:], match[0], *_PHRASE_END.split(text[match.end() :])[0].split()[:4]]
+        words += [*text[: match.start()].split()[-2:], match[0], *PHRASE_END.split(text[match.end() :])[0].split()[:4]]
     return _find_terms(" ".join(words))
 
 
 def _is_ellipsis(text: str) -> bool:
     """Return whether a clause changes something without naming it: "I hate it now"."""
     is_change = _NEWS.search(text) or _ENDINGS.search(text)
-    return bool(is_change and _ELLIPSIS.search(text)) and len(OPENERS.sub("", text).split()) <= _MAX_PLAIN_WORDS
+    return bool(is_change and ELLIPSIS.search(text)) and len(OPENERS.sub("", text).split()) <= _MAX_PLAIN_WORDS
 
 
 def _read_sources(view: ReadView, fact: ItemState) -> list[ItemState]:
@@ -197,7 +188,7 @@ def _has_subject(view: ReadView, fact: ItemState, clause: _Clause) -> bool:
     if speaker not in names:
         words = (name.removeprefix(f"{speaker}'s ") for name in names)
         return any(terms and terms <= clause.terms for terms in map(_find_terms, words))
-    own, other = _FIRST_PERSON.search(clause.text), _OTHER_SUBJECT.search(clause.text)
+    own, other = FIRST_PERSON.search(clause.text), OTHER_SUBJECT.search(clause.text)
     is_its_object = other is not None and str(fact.properties.get("object")) in other[0]  # "My dog died"
     is_about_other = other is not None and not is_its_object and (own is None or other.start() <= own.start())
     is_without_subject = any(cue.match(OPENERS.sub("", clause.text).lstrip(" ,")) for cue in _CUES)  # "Quit smoking."

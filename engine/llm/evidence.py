@@ -14,12 +14,11 @@ from engine.llm.grounding import SourceWords, find_details, may_be_english
 from engine.model.local_time import local_time, to_local, utc_offset
 from engine.model.state import ItemState
 from engine.text.annotated_text import AnnotatedText
+from engine.text.english.grammar import SPEAKER
 from engine.text.event_text import clean_content, read_content
 from engine.text.speakers import find_speaker, is_from_person
 from engine.text.time_expressions import find_time_expressions
 from memql.errors import Problem
-
-_SPEAKER = re.compile(r"(?:i|me|we|(?:the )?(?:user|speaker))\Z|(?:my|our|(?:the )?user['’]s)(?= )", re.IGNORECASE)
 
 
 @dataclass(frozen=True)
@@ -112,7 +111,7 @@ class Evidence:
         name, speaker = " ".join(name.split()), quotation.message.speaker
         if name in self._entities:
             return self._entities[name].name
-        match = _SPEAKER.match(name)
+        match = SPEAKER.match(name)
         if match is None:
             return name
         return f"{speaker}'s{name[match.end() :]}" if match.end() < len(name) else speaker

@@ -8,6 +8,8 @@ from itertools import pairwise
 
 from engine.text.analyzer import STOP_WORDS, separate_words
 from engine.text.english import read_words
+from engine.text.english.grammar import FACTORS, GERMAN, NUMERALS
+from engine.text.english.names import PLACE_ADJECTIVE, PLACE_ENDINGS
 from engine.text.sentences import split_sentences
 
 _WORD = re.compile(r"[^\W\d_]+")
@@ -15,28 +17,8 @@ _UNSPACED = re.compile("[\u0e00-\u0eff\u3040-\u9fff\uac00-\ud7af]+")
 """Scripts that have no spaces, or join particles to words."""
 _POSSESSIVE = re.compile("[的の]")
 """What follows it in such a script is a role, and no name."""
-_ADJECTIVE, _PLACE_ENDINGS = re.compile(r"(\w{4,}?)(?:i?an|ese|ish)"), ("", "a", "e", "i", "o", "y", "ia", "en", "ey")
-"""How the adjective of a place is made of its name: "Italian" of "Italy"."""
 _FUNCTION_WORDS = STOP_WORDS | read_words("words.grounding.function_words")
-_GERMAN = re.compile(
-    r"\b(?:[Dd](?:er|as|em|es)|Die|die(?= [A-ZÄÖÜ])|eine?[mnrs]?|und|ist|sind|wird|nicht|für|mit|bei|zu[mr]?|auf"
-    r"|[Ii]ch|[Ww]ir)\b"
-)
 _NUMBER = re.compile(r"(\d{1,30}(?:[.,'’]\d{3}(?!\d))*)((?:[.,]\d{1,30})?)(?: ?([a-z]+|[万千]))?")
-_FACTORS = {"k": 10**3, "thousand": 10**3, "千": 10**3, "万": 10**4, "m": 10**6, "mio": 10**6, "million": 10**6}
-_NUMBER_WORDS = {
-    word: str(first + index * step)
-    for first, step, words in (
-        (1, 1, "one two three four five six seven eight nine ten eleven twelve"),
-        (13, 1, "thirteen fourteen fifteen sixteen seventeen eighteen nineteen"),
-        (10, 10, "decade twenty thirty forty fifty sixty seventy eighty ninety hundred"),
-        (1, 1, "first second third fourth fifth sixth seventh eighth ninth tenth"),
-        (1, 1, "once twice thrice"),
-        (1, 1, "eins zwei drei vier fünf sechs sieben acht neun zehn elf zwölf"),
-        (1, 1, "一 二 三 四 五 六 七 八 九 十"),
-    )
-    for index, word in enumerate(words.split())
-}
 _COUNTS = read_words("words.grounding.counts")
 _STEM_LETTERS, _MAX_ENDING = 4, 2
 """Letters that two forms of a word have in common, and those in which two cases of a name may differ."""
@@ -53,7 +35,7 @@ class SourceWords:
         self._numbers = {
             *find_numbers(self._text),
             *(digits.lstrip("0") or "0" for digits in re.findall(r"\d+", self._text)),
-            *(_NUMBER_WORDS[word] for word in _NUMBER_WORDS.keys() & {*self._words, *self._text}),
+            *(NUMERALS[word] for word in NUMERALS.keys() & {*self._words, *self._text}),
         }
 
     def covers_names(self, text: str) -> bool:
@@ -68,8 +50,8 @@ class SourceWords:
         if word in self._compounds or not self._words.isdisjoint((word, f"{word}s", word.removesuffix("s"))):
             return True
         if word.isascii():
-            origin = _ADJECTIVE.fullmatch(word)
-            return origin is not None and any(origin[1] + ending in self._words for ending in _PLACE_ENDINGS)
+            origin = PLACE_ADJECTIVE.fullmatch(word)
+            return origin is not None and any(origin[1] + ending in self._words for ending in PLACE_ENDINGS)
         # Other languages decline names.
         return (word if _UNSPACED.match(word) else word[: max(_STEM_LETTERS, len(word) - _MAX_ENDING)]) in self._text
 
@@ -81,14 +63,14 @@ def find_details(text: str, quotation: str = "") -> list[str]:
     >>> find_details("Ada pays Norvik 22k.")
     ['22000', 'Norvik']
     """
-    parts = () if _GERMAN.search(f"{text} {quotation}") else text.split(": ")
+    parts = () if GERMAN.search(f"{text} {quotation}") else text.split(": ")
     sentences = (sentence for part in parts for sentence in split_sentences(part))
     return [*find_numbers(text), *(word for each in sentences for word in _split_words(each)[1:] if _is_name(word))]
 
 
 def may_be_english(text: str) -> bool:
     """Return False for a text with German words or with letters that English lacks."""
-    return not _GERMAN.search(text) and all(word.isascii() for word in _split_words(text))
+    return not GERMAN.search(text) and all(word.isascii() for word in _split_words(text))
 
 
 def find_name_parts(name: str) -> list[str]:
@@ -101,9 +83,9 @@ def find_numbers(text: str) -> Iterator[str]:
     """Yield the numbers of a text in one form: 22000 for "22,000", "22.000" and "22k"."""
     text = _fold(text)
     for whole, fraction, unit in _NUMBER.findall(text):
-        number = Decimal(re.sub(r"\D", "", whole) + fraction.replace(",", ".")) * _FACTORS.get(unit, 1)
+        number = Decimal(re.sub(r"\D", "", whole) + fraction.replace(",", ".")) * FACTORS.get(unit, 1)
         yield f"{number.normalize():f}"
-    yield from (_NUMBER_WORDS[word] for word in _split_words(text) if word in _COUNTS)
+    yield from (NUMERALS[word] for word in _split_words(text) if word in _COUNTS)
 
 
 def find_stems(text: str) -> set[str]:

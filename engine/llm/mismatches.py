@@ -8,6 +8,8 @@ from engine.llm.background import ENTITY_TYPES
 from engine.llm.fact_reply import FactReply
 from engine.llm.findings import ModelFact
 from engine.llm.grounding import may_be_english
+from engine.text.english.changes import EARLIER
+from engine.text.english.grammar import ENGLISH, VERB_FORMS
 from engine.text.tense import find_tenses
 
 WRONG_TYPE, WRONG_TENSE = "has an object whose type doesn't fit its predicate", "has another tense than its sentence"
@@ -21,11 +23,6 @@ _OBJECT_TYPES = {
 }
 _CHECKED_TYPES = frozenset(ENTITY_TYPES) - {"thing"}
 """A thing, or a kind that a tenant has declared, may be anything."""
-_ENGLISH = re.compile(r"\b(?:I|[Mm]y|[Ww]e|[Tt]he|and|lives|works|likes)\b")
-_EARLIER = re.compile(
-    r"\b(?:former(?:ly)?|previous(?:ly)?|ex|old|last|late|once|ago|before|after|until|no longer|any ?more|\d{4})\b"
-)
-"""Words that put a state into the past without a verb."""
 
 
 def explain_mismatch(fact: ModelFact, reply: FactReply, object_types: Iterable[str | None], quotation: str) -> str:
@@ -33,15 +30,15 @@ def explain_mismatch(fact: ModelFact, reply: FactReply, object_types: Iterable[s
     fitting_types = _OBJECT_TYPES.get(fact.predicate.removeprefix("formerly_"), ENTITY_TYPES)
     if any(each in _CHECKED_TYPES and each not in fitting_types for each in object_types):
         return WRONG_TYPE
-    if not (may_be_english(quotation) and _ENGLISH.search(quotation)):
+    if not (may_be_english(quotation) and ENGLISH.search(quotation)):
         return ""
     text = quotation.lower().replace("’", "'")
     tenses = find_tenses(text)
     if fact.predicate.startswith("formerly_"):
-        return "" if tenses & {"past", "perfect"} or _EARLIER.search(text) else WRONG_TENSE
+        return "" if tenses & {"past", "perfect"} or EARLIER.search(text) else WRONG_TENSE
     # Other verbs in the past may well tell of a current state: "I moved to Porto".
     stem = re.escape(fact.predicate.partition("_")[0].removesuffix("s").removesuffix("e"))
-    forms = re.findall(rf"\b((?:used to )?{stem}(?:e|e?s|ed|ing)?)\b", text)
+    forms = re.findall(VERB_FORMS.format(stem=stem), text)
     is_over = tenses == {"past"} and forms and all(form.startswith("used to") or form == f"{stem}ed" for form in forms)
     is_current = fact.category == "attribute" and reply.tense == "present" and not (reply.negated or reply.is_new)
     return WRONG_TENSE if is_over and is_current and fact.predicate in _OBJECT_TYPES and not fact.valid_to else ""

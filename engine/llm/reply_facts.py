@@ -16,6 +16,7 @@ from engine.llm.grounding import find_details, find_name_parts, find_numbers, fi
 from engine.llm.mismatches import explain_mismatch
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
+from engine.text.english.grammar import ASSISTANT
 from engine.text.fact_conversion import convert_fact
 from engine.text.fact_extractor import ExtractedFact
 from engine.text.facts import Fact, Mention
@@ -42,7 +43,6 @@ _EXPLICIT, _IMPLIED = 0.9, 0.7
 _MOMENTARY = frozenset({"event", "plan", "decision"})
 """Categories of facts that tell of something that happens, unlike those that are true for a while."""
 _OPEN_PREDICATE = re.compile(r"[a-z]{2,20}(?:_[a-z]{1,20}){0,5}")
-_ASSISTANT = re.compile(r"you|(?:the )?(?:assistant|ai)", re.IGNORECASE)
 _DESCRIBED_TYPES = (None, "thing", "event", "group")
 """Types of entities that a model may describe in its own words. The others have names."""
 
@@ -87,7 +87,7 @@ class FactReader:
             return Problem("LLM_FACT", "a fact ends before it begins", event.id)
         if not quotation.message.speaker or (not is_from_person(event) and predicate.name != "how_to"):
             return Problem("LLM_UNSTATED", "a fact is told by an assistant or a tool", event.id)
-        if _ASSISTANT.fullmatch(reply.subject) and predicate.category != "procedure":
+        if ASSISTANT.fullmatch(reply.subject) and predicate.category != "procedure":
             return Problem("LLM_UNSTATED", "a fact is about the assistant", event.id)
         # A proposal would need an entity with the invented name.
         if not self._evidence.trace_details(_find_entity_details(reply.subject, reply.subject_type), [quotation]):

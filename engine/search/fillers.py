@@ -1,8 +1,6 @@
 """Find the hits that match a question well and tell nothing: an assistant's stock replies, such as "I don't have any
 information about that", and the user's earlier attempts to ask the same."""
 
-import re
-
 import numpy as np
 
 from engine.projections.columns.visibility import Mask
@@ -10,6 +8,8 @@ from engine.read.read_view import ReadView
 from engine.search.duplicates import is_quotation, read_events
 from engine.search.question_parser import Question
 from engine.search.ranking import DenseIds, Ranking
+from engine.text.english.grammar import CONTRAST
+from engine.text.english.questions import COURTESY, NO_KNOWLEDGE
 from engine.text.noise_filter import detect_noise
 from engine.text.questions import question_share
 from engine.text.roles import read_role
@@ -19,23 +19,6 @@ MIN_REPEAT_RELEVANCE = 0.5
 """Relevance from which an earlier question that nobody answered is taken to ask the same."""
 _MAX_STOCK_CHARACTERS = 400
 
-_NO_KNOWLEDGE = re.compile(
-    r"\bI(?: \w+ly)?(?: do not| don't| can't| cannot| have no|'ve no|(?:'m| am) (?:not able|unable) to)"
-    r"(?: \w+){0,4}? (?:information|records?|memory|memories|access|details|data|knowledge|context|history|know(?:ing)?"
-    r"|recall|remember)\b"
-    r"|\bI(?:'m| am) not (?:aware|sure (?:what|which|who|where|when|about))\b"
-    r"|\byou (?:haven't|have not|never|didn't)(?: \w+)? (?:told|tell|mention(?:ed)?|shared?|said|say)\b",
-    re.IGNORECASE,
-)
-_COURTESY = re.compile(
-    r"\W*(?:(?:I'm |I am )?(?:\w+ )?(?:sorry|afraid)|(?:I |my )?apologi[sz]e?s?|unfortunately"
-    r"|as an? (?:AI|assistant)[\w ]*)\W*$"
-    r"|.*\b(?:let me know|feel free|(?:happy|glad|here|love) to (?:help|assist)|I can help"
-    r"|(?:tell|remind) me|if you share)\b",
-    re.IGNORECASE,
-)
-_CLAUSE_END = re.compile(r"[;:—]| - |,? \b(?:but|though|although|however)\b|, (?:so|and)\b", re.IGNORECASE)
-
 
 def is_stock_reply(text: str) -> bool:
     """Return whether an English text says that its speaker doesn't know, and beside that only apologizes, asks or
@@ -43,11 +26,11 @@ def is_stock_reply(text: str) -> bool:
     text = text[: _MAX_STOCK_CHARACTERS + 1].replace("’", "'")
     # Every search tests hundreds of texts, and this is much faster than the pattern.
     is_negated = "n't" in text or "not" in text or " no " in text or "never" in text or "unable" in text
-    if len(text) > _MAX_STOCK_CHARACTERS or not is_negated or not _NO_KNOWLEDGE.search(text):
+    if len(text) > _MAX_STOCK_CHARACTERS or not is_negated or not NO_KNOWLEDGE.search(text):
         return False
-    clauses = (clause for sentence in split_sentences(text) for clause in _CLAUSE_END.split(sentence))
+    clauses = (clause for sentence in split_sentences(text) for clause in CONTRAST.split(sentence))
     return all(
-        _NO_KNOWLEDGE.search(clause) or _COURTESY.match(clause) or question_share(clause) or detect_noise(clause)
+        NO_KNOWLEDGE.search(clause) or COURTESY.match(clause) or question_share(clause) or detect_noise(clause)
         for clause in clauses
     )
 

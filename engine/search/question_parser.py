@@ -10,6 +10,7 @@ from dataclasses import dataclass
 
 from engine.text.analyzer import STOP_WORDS, compose, fold, whole_words_pattern
 from engine.text.english import read_words
+from engine.text.english.questions import ABOUT_QUESTIONS, LIST_QUESTION, REPLY_QUESTION, TIME_QUESTION
 from engine.text.roles import ROLE_NAMES
 from engine.text.time_expressions import TimeExpression, TimeSpan, find_time_expressions, to_datetime
 
@@ -17,26 +18,6 @@ _ROLE_NAMES = frozenset([*ROLE_NAMES, "me", "you"])
 """Names of authors that don't refer to the author when they occur in a question."""
 _MIN_NAME_PART = 3
 """Minimum length of a part of a name that stands for the whole name."""
-_TIME_QUESTION = re.compile(
-    r"^\W*(when\b|since\s+when\b|how\s+long\b"
-    r"|(?:on|in|at|by|since)?\s*(?:what|which)\s+(?:date|day|month|year|time)\b)",
-    re.IGNORECASE,
-)
-_PLURAL = r"(?!(?:has|is|was|does|this|his|its|us)\b)[a-z][\w-]*[^\W_isu]s"
-_LIST_QUESTION = re.compile(
-    rf"^\W*(?:how\s+many\b|what\s+(?:are|were)\b|(?:what|where|who|which\s+\w+)\s+(?:has|have)\b"
-    rf"|(?:in |on |at |from |to )?(?:what|which)\s+(?:(?:kind|type|sort)s?\s+of\s+)?(?:[\w-]+\s+){{0,2}}?{_PLURAL}\s+"
-    r"(?:do|does|did|has|have|had|are|were|can|is)\b)",
-    re.IGNORECASE,
-)
-"""Questions such as "Which books has Tim read?", "How many …" and "Where has Ada been?"."""
-_REPLY_QUESTION = re.compile(
-    r"\b(?:did|have|had)(?:n['’]t)? you\b|\byou (?:\w+ )?(?:said|told|gave|wrote|sent|showed|\w{4,}ed)\b"
-    r"|\byour (?:\w+ )?(?:advice|answer|explanation|recommendation|reply|suggestion)s?\b",
-    re.IGNORECASE,
-)
-"""Questions about what the listener has said: "What did you recommend?", "the recipe that you gave me"."""
-_ABOUT_QUESTIONS = re.compile(r"\b(?:ask(?:ed|ing|s)?|questions?)\b", re.IGNORECASE)
 _NO_TOPICS = STOP_WORDS | read_words("words.question_parser.no_topics")
 _WORD = re.compile(r"[^\W_]+")
 _POSSESSIVE = r"(?:'s\b)?"
@@ -96,12 +77,12 @@ def parse_question(text: str, authors: Mapping[int, str], now: int | None, years
         " ".join("".join(remaining).split()),
         frozenset(speakers),
         tuple(time.time_span for time in times),
-        asks_when=bool(_TIME_QUESTION.match(text)),
-        asks_for_several=bool(_LIST_QUESTION.match(text)),
+        asks_when=bool(TIME_QUESTION.match(text)),
+        asks_for_several=bool(LIST_QUESTION.match(text)),
         has_topic=has_topic,
         is_about_speakers=is_about_speakers,
-        asks_for_reply=bool(_REPLY_QUESTION.search(text)),
-        asks_for_questions=bool(_ABOUT_QUESTIONS.search(text)),
+        asks_for_reply=bool(REPLY_QUESTION.search(text)),
+        asks_for_questions=bool(ABOUT_QUESTIONS.search(text)),
     )
 
 

@@ -4,7 +4,6 @@ A commitment has a first person, a verb of something that gets done, and a time 
 conditions, guesses and jokes are none. It is better to miss one than to invent one.
 """
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import datetime
@@ -12,10 +11,10 @@ from itertools import pairwise
 
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_words
+from engine.text.english.grammar import PRONOUN_I
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
 from engine.text.time_expressions import TimeExpression, find_time_expressions
 
-_FIRST_PERSON = re.compile(r"(?<![^\W_])I(?![^\W_])", re.IGNORECASE)
 _ACTIONS = read_words("words.commitments.actions")
 _VERBS = VerbReader(sorted(_ACTIONS))
 _OBLIGATIONS = frozenset([("need", "to"), ("have", "to")])
@@ -47,7 +46,7 @@ class Commitment:
 
 def find_commitments(text: str, author: str, moment: datetime) -> list[Commitment]:
     """Return what the author of a text will do, in order. `moment` is when it was said, in the zone of the speaker."""
-    if not _FIRST_PERSON.search(text):
+    if not PRONOUN_I.search(text):
         return []
     text = AnnotatedText(text, author).sincere_words
     times = [time for time in find_time_expressions(text, moment) if _deadline(time, moment) is not None]

@@ -13,6 +13,8 @@ from itertools import pairwise
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.english import read_words
+from engine.text.english.grammar import CONTRACTED
+from engine.text.english.names import OWNED_TITLE
 from engine.text.markup import blank_markup
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 
@@ -39,15 +41,9 @@ _HANDLE = re.compile(r"(?<![\w@./])@([^\W\d_][\w-]{1,38}\w)")
 _TICKET = re.compile(r"(?<![\w-])([A-Z][A-Z0-9]{1,9})-\d{1,6}(?![\w-])")
 _STANDARDS = read_words("words.entity_patterns.standards")
 _QUOTED_TITLE = re.compile(r"[\"“]([^\W\d_a-z][^\"“”\n]{2,80})[.,!]?[\"”]")
-_OWNED_TITLE = re.compile(
-    r"\b(?:re)?(?:read|reading|watch|watched|watching|book|novel|movie|film|musical|song|album|titled)\s+"
-    r"([^\W\d_a-z][\w-]*['’]s(?:\s+(?:(?:of|the)\s+){0,2}[^\W\d_a-z][\w-]*)+)"
-)
-"""The title of a work that begins with a possessive: "reading Charlotte's Web"."""
 _TITLE_SMALL_WORDS = read_words("words.entity_patterns.title_small_words")
 _CODE = re.compile(r"```.*?(?:```|\Z)|`[^`\n]*`", re.DOTALL)
 _WORD = re.compile(r"[^\W_]+(?:[-'’&][^\W_]+|\.[a-z]{2,3}(?![a-z]))*")
-_CONTRACTED = re.compile(r"['’](?:m|d|s|t|ve|ll|re)\Z|n['’]t\Z")
 _STATES = read_words("words.entity_patterns.states")
 _ACRONYMS = read_words("words.entity_patterns.acronyms")
 _ONSETS = read_words("words.entity_patterns.onsets")
@@ -107,8 +103,8 @@ def find_marked_names(text: str) -> tuple[list[EntityMention], str]:
     rest = _HANDLE.sub(_blank_out, rest)
     for match in _TICKET.finditer(rest):
         mentions.append(EntityMention(match[0], None if match[1] in _STANDARDS else "ticket", match.start()))
-    for match in (*_QUOTED_TITLE.finditer(rest), *_OWNED_TITLE.finditer(rest)):
-        if match.re is _OWNED_TITLE or is_title(match[1]):
+    for match in (*_QUOTED_TITLE.finditer(rest), *OWNED_TITLE.finditer(rest)):
+        if match.re is OWNED_TITLE or is_title(match[1]):
             mentions.append(EntityMention(" ".join(match[1].rstrip(".,").split()), "work", match.start(1)))
             rest = rest[: match.start(1)] + "|" * len(match[1]) + rest[match.end(1) :]
     return mentions, _TICKET.sub(_blank_out, rest)
@@ -182,7 +178,7 @@ def _create_token(word: str, start: int, starts_sentence: bool) -> _Token:
     ):
         can_be_name = False
     else:
-        can_be_name = _CONTRACTED.sub("", folded) not in _NEVER_NAMES and _TIMES.isdisjoint(folded.split("-"))
+        can_be_name = CONTRACTED.sub("", folded) not in _NEVER_NAMES and _TIMES.isdisjoint(folded.split("-"))
     return _Token(word, folded, start, start + len(word), starts_sentence, has_name_shape, can_be_name)
 
 

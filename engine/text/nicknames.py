@@ -5,24 +5,10 @@ from itertools import dropwhile
 
 from engine.text.analyzer import compose, fold, whole_words_pattern
 from engine.text.english import read_words
+from engine.text.english.names import FORMS_OF_ADDRESS, GREETINGS, NAME_ENDINGS, NICKNAMES
 
 _MIN_LENGTH = 3
 """Letters of a short form: shorter ones fit too many names."""
-_IRREGULAR = {
-    "alexander": "sandy xander", "andrew": "drew", "anthony": "tony", "catherine": "kate katie kathy",
-    "charles": "charlie chuck", "christina": "tina", "christopher": "kit", "deborah": "debbie", "dorothy": "dottie",
-    "edward": "ted ned teddy", "elizabeth": "liz lizzie beth betty libby", "francis": "frank", "henry": "harry hank",
-    "james": "jim jimmy", "jennifer": "jenny", "john": "jack johnny", "joseph": "joe joey",
-    "katherine": "kate katie kathy", "lawrence": "larry", "margaret": "maggie meg peggy", "mary": "molly polly",
-    "joshua": "josh", "michael": "mike mikey", "patricia": "trish", "peter": "pete", "philip": "phil",
-    "rebecca": "becky", "richard": "dick rick", "robert": "bob bobby rob", "sarah": "sally", "stephen": "steve",
-    "steven": "steve", "susan": "sue suzie", "theodore": "ted teddy", "thomas": "tom tommy", "vincent": "vince",
-    "william": "bill billy liam",
-}  # fmt: skip
-"""Short forms other than the first letters, or of which little is left out."""
-_NAME_ENDINGS = re.compile(r".{1,2}|[eiy]n[ae]|it[ae]|ett[ae]|ell[ae]|i?ann?[ae]|iana")
-"""Endings that make another first name, often that of a woman: Robert and Roberta, Paul and Pauline."""
-_GREETINGS = "hey|hi|hello|dear|thanks|thank you|bye|wow|oh|yeah|yes|no|sure|sorry|congrats|good morning|good night"
 
 
 _TITLES = read_words("words.nicknames.titles")
@@ -38,7 +24,7 @@ def find_first_name(name: str) -> str:
 
 def strip_title(name: str) -> str:
     """Return "Byron" for "Dr. Byron", and a name without a form of address as it is."""
-    return re.sub(r"(?i)\A(?:(?:dr|doctor|mrs?|ms|mx|miss|prof|professor)\.? )+", "", name)
+    return re.sub(FORMS_OF_ADDRESS, "", name)
 
 
 def short_forms(name: str) -> set[str]:
@@ -46,16 +32,16 @@ def short_forms(name: str) -> set[str]:
     first_name = _fold_first_name(name)
     beginnings = {first_name[:end] for end in range(_MIN_LENGTH, len(first_name))}
     beginnings |= {f"{beginning}s" for beginning in beginnings if len(beginning) == _MIN_LENGTH} - {first_name}  # Pats
-    return beginnings | set(_IRREGULAR.get(first_name, "").split())
+    return beginnings | set(NICKNAMES.get(first_name, "").split())
 
 
 def is_other_name(short_form: str, name: str) -> bool:
     """Return whether a short form from `short_forms` can as well be somebody else's full name: "robert" for "Roberta",
     but not "rob" for "Robert"."""
     first_name = _fold_first_name(name)
-    if short_form in _IRREGULAR.get(first_name, "").split():
+    if short_form in NICKNAMES.get(first_name, "").split():
         return False
-    return _NAME_ENDINGS.fullmatch(first_name.removeprefix(short_form)) is not None
+    return NAME_ENDINGS.fullmatch(first_name.removeprefix(short_form)) is not None
 
 
 def _fold_first_name(name: str) -> str:
@@ -66,5 +52,5 @@ def addresses(text: str, name: str) -> bool:
     """Return whether a text speaks to somebody by that name: "Hey Mel!", "Mel, did you …", "… right, Mel?"."""
     pattern = whole_words_pattern(fold(compose(name)).text)
     folded = fold(compose(text)).text
-    patterns = (rf"\b(?:{_GREETINGS}),?\s+{pattern}", rf"(?:\A|[.!?]\s+){pattern},", rf",\s+{pattern}\s*(?:[.!?]|\Z)")
+    patterns = (rf"\b(?:{GREETINGS}),?\s+{pattern}", rf"(?:\A|[.!?]\s+){pattern},", rf",\s+{pattern}\s*(?:[.!?]|\Z)")
     return any(re.search(each, folded) for each in patterns)

@@ -13,6 +13,7 @@ from enum import IntEnum
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.english import read_words
+from engine.text.english.sincerity import LAUGHTER
 
 
 class Noise(IntEnum):
@@ -49,9 +50,6 @@ UNINFORMATIVE_WORDS = STOP_WORDS | _GREETINGS | _ASSENT | _FILLERS | _NON_LATIN
 _SOCIAL = _GREETINGS | _ASSENT | _NON_LATIN
 
 _WORD = re.compile(r"[^\W_]+")
-_LAUGHTER = re.compile(
-    r"(?:bw|mw)?a?(?:h+[aeio]){2,}h*|(?:j[aei]){2,}|(?:lo)+l+|x+d+|a*h+|([a-z])\1{2,}|[a-z]([aeouhmwyz])\2{2,}[a-z]?"
-)
 _CONTENT = re.compile(r"https?://|www\.|[\w.+-]@\w|\d|[#$€£%]\w|\w[/\\_]\w")
 """Text that isn't a word but has a meaning: an address, a number, a tag, a path."""
 
@@ -74,7 +72,7 @@ def detect_noise(text: str) -> Noise | None:
     previous: re.Match[str] | None = None
     for word in words:
         folded = word[0].casefold()
-        is_laughter = _LAUGHTER.fullmatch(folded) is not None
+        is_laughter = LAUGHTER.fullmatch(folded) is not None
         if folded not in UNINFORMATIVE_WORDS and not is_laughter and not _is_addressee(stripped, previous, word):
             return None
         is_social = is_social or is_laughter or folded in _SOCIAL

@@ -4,19 +4,17 @@ invents one.
 The result for an event depends on it and on the few events before it, however many are read at once.
 """
 
-import re
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 
 from engine.model.state import ItemState
+from engine.text.english.grammar import HE_OR_SHE
 from engine.text.entity_patterns import is_cut_name
 from engine.text.fact_conversion import convert_fact, create_speech
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
 from engine.text.facts import extract_facts, extract_procedures, find_antecedents
 from engine.text.speakers import is_from_person
 from memql.catalog.predicates import PREDICATES, Predicate
-
-_PRONOUN = re.compile(r"\b(?:he|she)\b", re.IGNORECASE)
 
 
 class RuleFactExtractor:
@@ -52,7 +50,7 @@ def _read_event(event: ItemState, context: Sequence[ItemState], names: Collectio
         # An assistant knows how things are done, but has no life, and invents or repeats those of others.
         told_facts = extract_procedures(speech)
     else:
-        if context and _PRONOUN.search(speech.text) and (previous := create_speech(context[-1], context[:-1], names)):
+        if context and HE_OR_SHE.search(speech.text) and (previous := create_speech(context[-1], context[:-1], names)):
             speech = replace(speech, antecedents=find_antecedents(previous))
         told_facts = extract_facts(speech)
     whole = (each for each in told_facts if not (each.object and is_cut_name(speech.text, each.object.end)))

@@ -5,6 +5,7 @@ Stored vectors refer to these spans, so the results for a text must not change."
 import re
 from collections.abc import Iterator
 
+from engine.text.english.grammar import ABBREVIATION
 from engine.text.machine_text import blank_machine_text
 from engine.text.markup import blank_markup
 from engine.text.noise_filter import detect_noise
@@ -16,10 +17,6 @@ _MAX_EMBEDDED_CHARACTERS = 8_000
 """A longer message is a document, which is found by its passages."""
 _MAX_EMBEDDED_SENTENCES = 32
 _BOUNDARY = re.compile(r"[.!?؟][\"')\]»”’*]{0,3}\s+|[。！？][」』）]?\s*|\n\s*")
-_ABBREVIATION = re.compile(
-    r"(?:\b(?:[A-HJ-Z]|Mrs?|Ms|Dr|Prof|St|Mt|Jr|Sr|vs|etc|approx|(?:[a-zA-Z]\.)+[a-zA-Z])|^\W*\d{1,3}|\.\.)\Z",
-    re.MULTILINE,
-)
 _MIN_WRAPPED_LINE = 50
 
 
@@ -50,7 +47,7 @@ def _find_ends(text: str) -> Iterator[int]:
             line = text[max(0, start - _MIN_WRAPPED_LINE) : start]
             if len(line) == _MIN_WRAPPED_LINE and "\n" not in line and line.rstrip("\r,")[-1:].isalpha():
                 continue
-        if boundary[0] != ". " or not _ABBREVIATION.search(text, max(0, start - 10), start):
+        if boundary[0] != ". " or not ABBREVIATION.search(text, max(0, start - 10), start):
             yield end
 
 

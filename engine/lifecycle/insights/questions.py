@@ -5,7 +5,6 @@ that was said later takes up its subject, and if a day has passed since. An offe
 does a question about a time that has passed.
 """
 
-import re
 from collections.abc import Iterator
 
 import numpy as np
@@ -17,6 +16,7 @@ from engine.lifecycle.insights.replaced_facts import quote_event
 from engine.lifecycle.themes.theme_text import informative_words
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
+from engine.text.english.questions import OFFER
 from engine.text.event_text import read_content
 from engine.text.questions import question_share
 from engine.text.sentences import split_sentences
@@ -32,12 +32,6 @@ _MAX_LATER_TEXTS = 20
 _MAX_QUOTE = 240
 """Characters of a question that are quoted."""
 _CONFIDENCE = 0.8
-_OFFER = re.compile(
-    r"\b(?:(?:would|do|did) you (?:like|want|need)|want me to|(?:shall|should|can|could|may) i|anything else"
-    r"|how (?:can|may) i|does that (?:help|make sense|work)|who knows|why not|how (?:cool|great|nice|cute) )\b",
-    re.IGNORECASE,
-)
-"""Questions that offer something, or that nobody expects to be answered."""
 
 
 def find_open_questions(group: GroupData) -> Iterator[DerivedInsight]:
@@ -73,7 +67,7 @@ def _find_question(event: ItemState, present: int) -> str | None:
     if question_share(content) < 1:
         return None
     sentences = split_sentences(content)
-    if _OFFER.search(sentences[-1]):
+    if OFFER.search(sentences[-1]):
         return None
     text = ""
     while sentences and len(informative_words(text)) < _MIN_SUBJECT_WORDS:

@@ -12,6 +12,7 @@ from functools import cache
 
 from engine.lifecycle.themes.theme_text import Quote, find_prose_sentences, informative_words, word_stem
 from engine.text.english import read_words
+from engine.text.english.grammar import AFTER_VERBS, VERB_OR_ADVERB
 
 _MAX_PHRASE_WORDS, _MAX_TITLE_WORDS, _MAX_PHRASES = 3, 4, 2
 _MAX_WORD_LENGTH = 24
@@ -19,8 +20,6 @@ _MAX_WORD_LENGTH = 24
 _TOKEN = re.compile(r"[^\s,;:.!?()\[\]\"“”*…—–/]+(?:[./][^\s,;:.!?()\[\]\"“”*…—–/]+)*|\S")
 _PLAIN_WORD = re.compile(r"[^\W\d_][^\s'’@/_=]*")
 _BEFORE_NOUNS = read_words("words.themes.before_nouns")
-_AFTER_VERBS = re.compile(r" (?:a|an|the|my|your|our|me|us|it)\b")
-_VERB_OR_ADVERB = re.compile(r"\w{2,}(?:[^e]ed|(?:al|ful|ous|te|ve|nt|ct|er|re|ck)ly)\Z")
 _PROGRAM_WEIGHT = 0.3
 """What it counts that an assistant or a tool uses a phrase, where a person counts 1."""
 _BARE_WEIGHT = 0.3
@@ -115,7 +114,7 @@ def _find_phrases(sentence: str, fold_word: Callable[[str], str]) -> Iterator[tu
             run, previous = [], word.casefold()
             continue
         run.append((token.start(), folded_word))
-        if not _VERB_OR_ADVERB.match(word) and not _AFTER_VERBS.match(sentence, token.end()):
+        if not VERB_OR_ADVERB.match(word) and not AFTER_VERBS.match(sentence, token.end()):
             for length in range(1, min(len(run), _MAX_PHRASE_WORDS) + 1):
                 words = tuple(folded for _, folded in run[-length:])
                 yield words, sentence[run[-length][0] : token.end()], previous in _BEFORE_NOUNS

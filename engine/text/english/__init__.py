@@ -1,4 +1,5 @@
-"""The English words, phrases and verbs that the readers of texts know. They are data, in the files beside this one."""
+"""All English words by which the engine reads texts: plain lists in the TOML tables, and patterns and mappings in the
+modules, by subject. A pattern that few texts need may be a string, which `re` compiles at its first use."""
 
 import re
 import tomllib

@@ -1,4 +1,4 @@
-"""The words with which people take back what they said, or say that it is made up."""
+"""The words with which people take back what they said, or show that it is made up, a joke or a condition."""
 
 import re
 
@@ -49,3 +49,12 @@ FICTION = re.compile(
 IRONY = re.compile(
     r"\A\W*(?:(?:oh|ah|yay|wow|ugh)\W+)?(?:great|wonderful|fantastic|perfect|lovely|brilliant),|🙄|🙃", re.IGNORECASE
 )
+AMUSED = re.compile(r"\b(?:lol|lmao|(?:ha){2,}|(?:he){2,})\b|😂|🤣|😜|😉", re.IGNORECASE)
+LAUGHTER = re.compile(
+    r"(?:bw|mw)?a?(?:h+[aeio]){2,}h*|(?:j[aei]){2,}|(?:lo)+l+|x+d+|a*h+|([a-z])\1{2,}|[a-z]([aeouhmwyz])\2{2,}[a-z]?"
+)
+
+UNREAL = re.compile(r"\b(?:would|could|might|will)\b|['’](?:d|ll)\b", re.IGNORECASE)
+CONDITION = re.compile(r"\b(?:if|unless|suppose|supposing|imagine|wish(?:es)?)\b", re.IGNORECASE)
+NO_CONDITION = re.compile(r"\b(?:even|as|see|know|sure|wonder\w*|ask\w*|check\w*) if\b", re.IGNORECASE)
+"""An "if" that sets no condition."""

@@ -4,10 +4,9 @@ A fact is only found in a clause with a subject that is known: the author, the p
 sister". Questions, conditions, wishes, quotations, what others say, and jokes that announce themselves tell no facts.
 It is better to miss a fact than to invent one.
 
-The phrases that express each predicate are in `engine.text.facts.predicates`.
+The phrases that express each predicate are in `engine.text.english.predicates`.
 """
 
-import re
 from bisect import bisect_left
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import astuple, dataclass, replace
@@ -18,13 +17,14 @@ from typing import TypeAlias
 
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_words
+from engine.text.english.predicates import PHRASES, PredicatePhrases
+from engine.text.english.sincerity import AMUSED
 from engine.text.facts.antecedents import NOBODY, Antecedents
 from engine.text.facts.changes import adjust_changes, find_endings
 from engine.text.facts.clauses import VerbGroup, VerbReader, Word, split_sentences
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.idioms import is_idiom, is_other_sense
 from engine.text.facts.objects import read_object, split_object
-from engine.text.facts.predicates import PHRASES, PredicatePhrases
 from engine.text.facts.statements import read_procedure, read_statements
 from engine.text.facts.subjects import Subject, read_name, read_relative
 from engine.text.facts.surroundings import account_for_words
@@ -98,7 +98,6 @@ def _index_phrases() -> dict[str, list[_Pattern]]:
 _PATTERNS = _index_phrases()
 _VERBS = VerbReader(tuple(_PATTERNS))
 
-_AMUSED = re.compile(r"\b(?:lol|lmao|(?:ha){2,}|(?:he){2,})\b|😂|🤣|😜|😉", re.IGNORECASE)
 _AMUSED_CERTAINTY = 0.7
 """The part of the confidence that remains beside laughter."""
 _CERTAINTY = {1: 0.9, 2: 0.7, 3: 0.8}
@@ -116,7 +115,7 @@ class _TextReader:
         self._annotations = speech.annotations
         self._speech = replace(speech, text=speech.annotations.sincere_words)
         self._names = {name.casefold() for name in speech.names}
-        self._certainty = _AMUSED_CERTAINTY if _AMUSED.search(self._speech.text) else 1.0
+        self._certainty = _AMUSED_CERTAINTY if AMUSED.search(self._speech.text) else 1.0
 
     def read(self) -> list[Fact]:
         return [fact for sentence in split_sentences(self._speech.text) for fact in self._read_sentence(sentence)]

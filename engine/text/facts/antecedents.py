@@ -2,19 +2,13 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import Literal, TypeAlias
 
 from engine.text.english import read_words
+from engine.text.english.grammar import PRONOUN_FORMS, Pronoun
+from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.clauses import Word
-from engine.text.facts.vocabulary import ROLE_PREDICATES
 
-_Pronoun: TypeAlias = Literal["he", "she"]
-
-_PRONOUNS: dict[str, _Pronoun] = {
-    "he": "he", "him": "he", "his": "he", "himself": "he",
-    "she": "she", "her": "she", "hers": "she", "herself": "she",
-}  # fmt: skip
-_ROLES: dict[_Pronoun, frozenset[str]] = {
+_ROLES: dict[Pronoun, frozenset[str]] = {
     "he": read_words("words.antecedents.he"),
     "she": read_words("words.antecedents.she"),
 }
@@ -41,13 +35,13 @@ class Antecedents:
         """Return the antecedents after a word of a text. Another person makes it unclear who is meant, and "his" tells
         that the last person is a man."""
         word, previous = words[index], words[index - 1].lower if index else ""
-        if pronoun := _PRONOUNS.get(word.lower):
+        if pronoun := PRONOUN_FORMS.get(word.lower):
             return self._after_pronoun(pronoun)
         if word.lower in ROLE_PREDICATES:
             return self.after_stranger(word.lower)
         return NOBODY if word.is_capitalized and previous in _BEFORE_PERSON else self
 
-    def _after_pronoun(self, pronoun: _Pronoun) -> "Antecedents":
+    def _after_pronoun(self, pronoun: Pronoun) -> "Antecedents":
         if self.he != self.she:
             return self
         return Antecedents(self.he, None) if pronoun == "he" else Antecedents(None, self.she)

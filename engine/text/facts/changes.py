@@ -11,40 +11,12 @@ from functools import cache
 from importlib.resources import files
 
 from engine.text.english import read_words
+from engine.text.english.changes import ADDITION, ALSO, BACKGROUND, CHANGE, EMPLOYMENT, HABITS, SECOND_HOME
+from engine.text.english.grammar import CIRCUMSTANCE, POSSESSOR
+from engine.text.english.predicates import PredicatePhrases
 from engine.text.facts.fact import Fact
-from engine.text.facts.predicates import PredicatePhrases
 from memql.catalog.predicates import OPPOSITES, PREDICATES, Exclusivity
 
-_HABITS = {"playing": "plays", "eating": "eats", "drinking": "drinks", "learning": "learns", "studying": "studies"}
-"""What somebody no longer does who has stopped it, and its predicate."""
-_POSSESSOR = re.compile(r"\A(?:(?:my|our|his|her|their|your) |.*?'s )", re.IGNORECASE)
-_CIRCUMSTANCE = re.compile(r" (?:to|for|because|after|at|in|on|since|when)\b.*")
-_BACKGROUND = re.compile(
-    r"\b(?:when \w+ (?:was|were)|while|once|briefly|originally|initially|temporarily|at first"
-    r"|as an? (?:kid|child|boy|girl|teenager"
-    r"|student)|in my (?:\w+ )?(?:teens|twenties|thirties|forties|fifties)|back (?:then|in the day)"
-    r"|for (?:a|an|the|one|two|three|four|five|six|\d+|some|several|a few) (?:\w+ )?"
-    r"(?:while|days?|weeks?|months?|years?|summer|winter|semester|term)"
-    r"|at (?:noon|midnight|lunchtime|\d+|one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve))(?:\b|[ap]m)",
-    re.IGNORECASE,
-)
-"""Words that make a change one of long ago, one that didn't last, or one of an hour: it says nothing about today."""
-_EMPLOYMENT = re.compile(
-    r"\s+as (?:an?|the|their|our|head|lead|chief|senior|junior)\b"
-    r"(?! (?:guest|member|volunteer|user|customer|listener|speaker|participant|student|fan|visitor|subscriber)\b)"
-)
-"""What follows the name of a company that somebody joins to work there."""
-_CHANGE = re.compile(
-    r"\b(?:mov(?:e|ed|ing)|relocat\w+|new job|start(?:ed)?|join(?:ed)?|hired|land(?:ed)?|switch(?:ed)?|chang(?:e|ed)"
-    r"|became|now|nowadays|no longer|any ?more|used to|these days|instead|took over|taken over)\b",
-    re.IGNORECASE,
-)
-_ADDITION = re.compile(
-    r"\b(?:also|additionally|as well|too|on the side|(?:second|side|weekend|another) (?:job|gig)|part-time"
-    r"|on (?:weekends|\w+days))\b",
-    re.IGNORECASE,
-)
-_ALSO = re.compile(r"(?<=\w )also\b", re.IGNORECASE)
 _ONE_AT_A_TIME = read_words("words.changes.one_at_a_time")
 HOLDING_PREDICATES = read_words("words.changes.holding_predicates")
 
@@ -52,9 +24,9 @@ HOLDING_PREDICATES = read_words("words.changes.holding_predicates")
 def find_endings(phrases: PredicatePhrases, object_text: str) -> tuple[str, ...]:
     """Return which facts end with an event: "sold my car" ends that somebody has a car."""
     words = object_text.split()
-    if words and phrases.name == "stops" and (habit := _HABITS.get(words[0].lower())):
+    if words and phrases.name == "stops" and (habit := HABITS.get(words[0].lower())):
         return (" ".join([habit, *words[1:]]),)
-    ending = _POSSESSOR.sub("", _CIRCUMSTANCE.sub("", object_text), count=1) if "has" in phrases.ends else object_text
+    ending = POSSESSOR.sub("", CIRCUMSTANCE.sub("", object_text), count=1) if "has" in phrases.ends else object_text
     return tuple(f"{ended} {ending}".strip() for ended in phrases.ends)
 
 
@@ -74,7 +46,7 @@ def _find_new_employers(text: str, facts: Sequence[Fact], earlier: Sequence[Fact
     for fact in facts:
         name = fact.object_entity or fact.object
         has_joined = fact.predicate.name == "joins" and fact.tense == "past" and not fact.is_negated
-        if has_joined and name and name.text[:1].isupper() and (has_left or _EMPLOYMENT.match(text, name.end)):
+        if has_joined and name and name.text[:1].isupper() and (has_left or EMPLOYMENT.match(text, name.end)):
             employer = replace(name, category="organization") if fact.object_entity else None
             employment = replace(fact, predicate=PREDICATES["works_at"], object=name, object_entity=employer, text=None)
             employers.append(replace(employment, tense="present", is_start=True))
@@ -83,12 +55,12 @@ def _find_new_employers(text: str, facts: Sequence[Fact], earlier: Sequence[Fact
 
 def is_background(clause: str) -> bool:
     """Return whether a change is one of long ago, or one that didn't last."""
-    return _BACKGROUND.search(clause) is not None
+    return BACKGROUND.search(clause) is not None
 
 
 def tells_of_change(sentence: str) -> bool:
     """Return whether a sentence tells of a change, and not only of a state."""
-    return _CHANGE.search(sentence) is not None
+    return CHANGE.search(sentence) is not None
 
 
 def find_exclusivity(fact: Fact, sentence: str) -> Exclusivity | None:
@@ -103,18 +75,18 @@ def find_exclusivity(fact: Fact, sentence: str) -> Exclusivity | None:
     if fact.is_negated or name in OPPOSITES:
         return "uncertain" if fact.is_hedged else None
     if fact.is_measure:
-        return "none" if _ALSO.search(sentence) else "uncertain" if fact.is_hedged else "single"
+        return "none" if ALSO.search(sentence) else "uncertain" if fact.is_hedged else "single"
     if name in HOLDING_PREDICATES and name not in PREDICATES and fact.object_entity:
-        return "new_holder" if is_new and not _ALSO.search(sentence) else "holder"
+        return "new_holder" if is_new and not ALSO.search(sentence) else "holder"
     if name in _ONE_AT_A_TIME or (name == "uses" and fact.qualifier):
-        return "none" if _ALSO.search(sentence) else "single" if is_new else "uncertain"
+        return "none" if ALSO.search(sentence) else "single" if is_new else "uncertain"
     if not fact.predicate.is_functional:
         return None
-    if name in ("works_at", "works_as") and (_ALSO.search(sentence) or (_ADDITION.search(sentence) and not is_new)):
+    if name in ("works_at", "works_as") and (ALSO.search(sentence) or (ADDITION.search(sentence) and not is_new)):
         return "none"
     # Who lives in Porto also lives in Portugal, and in a flat. "A bakery" may be Acme.
     is_unnamed = name in ("lives_in", "works_at", "comes_from") and object_text == object_text.lower()
-    if name == "lives_in" and (is_unnamed or re.search(r"\balso live", sentence, re.IGNORECASE)):
+    if name == "lives_in" and (is_unnamed or re.search(SECOND_HOME, sentence, re.IGNORECASE)):
         return "none"
     is_wider = is_unnamed or (name == "lives_in" and is_region(object_text)) or name == "comes_from"
     return "uncertain" if is_unsure or (is_wider and not is_new) else None

@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from typing import Literal, TypeAlias
 
 from engine.text.english import read_words
+from engine.text.english.grammar import AUXILIARIES, CONTRACTION
 from engine.text.facts.vocabulary import Inflection, inflect
 
 Tense: TypeAlias = Literal["past", "present", "future"]
@@ -18,7 +19,6 @@ _TOKEN = re.compile(
     r"|[^\W_]+(?:[-'’&/:][^\W_]+|\.[^\W_]+)*|\n|\S"
 )
 """Words, quotations, addresses and punctuation marks."""
-_CONTRACTION = re.compile(r"(?:n['’]t|['’](?:m|re|ve|ll|d|s))\Z", re.IGNORECASE)
 ABBREVIATIONS = read_words("words.verb_groups.abbreviations")
 _STOPS = frozenset(".!?…\n")
 
@@ -74,7 +74,7 @@ def split_sentences(text: str) -> Iterator[list[Word]]:
 def _split_words(text: str) -> Iterator[Word]:
     for match in _TOKEN.finditer(text):
         word, start = match[0], match.start()
-        contraction = _CONTRACTION.search(word) if word[0].isalnum() else None
+        contraction = CONTRACTION.search(word) if word[0].isalnum() else None
         if contraction and contraction.start():
             middle = start + contraction.start()
             yield _create_word(word[: contraction.start()], start)
@@ -89,20 +89,6 @@ def _create_word(text: str, start: int) -> Word:
 
 # Verbs
 
-_AUXILIARIES = {
-    word: verb
-    for verb, words in {
-        "be": "am is are 'm 're 's ai was were be been being",
-        "have": "have has 've had having",
-        "do": "do does did",
-        "will": "will 'll wo shall gonna",
-        "would": "would 'd could should might may must can ca cannot ought probably maybe perhaps possibly almost "
-        "nearly supposedly apparently",
-        "not": "not n't never hardly barely",
-    }.items()
-    for word in words.split()
-}
-"""Each auxiliary verb, and what counts as one. "Would" stands for all words after which nothing is said to be true."""
 _PAST_AUXILIARIES = read_words("words.verb_groups.past_auxiliaries")
 _THIRD_PERSON = read_words("words.verb_groups.third_person")
 _ADVERBS = read_words("words.verb_groups.adverbs")
@@ -144,7 +130,7 @@ class VerbReader:
         group, auxiliary = VerbGroup("", 0), ""
         for index, word in enumerate(words):
             pair = (word.lower, words[index + 1].lower if index + 1 < len(words) else "")
-            kind = _AUXILIARIES.get(word.lower, "")
+            kind = AUXILIARIES.get(word.lower, "")
             if kind == "would":
                 return [replace(group, verb="can't", end=index + 2)] if pair in _CANNOT else []
             if kind == "not" or pair == ("no", "longer"):

@@ -3,8 +3,8 @@
 from collections.abc import Sequence
 
 from engine.text.english import read_table, read_words
+from engine.text.english.predicates import OTHER_CONTINUATIONS, PredicatePhrases
 from engine.text.facts.clauses import VerbGroup, Word
-from engine.text.facts.predicates import PredicatePhrases
 from engine.text.facts.vocabulary import FAMILIAR_THINGS
 
 _TASTES = read_words("words.idioms.tastes")
@@ -13,12 +13,6 @@ _INNER_VERBS = read_words("words.idioms.inner_verbs")
 _POLITE_VERBS = read_words("words.idioms.polite_verbs")
 _DETERMINERS = read_words("words.idioms.determiners")
 _OTHER_OBJECTS: dict[str, str] = read_table("words")["other_objects"]
-_OTHER_CONTINUATIONS = {
-    "engaged": frozenset(["in", "on", "with"]),
-    "blind": frozenset(["to"]),
-    "deaf": frozenset(["to"]),
-}
-"""Words after a trait with which it is meant differently: "deaf to complaints"."""
 _LEFT_BEHIND = _DETERMINERS | read_words("words.idioms.left_behind")
 
 
@@ -53,4 +47,4 @@ def has_other_object(predicate: str, words: Sequence[str]) -> bool:
 
 def is_other_sense(trait: str, following: str) -> bool:
     """Return whether a trait is meant differently before a word."""
-    return following in _OTHER_CONTINUATIONS.get(trait.lower(), ())
+    return following in OTHER_CONTINUATIONS.get(trait.lower(), ())

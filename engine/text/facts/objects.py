@@ -1,15 +1,15 @@
 """Read the object of a clause: a name, a thing, or an action."""
 
-import re
 from collections.abc import Iterator, Sequence
 from itertools import takewhile
 
 from engine.text.english import read_words
+from engine.text.english.grammar import NEXT_OBJECT
+from engine.text.english.predicates import ObjectKind
+from engine.text.english.times import IRREGULAR_PASTS, PAST_PARTICIPLES
 from engine.text.facts.clauses import Word
 from engine.text.facts.fact import Mention, quote_words
-from engine.text.facts.predicates import ObjectKind
 from engine.text.facts.vocabulary import is_employer, is_job, is_place, is_possession, is_street, is_trait
-from engine.text.tense import IRREGULAR_PASTS, PAST_PARTICIPLES
 
 MAX_WORDS = 12
 """Words of an object. A longer one is rather a story than a value."""
@@ -20,8 +20,6 @@ _SUBJECTS = read_words("words.objects.subjects")
 _REFERENCES = read_words("words.objects.references")
 _PRONOUNS = _SUBJECTS | _REFERENCES | read_words("words.objects.pronouns")
 _CLAUSE_WORDS = read_words("words.objects.clause_words")
-_AND = re.compile(r" and (?:an?|another) (?!bit\b|little\b|lot\b|few\b)")
-"""What separates two objects."""
 _PREDICATES_AFTER_AND = read_words("words.objects.predicates_after_and")
 _PREPOSITIONS = read_words("words.objects.prepositions")
 _TRAILING = read_words("words.objects.trailing")
@@ -62,7 +60,7 @@ def read_object(text: str, words: Sequence[Word], kind: ObjectKind, *, is_infini
 def split_object(text: str, mention: Mention) -> Iterator[Mention]:
     """Iterate over the parts of "boat and a dog". Without an article, "macaroni and cheese" would be two things."""
     start = mention.start
-    for match in _AND.finditer(text, mention.start, mention.end):
+    for match in NEXT_OBJECT.finditer(text, mention.start, mention.end):
         yield Mention(text[start : match.start()], start, match.start())
         start = match.end()
     yield Mention(text[start : mention.end], start, mention.end)

@@ -4,10 +4,11 @@ import re
 from collections.abc import Iterator, Sequence
 
 from engine.text.english import read_words
+from engine.text.english.predicates import GOAL, ROLE_PREDICATES, RULE
 from engine.text.facts.clauses import Word
 from engine.text.facts.fact import Fact, Mention, quote_words
 from engine.text.facts.subjects import read_name, read_relative
-from engine.text.facts.vocabulary import ATTRIBUTES, INSTRUCTIONS, NUMBER_WORDS, ROLE_PREDICATES
+from engine.text.facts.vocabulary import ATTRIBUTES, INSTRUCTIONS, NUMBER_WORDS
 from memql.catalog.predicates import PREDICATES
 
 _BE = frozenset(["is", "'s", "are", "was"])
@@ -103,14 +104,6 @@ def _read_value(text: str, words: Sequence[Word]) -> Mention | None:
 
 # Procedures
 
-_GOAL = re.compile(
-    r"(?:in order )?to ((?!be\b|me\b|my\b)[a-z]+(?:[ -][^\s,]+){1,12}),? "
-    r"(?:just |simply |you (?:need|have) to |you must )?",
-    re.IGNORECASE,
-)
-_RULE = re.compile(
-    r"(?:please |and |so )?(?:(always|remember to|make sure to|be sure to|don['’]t forget to)|(never)) ", re.IGNORECASE
-)
 _VERB = re.compile("[a-z]+")
 
 
@@ -120,7 +113,7 @@ def read_procedure(text: str, words: Sequence[Word], author: str) -> Fact | None
     if words[-1].text in ".!;":
         end = words[-1].start
     subject = Mention(author, start, start)
-    for pattern, name in ((_GOAL, "how_to"), (_RULE, "rule")):
+    for pattern, name in ((GOAL, "how_to"), (RULE, "rule")):
         match = pattern.match(text, start, end)
         verb = _VERB.match(text, match.end(), end) if match else None
         if match and verb and verb[0] in INSTRUCTIONS:

@@ -4,9 +4,9 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from engine.text.english import read_words
+from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.clauses import ABBREVIATIONS, Word
 from engine.text.facts.fact import Mention
-from engine.text.facts.vocabulary import ROLE_PREDICATES
 
 _MAX_NAME_WORDS = 3
 _NO_NAMES = read_words("words.subjects.no_names")

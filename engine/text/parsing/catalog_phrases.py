@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from itertools import groupby
 
 from engine.text.english import read_words
-from engine.text.facts.predicates import PHRASES, PredicatePhrases
+from engine.text.english.predicates import PHRASES, PredicatePhrases
 from engine.text.facts.scope import DROPPED_ADVERBS, KEPT_ADVERBS, LIMITING_ADVERBS
 from engine.text.facts.vocabulary import is_employer, is_job, is_place, is_possession, is_street, is_trait
 from engine.text.parsing.clauses import Clause

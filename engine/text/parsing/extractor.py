@@ -1,7 +1,6 @@
 """Find facts in events with the parser. The result for an event depends on it and on the few events before it, however
 many are read at once."""
 
-import re
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import astuple, replace
 
@@ -12,6 +11,7 @@ from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.refusals import RefusedError, unwrap
 from engine.text.control_characters import blank_control_characters
+from engine.text.english.grammar import HE_OR_SHE
 from engine.text.event_text import read_content
 from engine.text.fact_conversion import convert_fact, create_speech
 from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, Extraction
@@ -25,7 +25,6 @@ from memql.errors import Problem, Refusal
 
 _NOBODY = "\0"
 """The speaker of a document. No clean text has this character."""
-_PERSON_PRONOUN = re.compile(r"\b(?:he|she)\b", re.IGNORECASE)
 
 
 class ParserFactExtractor:
@@ -78,7 +77,7 @@ class ParserFactExtractor:
             # An assistant knows how things are done, but has no life, and invents or repeats those of others.
             yield from (fact for fact in extract_procedures(speech) if fact.predicate.name == "how_to")
             return
-        if context and is_from_person(context[-1]) and _PERSON_PRONOUN.search(speech.text):
+        if context and is_from_person(context[-1]) and HE_OR_SHE.search(speech.text):
             speech = replace(speech, antecedents=self._find_antecedents(context[-1], speech))
         yield from self._create_reader(speech, read_content(event)).read()
         question = read_content(context[-1]) if context and find_speaker(context[-1]) != speech.author else ""

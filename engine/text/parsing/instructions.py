@@ -1,11 +1,9 @@
 """Read standing instructions: "Always answer in British English", "From now on, never suggest meat"."""
 
-import re
-
 from engine.text.english import read_words
+from engine.text.english.instructions import CALL_ME, OPENING, REPLACED
 from engine.text.entity_patterns import can_be_name
 from engine.text.facts.fact import Fact, Mention
-from engine.text.facts.scope import OPENERS
 from engine.text.facts.vocabulary import INSTRUCTIONS
 from engine.text.parsing.clause_facts import describe_subject
 from engine.text.parsing.tree import Sentence, join_tokens
@@ -13,22 +11,6 @@ from engine.text.parsing.vocabulary import INSTRUCTION_VERBS
 from engine.text.parsing.wording import Wording
 from memql.catalog.predicates import PREDICATES
 
-_OPENING = re.compile(
-    rf"(?:{OPENERS.pattern}\W+){{0,5}}"
-    r"(?:i(?: want| need| would like|'d like) you to |you (?:must|should) )?"
-    r"(?:(?P<lasting>from now on|going forward|in (?:the )?future)\W+(?:please\W+)?)?"
-    r"(?:(?P<always>always|remember to always|make sure to always) "
-    r"|(?P<never>never|do ?n't ever) |(?P<not>do ?n[o']t )"
-    r"|(?P<style>(?=keep (?:your |the )?(?:answers|replies|responses) )))?",
-)
-_CALL_ME = re.compile(
-    r"(?:(?:please|just|you can) )*call me (?P<name>[A-Z][\w-]+)\W*(?:from now on\W*)?\Z", re.IGNORECASE
-)
-_REPLACED = re.compile(
-    r"(?P<verb>\w+(?: (?:in|with))?) (?:(?!\b(?:in|for|when|on|if)\b).)+?"
-    r",? (?:not|instead of|rather than) (?:in |with )?(?P<old>.+)"
-)
-"""An instruction without a circumstance that names the one that it replaces."""
 _VERBS = INSTRUCTIONS | INSTRUCTION_VERBS | {"keep"}
 _VAGUE_OBJECTS = read_words("words.instructions.vague_objects")
 _MAX_WORDS = 40
@@ -39,7 +21,7 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
     tokens = [*sentence.tokens]
     author, text = Mention(speaker, sentence.start, sentence.start, "person"), join_tokens(tokens)
     if (
-        (called := _CALL_ME.match(text))
+        (called := CALL_ME.match(text))
         and called["name"].istitle()
         and can_be_name(called["name"])
         and not wording.times
@@ -49,7 +31,7 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
         return Fact(
             author, PREDICATES["named"], name, text=f"{describe_subject(author)} wants to be called {name.text}"
         )
-    opening = _OPENING.match(text.lower())
+    opening = OPENING.match(text.lower())
     if (
         opening is None
         or all(opening[name] is None for name in ("lasting", "always", "never", "style"))
@@ -70,6 +52,6 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
     words, is_negated = wording.write(steps, subject=speaker), bool(opening["never"] or opening["not"])
     text = f"{describe_subject(author)}'s standing instruction: {'never' if is_negated else 'always'} {words}"
     value = Mention(words, steps[0].start, steps[-1].end)
-    replaced = None if is_negated else _REPLACED.fullmatch(words)
+    replaced = None if is_negated else REPLACED.fullmatch(words)
     ends = (f"rule {replaced['verb']} {replaced['old']}",) if replaced else ()
     return Fact(author, PREDICATES["rule"], value, is_negated=is_negated, text=text, ends=ends)

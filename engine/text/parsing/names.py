@@ -5,8 +5,9 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from engine.text.english import read_words
+from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_name, is_title
-from engine.text.facts.vocabulary import ROLE_PREDICATES, SOFTWARE, TRAITS
+from engine.text.facts.vocabulary import SOFTWARE, TRAITS
 from engine.text.nicknames import strip_title
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 from engine.text.parsing.tree import Sentence, Token, join_tokens

@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 from engine.text.control_characters import blank_control_characters
 from engine.text.english import read_words
+from engine.text.english.grammar import ATTACHED_DASH
 from engine.text.machine_text import blank_machine_text
 from engine.text.markup import blank_markup
 from memql.text.secrets import MASK
@@ -20,8 +21,6 @@ _NO_PROSE = re.compile(
     re.MULTILINE,
 )
 """Marks of lists, rows of tables, descriptions in brackets, emphasis and emoji."""
-_ATTACHED_DASH = re.compile(r"(?<=[a-z]{2})-(?= (?!and |or |to ))")
-"""The tokenizer would take it for a part of its word."""
 MASK_AS_WORD = "secret_x"
 """As long as a mask, whose brackets the parser would take for the end of a phrase."""
 _WORD = re.compile(r"[^\W\d_]+")
@@ -36,7 +35,7 @@ def split_paragraphs(text: str) -> Iterator[tuple[int, str]]:
     """Yield the prose of a text, each paragraph with its first character. Its characters keep their positions."""
     prose = blank_machine_text(blank_markup(blank_control_characters(text)))
     prose = _NO_PROSE.sub(lambda match: MASK_AS_WORD if match[0] == MASK else " " * len(match[0]), prose)
-    prose = _ATTACHED_DASH.sub(";", prose)
+    prose = ATTACHED_DASH.sub(";", prose)
     start = 0
     for end, next_start in [*(match.span() for match in _find_breaks(prose)), (len(prose), 0)]:
         while end - start > MAX_PARAGRAPH_CHARACTERS:

@@ -11,6 +11,7 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 from weakref import WeakValueDictionary
 
+from engine.text.english.grammar import SHORT_FORMS
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
 from engine.text.parsing.paragraphs import MASK_AS_WORD, is_english, split_paragraphs
 from engine.text.parsing.repairs import repair_parse
@@ -25,8 +26,6 @@ if TYPE_CHECKING:
 
 MAX_PARSED_CHARACTERS = 50_000
 """Characters of one text that are parsed, in a few seconds. A longer text is a document rather than speech."""
-_SHORT_FORMS = {"m": "be", "ve": "have", "'ve": "have", "wanna": "want"}
-"""Verbs that the lemmatizer leaves as they are: "Im", "Ive"."""
 _INFO_MODULE = "spacy.cli.info"
 _INSTALL_HINT = "run `memql parser install`, or set `fact_extractor` to rules"
 
@@ -181,7 +180,7 @@ def _convert_tokens(span: "Span", offset: int, dictionary: frozenset[str], types
     return [
         Token(
             text=word.text.replace(MASK_AS_WORD, MASK),
-            lemma=_SHORT_FORMS.get(word.lower_, word.lemma_.lower())
+            lemma=SHORT_FORMS.get(word.lower_, word.lemma_.lower())
             if word.pos_ in ("VERB", "AUX")
             else word.lemma_.lower(),
             pos=word.pos_,

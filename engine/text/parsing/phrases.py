@@ -3,6 +3,7 @@
 from collections.abc import Collection, Sequence
 
 from engine.text.english import read_words
+from engine.text.english.grammar import THING_PRONOUNS
 from engine.text.facts.scope import NEGATIONS
 from engine.text.facts.vocabulary import FAMILIAR_THINGS, is_possession
 from engine.text.parsing.boundaries import REASONS
@@ -25,8 +26,6 @@ _MAX_NOUN_WORDS, _MAX_MEASURE_CHARACTERS = 6, 100
 _EVENT_ASPECTS = ("past", "perfect", "progressive", "perfect progressive")
 _CAUSATIVE_VERBS = read_words("verbs.classes.causative")
 _EXAMPLES = read_words("words.complements.examples")
-_THING_PRONOUNS = {"it": "NN", "its": "NN", "they": "NNS", "them": "NNS", "their": "NNS"}
-"""With the tag of a noun that they can refer to."""
 
 
 def select_complements(sentence: Sentence, clause: Clause, known: Collection[int]) -> list[Token] | None:
@@ -101,10 +100,10 @@ def _is_clear(sentence: Sentence, tokens: Sequence[Token], number: int) -> bool:
     head, tags = sentence.head(token), {each.tag.replace("NNP", "NN") for each in before if each.dep != "compound"}
     if (token.dep in ("expl", "mark") and head.is_verb) or token.tag == "WDT":
         return True
-    if token.lower in _THING_PRONOUNS:
+    if token.lower in THING_PRONOUNS:
         is_misspelt = token.lower == "its" and (head.pos, token.dep) != ("NOUN", "poss")
         is_part = head.lower in ("on", "in") and any(each.lower == "with" for each in before)  # "with nuts on it"
-        return _THING_PRONOUNS[token.lower] in tags and (token.dep != "pobj" or is_part) and not is_misspelt
+        return THING_PRONOUNS[token.lower] in tags and (token.dep != "pobj" or is_part) and not is_misspelt
     if token.lower in ("this", "these"):  # "I found this great café" introduces it.
         is_object = number < 3 and (head.dep == "dobj" or sentence.head(head).lower in ("to", "at"))
         return token.dep == "det" and is_object and (len(head.children) > 1 or head is not tokens[-1])

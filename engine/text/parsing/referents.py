@@ -5,9 +5,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 
 from engine.text.english import read_words
+from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.fact import Mention
-from engine.text.facts.vocabulary import ROLE_PREDICATES, is_possession
+from engine.text.facts.vocabulary import is_possession
 from engine.text.parsing.names import Name, find_names
 from engine.text.parsing.tree import Sentence, Token, join_tokens
 from engine.text.parsing.vocabulary import (

@@ -5,13 +5,15 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 
 from engine.text.english import read_words
+from engine.text.english.predicates import ROLE_PREDICATES
+from engine.text.english.wording import DATE_WITHOUT_YEAR
 from engine.text.facts import Speech, extract_procedures
 from engine.text.facts.antecedents import Antecedents
 from engine.text.facts.changes import adjust_changes
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import has_doubt
 from engine.text.facts.tenses import add_validity
-from engine.text.facts.vocabulary import ROLE_PREDICATES, is_possession
+from engine.text.facts.vocabulary import is_possession
 from engine.text.parsing.clause_facts import ClauseReader, describe_subject
 from engine.text.parsing.clauses import Clause, find_clauses
 from engine.text.parsing.implied_facts import find_consequences, find_household, read_benefit
@@ -29,7 +31,6 @@ MAX_SENTENCE_TOKENS = 150
 """A longer sentence is a list or a table rather than speech."""
 _QUOTATION = re.compile(r'"[^"\n]{0,2000}"|“[^“”]{0,2000}”')
 _BOOKING_VERBS = read_words("words.text_facts.booking_verbs")
-_DATE_WITHOUT_YEAR = re.compile(r"(?:in|on|for) (?!.*\d{4}).*")
 
 
 class TextReader:
@@ -156,7 +157,7 @@ def _is_booked(sentence: Sentence, time: TimeExpression, speech: Speech) -> bool
     """Return whether a time that was taken for a past one may be that of what is booked: "I signed up for a race in
     October". It stays in words then."""
     is_booking = any(token.lemma in _BOOKING_VERBS and token.start < time.start for token in sentence.tokens)
-    has_no_year = _DATE_WITHOUT_YEAR.fullmatch(speech.text, time.start, time.end) is not None
+    has_no_year = DATE_WITHOUT_YEAR.fullmatch(speech.text, time.start, time.end) is not None
     return is_booking and has_no_year and time.time_span.end <= speech.moment.timestamp() * 1e6
 
 

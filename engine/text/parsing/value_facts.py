@@ -5,9 +5,10 @@ from collections.abc import Sequence
 from itertools import takewhile
 
 from engine.text.english import read_words
+from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.facts.fact import Fact, Mention
 from engine.text.facts.scope import LIMITING_ADVERBS
-from engine.text.facts.vocabulary import ATTRIBUTES, NUMBER_WORDS, ROLE_PREDICATES
+from engine.text.facts.vocabulary import ATTRIBUTES, NUMBER_WORDS
 from engine.text.parsing.clause_facts import describe_subject, write_clause
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import is_specific

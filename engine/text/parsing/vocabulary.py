@@ -1,6 +1,7 @@
 """Words that decide whether a clause is worth knowing next month."""
 
 from engine.text.english import read_words
+from engine.text.english.grammar import PLURAL_ROLES
 
 VAGUE_NOUNS = read_words("words.clauses.vague_nouns")
 ALWAYS_VAGUE_NOUNS = read_words("words.clauses.always_vague_nouns")
@@ -16,12 +17,9 @@ LASTING_ADJECTIVES = read_words("words.clauses.lasting_adjectives")
 WORK_NOUNS = read_words("words.clauses.work_nouns")
 INSTRUCTION_VERBS = read_words("words.clauses.instruction_verbs")
 
-_PLURAL_ROLES = {
-    "kids": "kid", "children": "child", "twins": "twin", "puppies": "puppy", "babies": "baby", "parents": "parent",
-}  # fmt: skip
 GROUP_ROLES = read_words("words.clauses.group_roles")
 ANONYMOUS_ROLES = read_words("words.clauses.anonymous_roles")
 
 
 def singular_role(word: str) -> str:
-    return _PLURAL_ROLES.get(word) or (word if word.endswith("ss") else word.removesuffix("s"))
+    return PLURAL_ROLES.get(word) or (word if word.endswith("ss") else word.removesuffix("s"))

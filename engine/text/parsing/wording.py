@@ -5,17 +5,18 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
 
+from engine.text.english.wording import (
+    ENDS_WITH_THEY,
+    FULL_FORMS,
+    OTHER_FORMS,
+    PRECISION_WORDS,
+    PRONOUNS,
+    RELATION_WORDS,
+    THIRD_PERSON,
+)
 from engine.text.facts.vocabulary import inflect
 from engine.text.parsing.tree import Sentence, Token
 from engine.text.time_expressions import TimeExpression, to_datetime
-
-_FULL_FORMS = {"'m": "am", "m": "am", "'re": "are", "'ve": "have", "ve": "have", "'ll": "will", "'d": "would"}
-_OTHER_FORMS = {"nt": "n't", "myself": "themselves", "ourselves": "themselves"}
-_THIRD_PERSON = {"am": "is", "are": "is", "were": "was", "have": "has", "do": "does"}
-_PRONOUNS = {"i": "they", "we": "they", "me": "them", "us": "them", "my": "their", "our": "their"}
-"""For a speaker who has been named. A name doesn't tell whether to say "he" or "she"."""
-_RELATION_WORDS = {"from": "since", "until": "until", "by": "by", "before": "before", "after": "after"}
-_PRECISION_WORDS = {"month": "in", "year": "in", "week": "in", "season": "in", "quarter": "in", "decade": "in"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -38,13 +39,13 @@ class Wording:
             elif referent := self.referents.get(token.index):
                 is_repeated = named == {referent}
                 word = (
-                    _PRONOUNS.get(token.lower, token.lower) if is_repeated else referent + "'s" * (token.tag == "PRP$")
+                    PRONOUNS.get(token.lower, token.lower) if is_repeated else referent + "'s" * (token.tag == "PRP$")
                 )
                 named.add(referent)
             else:
-                is_they = bool(re.search(r"\bthey(?: \w+){0,2}\Z", text))
+                is_they = bool(re.search(ENDS_WITH_THEY, text))
                 word = self._write_word(token, following, is_singular=token is singular_verb, is_they=is_they)
-            is_adjacent = previous is not None and previous.end == token.start and token.lower not in _FULL_FORMS
+            is_adjacent = previous is not None and previous.end == token.start and token.lower not in FULL_FORMS
             is_attached = (is_adjacent and (token.lower != "'s" or word == "'s")) or word in (",", "")
             text += word if is_attached else f" {word}"
         return text.replace(",,", ",").strip(" ,")
@@ -72,8 +73,8 @@ class Wording:
             return {"these": "some", "that": "the"}.get(token.text, "an" if following.lower[0] in "aeiou" else "a")
         word = token.lower if token.index == 0 and token.pos not in ("PROPN", "NOUN") else token.text
         if not token.is_verb:
-            return _OTHER_FORMS.get(word, word)
-        word = _FULL_FORMS.get(token.lower, word)
+            return OTHER_FORMS.get(word, word)
+        word = FULL_FORMS.get(token.lower, word)
         if token.lower == "'s":
             word = "has" if token.lemma == "have" else "is"
         is_speakers = self._follows_speaker(token)
@@ -81,7 +82,7 @@ class Wording:
             return {"am": "are", "was": "were"}.get(word, word)
         if is_singular or is_speakers:
             is_present = token.tag in ("VBP", "VB") and word != "quit"
-            return _THIRD_PERSON.get(word) or (third_person(word.lower()) if is_present else word)
+            return THIRD_PERSON.get(word) or (third_person(word.lower()) if is_present else word)
         return word
 
     def _follows_speaker(self, token: Token) -> bool:
@@ -121,6 +122,6 @@ def describe_time(time: TimeExpression, moment: datetime, *, has_preposition: bo
         words = f"about {words.partition(' to ')[0]}"
     if " to " in words and has_preposition and time.relation == "during":
         return f"between {words.replace(' to ', ' and ')}"
-    usual_word = _PRECISION_WORDS.get(time.precision, "on")
-    preposition = _RELATION_WORDS.get(time.relation, usual_word if has_preposition else "")
+    usual_word = PRECISION_WORDS.get(time.precision, "on")
+    preposition = RELATION_WORDS.get(time.relation, usual_word if has_preposition else "")
     return f"{preposition} {words}".lstrip()

@@ -3,7 +3,8 @@
 from collections.abc import Collection, Sequence
 
 from engine.text.english import read_table, read_words
-from engine.text.facts.vocabulary import ROLE_PREDICATES, is_possession
+from engine.text.english.predicates import ROLE_PREDICATES
+from engine.text.facts.vocabulary import is_possession
 from engine.text.parsing.clauses import Clause
 from engine.text.parsing.phrases import find_meant_noun, find_measure, is_specific
 from engine.text.parsing.tree import Token

@@ -9,13 +9,12 @@ It is better to miss a time than to invent one. A word that may mean something e
 only in a position where it can't, and a time without a date ("at noon", "in the morning") isn't one.
 """
 
-import re
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta, tzinfo
-from typing import Literal, TypeAlias
 
 from engine.text.english import read_words
+from engine.text.english.times import DURATION, ONWARD, RELATIONS, Relation
 from engine.text.time_expressions.periods import Period, Precision
 from engine.text.time_expressions.phrases import Phrase, find_phrases, is_date
 from engine.text.time_expressions.resolution import PhraseResolver
@@ -24,10 +23,6 @@ DAY = 86_400_000_000
 """Microseconds of a day."""
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MICROSECOND = timedelta(microseconds=1)
-
-Relation: TypeAlias = Literal["during", "from", "until", "by", "before", "after"]
-"""How something relates to a time. `from` and `until` are the start and the end of something that lasts, `by` is a
-deadline."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,15 +52,10 @@ class TimeExpression:
     precision: Precision
 
 
-_RELATIONS: dict[str, Relation] = {
-    "since": "from", "starting": "from", "until": "until", "till": "until", "through": "until", "by": "by",
-    "before": "before", "after": "after",
-}  # fmt: skip
 _RANGE_STARTS = frozenset(["from", "between"])
 _RANGE_ENDS = read_words("words.phrases.range_ends")
 _MAX_GROUP = 4
 """Phrases that name one time together: "at 8pm", "on Friday", "evening" and "next week"."""
-_ONWARD = re.compile(r"\s+on(?:wards?)?\b(?=[,.;!?]|\s+(?:i|we)\b|\Z)")
 
 
 def find_time_expressions(text: str, moment: datetime | None, years: Sequence[int] = ()) -> list[TimeExpression]:
@@ -151,10 +141,10 @@ def _are_adjacent(phrase: Phrase, following: Phrase, text: str) -> bool:
 
 def _create_expression(group: list[Phrase], period: Period, text: str, zone: tzinfo) -> TimeExpression:
     preposition, end = group[0].preposition, group[-1].end
-    relation = _RELATIONS.get(preposition, "during")
+    relation = RELATIONS.get(preposition, "during")
     if preposition == "for" and group[0].kind == "counted":
         relation = "from"
-    elif preposition == "from" and (onward := _ONWARD.match(text, end)):
+    elif preposition == "from" and (onward := ONWARD.match(text, end)):
         relation, end = "from", onward.end()
     span = TimeSpan(_microseconds(period.start, zone), _microseconds(period.end, zone))
     return TimeExpression(group[0].start, end, span, relation, period.precision)
@@ -175,13 +165,6 @@ def to_datetime(moment: int) -> datetime:
     return _EPOCH + timedelta(microseconds=moment)
 
 
-_DURATION = re.compile(
-    r"\bfor (?:\w+ ){0,2}?(?:\d+|an?|one|two|three|four|five|six|seven|eight|nine|ten|few|several) "
-    r"(?:day|week|month|year)s?\b",
-    re.IGNORECASE,
-)
-
-
 def mentions_time(text: str) -> bool:
     """Return whether the text names a time, or how long something lasted."""
-    return _DURATION.search(text) is not None or bool(find_time_expressions(text, _EPOCH))
+    return DURATION.search(text) is not None or bool(find_time_expressions(text, _EPOCH))

@@ -9,6 +9,8 @@ from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from typing import Literal, TypeAlias
 
+from engine.text.english.times import HOLIDAYS, MONTHS, SEASONS, WEEKDAYS
+
 Precision: TypeAlias = Literal[
     "minute", "hour", "part of day", "day", "weekend", "week", "month", "quarter", "season", "year", "decade"
 ]
@@ -18,19 +20,6 @@ Selector: TypeAlias = Literal["last", "before last", "this", "next", "after next
 of a verb, include it."""
 
 DAY = timedelta(days=1)
-MONTHS = "january february march april may june july august september october november december".split()
-WEEKDAYS = "monday tuesday wednesday thursday friday saturday sunday".split()
-SEASONS = {"spring": 3, "summer": 6, "autumn": 9, "fall": 9, "winter": 12}
-"""The first month of each season in the northern hemisphere."""
-DAY_PARTS = {"morning": (6, 12), "afternoon": (12, 18), "evening": (18, 24), "night": (18, 30)}
-"""The first and the last hour, counted from midnight. A night ends on the next day."""
-HOLIDAYS = {
-    "christmas": (12, 25), "christmas eve": (12, 24), "christmas day": (12, 25), "boxing day": (12, 26),
-    "new year's eve": (12, 31), "new year's day": (1, 1), "new year's": (1, 1), "new year": (1, 1),
-    "halloween": (10, 31), "valentine's day": (2, 14), "valentine's": (2, 14), "fourth of july": (7, 4),
-    "thanksgiving": (11, 0),
-}  # fmt: skip
-"""Month and day. Thanksgiving is the fourth Thursday."""
 
 
 @dataclass(frozen=True, slots=True)

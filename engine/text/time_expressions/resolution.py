@@ -5,13 +5,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta, tzinfo
 
+from engine.text.english.times import COUNTS, DAY_OFFSETS, DAY_PARTS, MONTHS, SEASONS, WEEKDAYS
 from engine.text.tense import find_tense
 from engine.text.time_expressions.periods import (
     DAY,
-    DAY_PARTS,
-    MONTHS,
-    SEASONS,
-    WEEKDAYS,
     Period,
     Precision,
     Selector,
@@ -23,7 +20,7 @@ from engine.text.time_expressions.periods import (
     select_occurrence,
     year_period,
 )
-from engine.text.time_expressions.phrases import COUNTS, Phrase
+from engine.text.time_expressions.phrases import Phrase
 
 _LEVELS = {
     "clock": 0, "day part": 1, "weekday": 2, "week": 4, "weekend": 4, "month": 5, "quarter": 6, "season": 6, "year": 7,
@@ -33,7 +30,6 @@ _LEVELS = {
 _DAY_LEVEL = 3
 _YEARLY = frozenset(["date", "month date", "month", "season", "quarter", "holiday"])
 _UNITS = frozenset(["week", "month", "quarter", "year", "decade"])
-_DAY_OFFSETS = {"yesterday": -1, "today": 0, "tomorrow": 1, "tonight": 0}
 _TOLERANCE = {
     "week": timedelta(days=3),
     "month": timedelta(days=15),
@@ -274,7 +270,7 @@ def _resolve_day_word(word: str, today: Period) -> Period:
         return _day_part("night", _shift(today, 0 if word == "tonight" else -1))
     if word == "other day":
         return Period(today.start - 4 * DAY, today.start, "day")
-    return _shift(today, _DAY_OFFSETS.get(word) or (-2 if "before" in word else 2 if "after" in word else 0))
+    return _shift(today, DAY_OFFSETS.get(word) or (-2 if "before" in word else 2 if "after" in word else 0))
 
 
 def _shift(day: Period, days: int) -> Period:

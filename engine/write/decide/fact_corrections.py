@@ -8,6 +8,7 @@ from engine.model.commands import Principal, ReviseItem
 from engine.model.events import ItemRecorded
 from engine.model.state import ItemState
 from engine.text.corrections import has_phrase
+from engine.text.english.grammar import NEGATION, OBJECT_END, OPTIONAL_NOT
 from engine.text.entity_patterns import find_mentions
 from engine.text.gazetteer import is_ordinary_word
 from engine.text.speakers import is_unnamed_speaker
@@ -17,11 +18,9 @@ from engine.write.decide.facts import check_contradictions
 from engine.write.decide.staged_view import StagedView
 from memql.types.values import Value
 
-_NEGATION = re.compile(r"\b(?:not(?! only| just)|no|never|cannot|dislikes|hates)\b|n['’]t\b")
 _MAX_SENTENCE_CHARACTERS = 1_000
 """How much of an object is searched for names, while other writers wait."""
 _WORD = re.compile(r"[\w'’-]+")
-_CLAUSE_END = re.compile(r"[,;] | \(| [-–—] | but | instead of |[.!]*\s*\Z")
 
 
 def complete_correction(view: DecisionView, command: ReviseItem, decision: Decision, principal: Principal) -> Decision:
@@ -109,7 +108,7 @@ def read_correction(fact: Mapping[str, Value], text: str) -> tuple[str, bool]:
     elif has_phrase(old_text, old_object):
         object_ = _find_replacement(text, before, old_object, after)
         object_ = object_ or (old_object if has_phrase(text, old_object) else _find_new_name(old_text, text) or text)
-    negations = len(_NEGATION.findall(before)) + len(_NEGATION.findall(_split(text, object_)[0]))
+    negations = len(NEGATION.findall(before)) + len(NEGATION.findall(_split(text, object_)[0]))
     return object_, bool(fact.get("negated")) != bool(negations % 2)
 
 
@@ -127,7 +126,7 @@ def _find_replacement(text: str, before: str, old_object: str, after: str) -> st
     words = before.split()
     lead = r"\s+".join(f"{re.escape(word.removesuffix('s'))}s?" for word in (words[1:] or words)[-2:])
     leads = (re.escape(before.strip()), lead)
-    match = next(filter(None, (re.search(rf"(?<!\w){each}\s+(?:not )?", text) for each in leads)), None)
+    match = next(filter(None, (re.search(rf"(?<!\w){each}\s+{OPTIONAL_NOT}", text) for each in leads)), None)
     if not words or match is None:
         return ""
     rest = text[match.end() :]
@@ -135,7 +134,7 @@ def _find_replacement(text: str, before: str, old_object: str, after: str) -> st
         return old_object
     if after.split():
         rest = re.split(rf" {re.escape(after.split(maxsplit=1)[0])}(?!\w)", rest, maxsplit=1)[0]
-    words = _CLAUSE_END.split(rest, maxsplit=1)[0].split()
+    words = OBJECT_END.split(rest, maxsplit=1)[0].split()
     if old_object[0].isupper() and words and words[0][0].isupper():
         while words[-1][0].islower():  # A name doesn't end in "now".
             words.pop()

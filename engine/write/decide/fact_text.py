@@ -4,6 +4,7 @@ import re
 from collections.abc import Mapping
 
 from engine.model.commands import RememberFact
+from engine.text.english.grammar import DETERMINER, LAST_ARTICLE
 from memql.catalog.predicates import PREDICATES
 from memql.types.values import Value
 
@@ -22,8 +23,6 @@ _NOUNS = frozenset(
 _QUALIFIED_NOUNS = _NOUNS - {"favorite"}
 """Those that say less than their qualifier: "Ada's sister" instead of "Ada's family: sister"."""
 _VERB = re.compile(r"(\w+)(.*)")
-_LAST_ARTICLE = re.compile(r"(?<!\S)(?:an?|the|some) $")
-_DETERMINER = re.compile(r"(?:an?|the|some|another|no|my|his|her|our|their) ", re.IGNORECASE)
 
 
 def describe_fact(subject: str, command: RememberFact, object_text: str) -> str:
@@ -45,8 +44,8 @@ def adapt_fact_text(old: Mapping[str, Value], new: Mapping[str, Value]) -> str:
     if not matches or new_object == old_object:
         return text
     before, after = text[: matches[-1].start()], text[matches[-1].end() :]
-    if _DETERMINER.match(new_object):  # Extracted objects lack their article, but people type one.
-        before = _LAST_ARTICLE.sub("", before)
+    if DETERMINER.match(new_object):  # Extracted objects lack their article, but people type one.
+        before = LAST_ARTICLE.sub("", before)
     return before + new_object + after
 
 

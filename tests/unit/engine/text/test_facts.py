@@ -6,9 +6,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from engine.text.english.predicates import PHRASES, ROLE_PREDICATES
 from engine.text.facts import Fact, Speech, extract_facts, extract_procedures
-from engine.text.facts.predicates import PHRASES
-from engine.text.facts.vocabulary import ROLE_PREDICATES
 from memql.catalog.predicates import PREDICATES
 from tests.harness.text_cases import FACT_FILES, TEXTS, read_conversations, score_facts
 

@@ -9,10 +9,16 @@ Some phrases tell of a change. "Move to" is an event and also tells where somebo
 two rows. "Leave" ends a job, if the one who leaves is known to have it.
 """
 
+import re
 from dataclasses import dataclass
 from typing import Literal, TypeAlias
 
-from memql.catalog.predicates import PREDICATES, Predicate
+from engine.text.english import read_table
+from memql.catalog.predicates import PARTNER_ROLES, PREDICATES, Predicate
+
+ROLES: dict[str, str] = read_table("words")["roles"] | {"partner": " ".join(PARTNER_ROLES)}
+"""What a person can be to another, by predicate."""
+ROLE_PREDICATES = {role: predicate for predicate, roles in ROLES.items() for role in roles.split()}
 
 ObjectKind: TypeAlias = Literal[
     "thing", "noun", "name", "place", "person", "language", "street", "employer", "job", "action", "trait",
@@ -126,3 +132,20 @@ PHRASES = (
     ), "action"),
     PredicatePhrases("switches_to", ("switch to", "switch over to", "migrate to")),
 )  # fmt: skip
+
+GOAL = re.compile(
+    r"(?:in order )?to ((?!be\b|me\b|my\b)[a-z]+(?:[ -][^\s,]+){1,12}),? "
+    r"(?:just |simply |you (?:need|have) to |you must )?",
+    re.IGNORECASE,
+)
+"""The start of a procedure: "To reset the router, …"."""
+RULE = re.compile(
+    r"(?:please |and |so )?(?:(always|remember to|make sure to|be sure to|don['’]t forget to)|(never)) ", re.IGNORECASE
+)
+"""The start of a standing instruction."""
+OTHER_CONTINUATIONS = {
+    "engaged": frozenset(["in", "on", "with"]),
+    "blind": frozenset(["to"]),
+    "deaf": frozenset(["to"]),
+}
+"""Words after a trait with which it is meant differently: "deaf to complaints"."""

@@ -1,0 +1,125 @@
+"""Pronouns, determiners, the forms of words, and the ends of clauses."""
+
+import re
+from typing import Literal, TypeAlias
+
+# Persons
+
+FIRST_PERSON = re.compile(r"(?i)\b(?:i|im|ive|we|me|my|our)\b")
+PRONOUN_I = re.compile(r"(?<![^\W_])I(?![^\W_])", re.IGNORECASE)
+HE_OR_SHE = re.compile(r"\b(?:he|she)\b", re.IGNORECASE)
+Pronoun: TypeAlias = Literal["he", "she"]
+PRONOUN_FORMS: dict[str, Pronoun] = {
+    "he": "he", "him": "he", "his": "he", "himself": "he",
+    "she": "she", "her": "she", "hers": "she", "herself": "she",
+}  # fmt: skip
+THING_PRONOUNS = {"it": "NN", "its": "NN", "they": "NNS", "them": "NNS", "their": "NNS"}
+"""With the tag of a noun that they can refer to."""
+SPEAKER = re.compile(r"(?:i|me|we|(?:the )?(?:user|speaker))\Z|(?:my|our|(?:the )?user['’]s)(?= )", re.IGNORECASE)
+"""How a language model names the speaker, alone or as an owner."""
+ASSISTANT = re.compile(r"you|(?:the )?(?:assistant|ai)", re.IGNORECASE)
+
+# Nouns
+
+POSSESSOR = re.compile(r"\A(?:(?:my|our|his|her|their|your) |.*?'s )", re.IGNORECASE)
+LAST_ARTICLE = re.compile(r"(?<!\S)(?:an?|the|some) $")
+DETERMINER = re.compile(r"(?:an?|the|some|another|no|my|his|her|our|their) ", re.IGNORECASE)
+NEXT_OBJECT = re.compile(r" and (?:an?|another) (?!bit\b|little\b|lot\b|few\b)")
+"""What separates two objects."""
+PLURAL_ROLES = {
+    "kids": "kid", "children": "child", "twins": "twin", "puppies": "puppy", "babies": "baby", "parents": "parent",
+}  # fmt: skip
+FACTORS = {"k": 10**3, "thousand": 10**3, "千": 10**3, "万": 10**4, "m": 10**6, "mio": 10**6, "million": 10**6}
+NUMERALS = {
+    word: str(first + index * step)
+    for first, step, words in (
+        (1, 1, "one two three four five six seven eight nine ten eleven twelve"),
+        (13, 1, "thirteen fourteen fifteen sixteen seventeen eighteen nineteen"),
+        (10, 10, "decade twenty thirty forty fifty sixty seventy eighty ninety hundred"),
+        (1, 1, "first second third fourth fifth sixth seventh eighth ninth tenth"),
+        (1, 1, "once twice thrice"),
+        (1, 1, "eins zwei drei vier fünf sechs sieben acht neun zehn elf zwölf"),
+        (1, 1, "一 二 三 四 五 六 七 八 九 十"),
+    )
+    for index, word in enumerate(words.split())
+}
+
+# Verbs
+
+CONTRACTION = re.compile(r"(?:n['’]t|['’](?:m|re|ve|ll|d|s))\Z", re.IGNORECASE)
+CONTRACTED = re.compile(r"['’](?:m|d|s|t|ve|ll|re)\Z|n['’]t\Z")
+"""The same ending in small letters only, for the search for names."""
+AUXILIARIES = {
+    word: verb
+    for verb, words in {
+        "be": "am is are 'm 're 's ai was were be been being",
+        "have": "have has 've had having",
+        "do": "do does did",
+        "will": "will 'll wo shall gonna",
+        "would": "would 'd could should might may must can ca cannot ought probably maybe perhaps possibly almost "
+        "nearly supposedly apparently",
+        "not": "not n't never hardly barely",
+    }.items()
+    for word in words.split()
+}
+"""Each auxiliary verb, and what counts as one. "Would" stands for all words after which nothing is said to be true."""
+IRREGULAR_VERBS = {
+    "be": "is was been being", "have": "has had had having", "go": "goes went gone going",
+    "come": "comes came come coming", "grow": "grows grew grown growing", "speak": "speaks spoke spoken speaking",
+    "eat": "eats ate eaten eating", "drink": "drinks drank drunk drinking", "drive": "drives drove driven driving",
+    "fly": "flies flew flown flying", "begin": "begins began begun beginning", "take": "takes took taken taking",
+    "quit": "quits quit quit quitting", "give": "gives gave given giving", "buy": "buys bought bought buying",
+    "get": "gets got got getting", "sell": "sells sold sold selling", "lose": "loses lost lost losing",
+    "win": "wins won won winning", "meet": "meets met met meeting", "run": "runs ran run running",
+    "leave": "leaves left left leaving", "break": "breaks broke broken breaking", "die": "dies died died -",
+    "choose": "chooses chose chosen choosing", "split": "splits split split splitting", "tie": "ties tied tied tying",
+    "opt": "opts opted opted opting", "stop": "stops stopped stopped stopping",
+    "plan": "plans planned planned planning", "drop": "drops dropped dropped dropping",
+    "prefer": "prefers preferred preferred preferring", "enroll": "enrolls enrolled enrolled enrolling",
+    "cancel": "cancels cancelled cancelled cancelling",
+    "can't": "can't can't can't can't",
+}  # fmt: skip
+"""The third person, the past, the participle and the progressive of each verb. Nobody who is "dying to see" something
+dies."""
+VERB_FORMS = r"\b((?:used to )?{stem}(?:e|e?s|ed|ing)?)\b"
+"""The forms of a regular verb, for `format`."""
+SHORT_FORMS = {"m": "be", "ve": "have", "'ve": "have", "wanna": "want"}
+"""Verbs that the lemmatizer leaves as they are: "Im", "Ive"."""
+AFTER_VERBS = re.compile(r" (?:a|an|the|my|your|our|me|us|it)\b")
+VERB_OR_ADVERB = re.compile(r"\w{2,}(?:[^e]ed|(?:al|ful|ous|te|ve|nt|ct|er|re|ck)ly)\Z")
+NEGATION = re.compile(r"\b(?:not(?! only| just)|no|never|cannot|dislikes|hates)\b|n['’]t\b")
+OPTIONAL_NOT = "(?:not )?"
+"""What a correction may put before the object: "Ada is not a vegan"."""
+
+# Where something ends
+
+ABBREVIATION = re.compile(
+    r"(?:\b(?:[A-HJ-Z]|Mrs?|Ms|Dr|Prof|St|Mt|Jr|Sr|vs|etc|approx|(?:[a-zA-Z]\.)+[a-zA-Z])|^\W*\d{1,3}|\.\.)\Z",
+    re.MULTILINE,
+)
+"""What comes before a full stop that ends no sentence. Stored vectors depend on it, so it must not change."""
+BEFORE_SUBJECT = re.compile(
+    r"(?:,? (?:and|but|so|because|cause)|[,;:]| [-–—]) (?=(?:I|i|we|my|it|s?he|they|you|can|what|how|[A-Z]\w+ \w+ed)\b)"
+)
+"""What separates a clause from one with a subject of its own."""
+PHRASE_END = re.compile(r"[,;(]|\A for ")
+CLAUSE_START = re.compile(r",\s|\s(?:and|but|so|because|while|when|if)\s")
+"""What separates a time from the verb before it. A subject need not follow."""
+CONTRAST = re.compile(r"[;:—]| - |,? \b(?:but|though|although|however)\b|, (?:so|and)\b", re.IGNORECASE)
+"""What separates an apology from what it adds. A reason is no addition: "I can't say, since …"."""
+CONDITION_END = re.compile(r"[;—]|\b(?:but|because|since)\b", re.IGNORECASE)
+"""What ends a condition. "And" continues it."""
+OBJECT_END = re.compile(r"[,;] | \(| [-–—] | but | instead of |[.!]*\s*\Z")
+"""What ends the object in the corrected text of a fact."""
+CIRCUMSTANCE = re.compile(r" (?:to|for|because|after|at|in|on|since|when)\b.*")
+"""What follows a thing that is given away: "to Ada"."""
+ATTACHED_DASH = re.compile(r"(?<=[a-z]{2})-(?= (?!and |or |to ))")
+"""The tokenizer would take it for a part of its word."""
+
+# Which language a text has
+
+ENGLISH = re.compile(r"\b(?:I|[Mm]y|[Ww]e|[Tt]he|and|lives|works|likes)\b")
+GERMAN = re.compile(
+    r"\b(?:[Dd](?:er|as|em|es)|Die|die(?= [A-ZÄÖÜ])|eine?[mnrs]?|und|ist|sind|wird|nicht|für|mit|bei|zu[mr]?|auf"
+    r"|[Ii]ch|[Ww]ir)\b"
+)

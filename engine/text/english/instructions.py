@@ -1,0 +1,22 @@
+"""The forms of a standing instruction. Only the parser loads them."""
+
+import re
+
+from engine.text.english import read_pattern
+
+OPENING = re.compile(
+    rf"(?:{read_pattern('scope.fillers', 'scope.openers').pattern}\W+){{0,5}}"
+    r"(?:i(?: want| need| would like|'d like) you to |you (?:must|should) )?"
+    r"(?:(?P<lasting>from now on|going forward|in (?:the )?future)\W+(?:please\W+)?)?"
+    r"(?:(?P<always>always|remember to always|make sure to always) "
+    r"|(?P<never>never|do ?n't ever) |(?P<not>do ?n[o']t )"
+    r"|(?P<style>(?=keep (?:your |the )?(?:answers|replies|responses) )))?",
+)
+CALL_ME = re.compile(
+    r"(?:(?:please|just|you can) )*call me (?P<name>[A-Z][\w-]+)\W*(?:from now on\W*)?\Z", re.IGNORECASE
+)
+REPLACED = re.compile(
+    r"(?P<verb>\w+(?: (?:in|with))?) (?:(?!\b(?:in|for|when|on|if)\b).)+?"
+    r",? (?:not|instead of|rather than) (?:in |with )?(?P<old>.+)"
+)
+"""An instruction without a circumstance that names the one that it replaces."""
