@@ -26,11 +26,11 @@ class AnnotatedText:
     """A text by `author`. If it is a part of a longer one, `head` is the start of that, which may say that the rest is
     pasted or made up. All positions are characters of `text`.
 
-    >>> text = AnnotatedText("I am pregnant. April fools! I like tea.", "Ann")
+    >>> text = AnnotatedText("I own a yacht. Scratch that. I like tea.", "Ann")
     >>> text.sentences[0].retraction.text
-    'April fools!'
+    'Scratch that.'
     >>> text.sincere_words
-    '                          ! I like tea.'
+    '                           . I like tea.'
     """
 
     def __init__(self, text: str, author: str, *, head: str = "") -> None:
