@@ -10,6 +10,7 @@ user gets 15 of them, and 300 messages of a history (`bench/harness/histories.py
 import argparse
 import json
 from collections import Counter
+from collections.abc import Iterator
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
@@ -35,7 +36,15 @@ def create_history(other: History, cases: list[dict[str, str]]) -> History:
         [{**each, "time": (START + timedelta(days=day)).isoformat()} for each in messages]
         for day, messages in enumerate(conversations)
     ]
-    return History(dated, ())
+    return History(dated, (), [(case["old"], case["later"]) for case in cases if case["kind"] == "changes"])
+
+
+def create_histories(file: Path, half: str) -> Iterator[tuple[History, list[dict[str, str]]]]:
+    """Yield the history of each user, with their cases."""
+    first = int(half == "held-out")
+    cases = [{**case, "kind": kind} for kind, each in json.loads(CASES.read_text()).items() for case in each[first::2]]
+    for number, other in enumerate(read_histories(file)[first::2][:USERS]):
+        yield create_history(other, cases[number::USERS]), cases[number::USERS]
 
 
 def has_statement(text: str, statement: str) -> bool:
@@ -51,13 +60,11 @@ def main() -> None:
     parser.add_argument("--data", type=Path, help="keep the memories here, so that the next run need not make them")
     parser.add_argument("--save", type=Path, help="write all contexts to this file, to be read")
     options = parser.parse_args()
-    half = int(options.half == "held-out")
-    cases = [{**case, "kind": kind} for kind, each in json.loads(CASES.read_text()).items() for case in each[half::2]]
     rows = []
     with memql.open(options.data, settings={"limits.memory_wait_ms": 3_600_000}, timeout=3_600) as db:
-        for number, other in enumerate(read_histories(options.file)[half::2][:USERS]):
-            user, own_cases = db.user(f"{options.half}-{number}"), cases[number::USERS]
-            record_history(user, create_history(other, own_cases))
+        for number, (history, own_cases) in enumerate(create_histories(options.file, options.half)):
+            user = db.user(f"{options.half}-{number}")
+            record_history(user, history)
             for case in own_cases:
                 text = user.context(case["request"], max_tokens=options.tokens).text
                 shown = " and ".join(field for field in ("old", "later") if has_statement(text, case[field]))

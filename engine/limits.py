@@ -162,7 +162,7 @@ class Limits(BaseModel):
     """Essential facts in each section of a profile, such as allergies, instructions or relatives: more than people
     usually have."""
     profile_section_lines: int = Field(6, ge=0)
-    """Other lasting facts in each section of a profile: it goes into every prompt, and a search finds the rest."""
+    """Other lasting facts in each section of a profile. A search finds the rest."""
     profile_dated_lines: int = Field(4, ge=0)
     """The latest events in a profile, and the latest plans and decisions."""
     profile_line_characters: int = Field(300, ge=20)

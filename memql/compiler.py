@@ -24,7 +24,7 @@ Store: TypeAlias = Literal["graph", "vectors", "texts"]
 
 _SIGNAL_STORES: Mapping[str, Store] = {"meaning": "vectors", "words": "texts"}
 """The store that each signal of a search reads. Distances in the graph are computed without one."""
-_VECTOR_FUNCTIONS = frozenset({"similarity"})
+_VECTOR_FUNCTIONS = frozenset({"similarity", "sentences", "sentence_labels"})
 """Functions that read stored vectors."""
 
 

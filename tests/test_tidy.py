@@ -17,7 +17,7 @@ import pytest
 ROOT = Path(__file__).parent.parent
 LAYERS = ("memql", "engine", "server")
 """From the bottom up: a layer imports only those before it."""
-PYTHON_FOLDERS = (*LAYERS, "tests", "bench")
+PYTHON_FOLDERS = (*LAYERS, "tests", "bench", "training")
 
 LAUNCHER = ROOT / "memql" / "__main__.py"
 """It is above all layers, and in `memql` because only that is at the top level of an installation."""
@@ -82,11 +82,14 @@ NO_ENGLISH_READING = (
     "engine.lifecycle.insights.compression.log_lines",
     "engine.lifecycle.themes.theme_text._CODE_LINE",
     "engine.text.machine_text",
-    # Identifiers: types, roles, keys, tags, labels of the parser, and the shapes of names in code.
+    # Identifiers: types, roles, keys, tags, signals, labels of the parser, and the shapes of names in code.
+    "engine.context.candidates._read_signals",
+    "engine.context.text._GENERATED_NAME",
     "engine.llm.background.ENTITY_TYPES",
     "engine.llm.fact_prompt._EXAMPLES",
     "engine.llm.mismatches._OBJECT_TYPES",
     "engine.query.writes.statement._STEP_PLACE",
+    "engine.search.weights",
     "engine.text.facts.vocabulary._PRODUCT_LIKE",
     "engine.text.parsing.clause_facts._NAMED_KINDS",
     "engine.text.parsing.names._CODE_SHAPE",
@@ -100,14 +103,6 @@ NO_ENGLISH_READING = (
     "engine.text.speakers._CLIENT_KEY",
 )
 """Modules and constants whose words only look like English."""
-ENGLISH_UNTIL_CLASSIFIER = (
-    "engine.context",
-    "engine.lifecycle.insights.compression.chosen_sentences",
-    "engine.profiles.sections",
-    "engine.query.importance",
-    "engine.search.weights",
-)
-"""Modules that keep their English words until a trained classifier replaces them."""
 
 TEXT_SUFFIXES = frozenset({"", *".py .md .toml .sh .lark .memql .yml .yaml .ts .tsx .conf .service .tpl".split()})
 OUR_DOT_FOLDERS = frozenset({".ci", ".github"})
@@ -386,9 +381,7 @@ def test_english_words_are_in_one_package() -> None:
         f"{path}:{problem} of English words belongs in {ENGLISH}"
         for path in python_files("engine")
         for statement in parse(path).body
-        if not is_in(
-            f"{module_name(path)}.{defined_name(statement)}", ENGLISH, *NO_ENGLISH_READING, *ENGLISH_UNTIL_CLASSIFIER
-        )
+        if not is_in(f"{module_name(path)}.{defined_name(statement)}", ENGLISH, *NO_ENGLISH_READING)
         for problem in find_english(statement)
     )
 

@@ -1,6 +1,7 @@
 """Read three public data sets as histories of one user, each with requests and their evidence. Provide your own copies:
 LoCoMo (Snap Research), BEAM (Tavakoli et al.), and chats assembled from LongMemEval, PrefEval and Memora."""
 
+import gzip
 import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
@@ -29,10 +30,12 @@ class History:
 
     conversations: Sequence[Sequence[Mapping[str, str]]]
     requests: Sequence[Request]
+    changes: Sequence[tuple[str, str]] = ()
+    """Statements, each with a later one that changes it."""
 
 
 def read_histories(path: Path) -> list[History]:
-    entries = json.loads(path.read_text())
+    entries = json.loads(gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes())
     if "qa" in entries[0]:
         return list(_read_locomo(path, entries))
     return [(_read_sessions if "sessions" in entry else _read_beam)(entry) for entry in entries]
@@ -50,7 +53,8 @@ def _read_sessions(entry: Mapping[str, Any]) -> History:
         Request(each["question"], each["type"], str(each.get("answer", "")), each["evidence"])
         for each in entry["questions"]
     ]
-    return History(conversations, requests)
+    changes = {(each["outdated"][0], each["evidence"][0]) for each in entry["questions"] if "outdated" in each}
+    return History(conversations, requests, sorted(changes))
 
 
 def _read_beam(entry: Mapping[str, Any]) -> History:

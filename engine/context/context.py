@@ -1,9 +1,9 @@
 """Write the context for a request: the user's own words, found and dated, for the agent's model to judge.
 
 hits of the search
-  → candidates         sentences with their scores                     candidates, standing
+  → candidates         sentences with their scores                     history, candidates, standing
   → later statements   what the owner said later about the same        later_statements, doubted_statements
-  → selection          units of sentences that fit into the budget     selection, surroundings, draft
+  → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
   → text               numbered lines under their days                 text, notes
 """
 
@@ -14,33 +14,46 @@ from engine.context.candidates import Candidate, find_candidates
 from engine.context.corpus import Corpus
 from engine.context.doubted_statements import DoubtedStatements
 from engine.context.draft import Cause, Draft, Reason
+from engine.context.history import Histories
 from engine.context.later_statements import LaterStatements
-from engine.context.messages import Sentence
+from engine.context.messages import Sentence, name_labels
+from engine.context.omissions import Omission
 from engine.context.request import Request
-from engine.context.selection import Omission, Selection
-from engine.context.standing import ProfileStatement, find_decisions, find_lasting_sentences, find_profile_statements
+from engine.context.selection import Selection
+from engine.context.standing import (
+    STANDING,
+    ProfileStatement,
+    find_own_sentences,
+    find_profile_statements,
+    find_standing_lines,
+)
 from engine.context.text import BYTES_PER_TOKEN
 from engine.model.state import ItemState
 from engine.profiles.profile import Profile
 from engine.projections.columns.visibility import Mask
 from engine.read.read_view import ReadView
 from engine.search.ranking import Ranking
-from engine.search.weights import SENTENCE_WEIGHTS
+from engine.search.weights import SELECTION_WEIGHTS, SENTENCE_WEIGHTS
+from engine.text.labels.labels import Act, Label, Subject
 
 _STANDING_SHARE, _PROFILE_SHARE = 0.75, 0.5
 """Shares of the budget that what always holds, and a profile as a whole, may take before the sentences that match. Both
 get what these leave, too. The first line that always holds may take all."""
+_QUOTED_SHARE = 1 / 3
+"""The share up to which quotations that always hold go before the clear matches. They are less certain than facts."""
 
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """A numbered line of a context. `shares` are what each signal added to the score of its best sentence."""
+    """A numbered line of a context. `shares` are what each signal added to the score of its best sentence,
+    and `labels` are the acts and subjects of its sentences, with their probabilities."""
 
     label: str
     item: ItemState
     text: str
     cause: Cause
     shares: Mapping[str, float] = field(default_factory=dict)
+    labels: Mapping[str, float] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,11 +75,14 @@ def write_context(
     """Return the context from the items of the mask `keep`, of which `ranking` has all candidates of the search.
     `is_own_profile`: the principal wants its own, even if there is none yet. That of another entity is shown whole."""
     corpus = Corpus(view, keep, ranking.passage_query)
-    candidates = [] if request.is_overview else find_candidates(corpus, request, ranking)
+    labels: list[Label] = [*(STANDING if is_own_profile else ()), *request.labels.select(Subject)]
+    histories = Histories(corpus, [*labels, Act.DECISION] if request.is_overview else labels, ranking.dense_ids)
+    history = histories.read(view.scope.principal.id)
+    candidates = [] if request.is_overview else find_candidates(corpus, request, ranking, history)
     is_whole = not is_own_profile or request.asks_about_user
     statements = find_profile_statements(corpus, request, profile, is_whole=is_whole) if profile else []
     standing = [each for each in statements if each.is_always]
-    lasting = find_lasting_sentences(corpus, profile, standing) if is_own_profile else []
+    always = find_standing_lines(history, profile, standing) if is_own_profile else standing
 
     messages = list(dict.fromkeys(each.sentence.message for each in candidates if each.is_relevant))
     corpus.load_neighbours([message.item.dense for message in messages])
@@ -74,27 +90,37 @@ def write_context(
     max_bytes = request.max_tokens * BYTES_PER_TOKEN
     remarks = remarks if 2 * len(remarks.encode()) <= max_bytes else ""
     draft = Draft(corpus, profile, messages, DoubtedStatements(corpus, messages))
-    later = LaterStatements(corpus, request.topics, ranking.dense_ids)
-    selection = Selection(corpus, request, later, draft, max_bytes - len(remarks.encode()))
+    selection = Selection(corpus, request, LaterStatements(histories), draft, max_bytes - len(remarks.encode()))
 
-    def add(line: ProfileStatement | Sentence, share: float) -> bool:
-        if isinstance(line, Sentence):
-            return selection.add_sentence(line, Cause(Reason.ALWAYS), share)
-        return selection.add_statement(line, share)
-
-    always = _sort_by_relevance([*standing, *lasting], candidates)
-    others = [each for each in statements if not each.is_always]
-    left = [line for line in always if not add(line, _STANDING_SHARE if draft.size else 1)]
-    left += [
-        line for line in others if not (is_whole or line.sentence.terms <= line.terms) or not add(line, _PROFILE_SHARE)
-    ]
-    for decision in find_decisions(corpus, profile) if request.is_overview else ():
+    left = _add_standing(selection, draft, _sort_by_relevance(always, candidates), candidates)
+    for line in (each for each in statements if not each.is_always):
+        if not (is_whole or line.sentence.terms <= line.terms) or not selection.add_statement(line, _PROFILE_SHARE):
+            left.append(line)
+    decisions = find_own_sentences(history, profile, Act.DECISION) if request.is_overview else ()
+    for decision in sorted(decisions, key=lambda each: each.message.order, reverse=True):
         selection.add_sentence(decision, Cause(Reason.MATCH))
     selection.add_candidates(candidates)
     for line in left:
-        if isinstance(line, Sentence) or line.sentence not in draft.sentences:
-            add(line, 1)
+        if line.sentence not in draft.sentences:
+            selection.add_statement(line)
     return _describe(draft, selection, candidates, remarks)
+
+
+def _add_standing(
+    selection: Selection, draft: Draft, lines: Sequence[ProfileStatement | Sentence], candidates: Sequence[Candidate]
+) -> list[ProfileStatement]:
+    """Add what always holds, and return the lines of the profile that have to wait for the matches."""
+    facts = (line for line in lines if isinstance(line, ProfileStatement))
+    left = [line for line in facts if not selection.add_statement(line, _STANDING_SHARE if draft.size else 1)]
+    quotations, cause = (line for line in lines if isinstance(line, Sentence)), Cause(Reason.ALWAYS)
+    waiting = [
+        each for each in quotations if not selection.add_sentence(each, cause, _QUOTED_SHARE if draft.size else 1)
+    ]
+    if waiting:
+        selection.add_candidates([each for each in candidates if each.score >= SELECTION_WEIGHTS["clear match"]])
+    for quotation in waiting:
+        selection.add_sentence(quotation, cause)
+    return left
 
 
 def _sort_by_relevance(
@@ -108,12 +134,18 @@ def _sort_by_relevance(
 
 def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate], remarks: str) -> WrittenContext:
     profile_lines = [
-        Line(f"P{number}", each.line.fact, each.text, Cause(Reason.ALWAYS if each.is_always else Reason.MATCH))
+        Line(
+            f"P{number}",
+            each.line.fact,
+            each.text,
+            Cause(Reason.ALWAYS if each.is_always else Reason.MATCH),
+            labels=name_labels([each.sentence]),
+        )
         for number, each in enumerate(draft.statements, 1)
     ]
     signals = {each.sentence: each.signals for each in candidates}
     lines = [
-        Line(str(number), message.item, statement.text, Cause(Reason.MATCH))
+        Line(str(number), message.item, statement.text, Cause(Reason.MATCH), labels=name_labels([statement.sentence]))
         for number, (message, statement) in enumerate(draft.restated.items(), 1)
     ]
     noted_items = []
@@ -123,7 +155,9 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
             name: SENTENCE_WEIGHTS[name] * value for name, value in signals.get(sentences[0], {}).items() if value
         }
         body = f"{entry.heading}: {entry.body}" if message.is_section else entry.body  # Adapters show lines alone.
-        lines.append(Line(str(number), message.item, body, draft.sentences[sentences[0]], shares))
+        lines.append(
+            Line(str(number), message.item, body, draft.sentences[sentences[0]], shares, name_labels(sentences))
+        )
         noted_items += [note.item for note in draft.find_notes(sentences) if note.item is not message.item]
     omissions = {
         message.item.dense: selection.omissions.get(message, Omission.NO_SPACE)

@@ -16,9 +16,6 @@ from engine.search.passages import PassageQuery
 from engine.search.signals import Vector
 from memql.errors import Refusal
 
-_MAX_WORD_MATCHES = 2_000
-"""The newest items with the words of a topic or a cue that are considered."""
-
 
 class Corpus:
     """The items of the mask `keep`, for the query of a search."""
@@ -31,7 +28,6 @@ class Corpus:
         self.width = 0 if query.vector is None else len(query.vector)
         calibration = view.embedder.calibrate() if view.embedder and view.embedder.model == query.model else REFERENCE
         self.calibration = REFERENCE if isinstance(calibration, Refusal) else calibration
-        self._matches: dict[frozenset[str], Numbers] = {}
         self._vectors: dict[Sentence, Vector] = {}
         self._neighbours: dict[int, tuple[int, int]] = {}
 
@@ -46,12 +42,6 @@ class Corpus:
         is_memory = columns.column("kind")[dense_ids] == columns.codes.get("Memory", -1)
         memories: Numbers = dense_ids[is_memory & (columns.column("owner")[dense_ids] == columns.codes.get(owner, -1))]
         return memories
-
-    def find_any(self, terms: frozenset[str]) -> Numbers:
-        """Return the items with any of these terms, in ascending order."""
-        if terms not in self._matches:
-            self._matches[terms] = self.select(self.words.find_newest(terms, _MAX_WORD_MATCHES))
-        return self._matches[terms]
 
     def check_deadline(self) -> None:
         if refusal := self.view.check_deadline():

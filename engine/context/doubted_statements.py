@@ -68,7 +68,7 @@ def find_later_sentences(corpus: Corpus, doubt: Doubt) -> list[Sentence]:
     """Return the sentences of a doubt; none if their message can't be a line, as when a filter excludes it."""
     for item in filter(None, (doubt.memory, doubt.event)):
         if len(corpus.select(np.array([item.dense]))):
-            message = corpus.messages.read_around(item, doubt.span[0])
+            (message,) = corpus.messages.read_around([(item, doubt.span[0])])
             return locate_passage(message, str(doubt.event.properties["content"]), *doubt.span)
     return []
 

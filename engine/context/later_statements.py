@@ -5,165 +5,117 @@ entailment models can tell.
 """
 
 import math
-from collections.abc import Iterator, Mapping, Sequence
-from functools import reduce
+from collections.abc import Iterator
 from typing import Any, NamedTuple
 
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.context import cues
-from engine.context.corpus import Corpus
-from engine.context.messages import Sentence, find_terms
-from engine.context.sentence_table import read_table
-from engine.context.topics import to_bits, topic_terms
-from engine.projections.columns.visibility import Numbers
-from engine.projections.texts.terms import tokenize
-from engine.search.weights import LATER_WEIGHTS, MIN_LATER_SCORE
+from engine.context.history import Histories, History
+from engine.context.messages import NEGATIONS, Sentence, find_terms
+from engine.search.weights import LATER_WEIGHTS, SELECTION_WEIGHTS
+from engine.text.english import cues
+from engine.text.labels.labels import LASTING, TASKS, Act, to_signal
 
-_NEWEST_MEMORIES, _TOPIC_MEMORIES = 2_000, 300
-"""Compared are the newest memories of an owner, those of each topic of the request, and the search's candidates."""
 _MAX_STATEMENTS = 3
-_MIN_SIMILARITY, _LINKS = 0.22, ("rare word", "name", "topic", "denial", "pronoun")
-"""A sentence needs this cosine or one of these signals: words of change alone tell of some other change."""
-_RIVAL, _USUAL_RIVAL_SCORE = 6, -3.0
-"""The place of the later sentence that shows how much the subject is talked about anyway."""
+_RELATED = 0.25
+"""The cosine from which two sentences have to do with each other."""
 _USUAL_TERMS = 5
 """Words with a meaning in a plain statement."""
 _RARE_WORD_SENTENCES = 3
 """Sentences with a word up to which it counts in full."""
-_NEGATIONS = find_terms("no not never")
-"""They have a meaning, but are no subject that two sentences could share."""
 
 
 class LaterStatement(NamedTuple):
-    """From the score 0 on, the earlier statement is never shown without it."""
+    """`share` is the probability that it is the sentence that changes the earlier one."""
 
     sentence: Sentence
-    score: float
+    share: float
+
+    @property
+    def is_likely(self) -> bool:
+        """Whether the earlier statement is never shown without it."""
+        return self.share >= SELECTION_WEIGHTS["likely change"]
 
 
 class LaterStatements:
-    """Finds them for the statements of one context. `topics` are those of its request, `hits` those of its search."""
+    """Finds them for the statements of one context."""
 
-    def __init__(self, corpus: Corpus, topics: frozenset[str], hits: Numbers) -> None:
-        self._corpus, self._topics, self._hits = corpus, topics, hits
-        self._histories: dict[str, _History] = {}
+    def __init__(self, histories: Histories) -> None:
+        self._histories = histories
+        self._comparisons: dict[str, Comparison] = {}
         self._found: dict[Sentence, list[LaterStatement]] = {}
 
     def find(self, earlier: Sentence) -> list[LaterStatement]:
-        """Return the later statements, the most certain first, and at most one of each message."""
+        """Return the later statements, the likeliest first, and at most one of each message."""
         if earlier not in self._found:
-            self._found[earlier] = list(self._read_history(earlier.message.item.owner).find_later(earlier))
+            if (owner := earlier.message.item.owner) not in self._comparisons:
+                self._comparisons[owner] = Comparison(self._histories.read(owner))
+            self._found[earlier] = list(self._comparisons[owner].find_later(earlier))
         return self._found[earlier]
 
-    def _read_history(self, owner: str) -> "_History":
-        if owner not in self._histories:
-            corpus = self._corpus
-            dense_ids = corpus.select_memories(corpus.view.scope.list_versions(corpus.keep), owner)
-            if len(dense_ids) > _NEWEST_MEMORIES:
-                on_topic = (corpus.find_any(topic_terms(topic))[-_TOPIC_MEMORIES:] for topic in self._topics)
-                related = corpus.select_memories(np.concatenate([self._hits, *on_topic]), owner)
-                dense_ids = np.union1d(dense_ids[-_NEWEST_MEMORIES:], related)
-            self._histories[owner] = _History(corpus, owner, corpus.select(dense_ids))
-        return self._histories[owner]
 
+class Comparison:
+    """Compares statements with all sentences of a history."""
 
-class _History:
-    """The sentences of some memories of an owner, with their vectors."""
-
-    def __init__(self, corpus: Corpus, owner: str, dense_ids: Numbers) -> None:
-        self._corpus = corpus
-        table, column = read_table(corpus, owner, dense_ids), corpus.view.scope.columns.column
-        is_wanted = np.isin(table.rows["dense"], dense_ids)
-        rows = self._rows = table.rows[is_wanted]
-        terms = table.terms[is_wanted[table.terms["row"]]]
-        self._hashes, self._is_name = terms["hash"].copy(), terms["is_name"]
-        self._term_rows = (np.cumsum(is_wanted) - 1)[terms["row"]]
-        self._times, self._roots, self._authors = (
-            column(name)[rows["dense"]] for name in ("valid_from", "root", "author")
-        )
-        self._vectors, query = corpus.read_vectors_at(rows["dense"], rows["start"]), corpus.query.vector
-        speakers = (corpus.view.scope.columns.names[code] for code in np.unique(self._authors).tolist() if code)
+    def __init__(self, history: History) -> None:
+        self._history, self._corpus = history, history.corpus
+        self._times, self._roots, self._authors = map(history.read_column, ("valid_from", "root", "author"))
+        names = self._corpus.view.scope.columns.names
+        speakers = (names[code] for code in np.unique(self._authors).tolist() if code)
         self._speaker_terms = find_terms(" ".join(speakers))  # People address each other by name, whatever about.
-        self._topic_matches: dict[str, NDArray[np.float64]] = {}
-        self._has_vector = self._vectors.any(axis=1)
+        self._has_vector = history.vectors.any(axis=1)
         self._own_signals = {
-            "bias": 1,
-            "no cue": ~(rows["change"] | rows["news"] | rows["number"]),
-            "request": 0 if query is None else corpus.calibration.convert_matches(self._vectors @ query),
-            "length": np.log(np.maximum(rows["term_count"], _USUAL_TERMS) / _USUAL_TERMS),
-            **{name: rows[name] for name in ("change", "news", "question", "remark")},
+            "change": to_signal(history.read_probabilities(Act.CHANGE, Act.CORRECTION)),
+            "length": np.log(np.maximum(history.rows["term_count"], _USUAL_TERMS) / _USUAL_TERMS),
+            "question": history.rows["question"],
         }
-        self._own_scores = _weigh(self._own_signals)
 
     def find_later(self, earlier: Sentence) -> Iterator[LaterStatement]:
-        signals, (time, root) = self._compare(earlier), earlier.message.order
-        scores = self._own_scores + _weigh(signals)
-        is_related = (signals["similarity"] >= _MIN_SIMILARITY) | (sum(signals[name] for name in _LINKS) >= 0.5)
-        is_later = (self._times > time) | ((self._times == time) & (self._roots > root))
-        if is_later.sum() > _RIVAL:
-            rival = np.partition(scores[is_later], -_RIVAL)[-_RIVAL]
-            scores += LATER_WEIGHTS["crowd"] * max(0, rival - _USUAL_RIVAL_SCORE)
-        rows = np.flatnonzero(is_later & is_related & (scores >= MIN_LATER_SCORE))
-        newest_first = rows[np.lexsort((self._roots[rows], self._times[rows]))[::-1]]
-        best = newest_first[np.argsort(-scores[newest_first].round(3), kind="stable")][:_MAX_STATEMENTS]
-        seen: set[int] = set()
-        for row in (*best, *newest_first[scores[newest_first] >= 0][:1]):
-            dense, start = int(self._rows["dense"][row]), int(self._rows["start"][row])
-            (item,) = self._corpus.view.items([dense])
-            for sentence in self._corpus.messages.read_around(item, start).select((start, start + 1)):
-                if dense not in seen and sentence.is_own:
-                    seen.add(dense)
-                    yield LaterStatement(sentence, float(scores[row]))
+        scores = sum(LATER_WEIGHTS[name] * values for name, values in self.read_signals(earlier).items())
+        odds = np.exp(scores) * self.select_later(earlier)
+        # Where many sentences qualify, the subject is just a frequent one, and each has a small share.
+        shares = odds / (1 + odds.sum())
+        rows = np.flatnonzero(shares >= SELECTION_WEIGHTS["possible change"])
+        rows = rows[np.lexsort((self._roots[rows], self._times[rows], shares[rows].round(3)))[::-1]][:_MAX_STATEMENTS]
+        seen = set()
+        for sentence, share in zip(self._history.read_sentences(rows), shares[rows].tolist(), strict=True):
+            if sentence and sentence.is_own and sentence.message not in seen:
+                seen.add(sentence.message)
+                yield LaterStatement(sentence, share)
 
-    def _compare(self, earlier: Sentence) -> dict[str, Any]:
-        """Return the signals of each sentence that depend on the earlier one."""
-        corpus, rows = self._corpus, self._rows
+    def select_later(self, earlier: Sentence) -> NDArray[np.bool_]:
+        time, root = earlier.message.order
+        is_later: NDArray[np.bool_] = (self._times > time) | ((self._times == time) & (self._roots > root))
+        return is_later
+
+    def read_signals(self, earlier: Sentence) -> dict[str, Any]:
+        """Return the signals of `LATER_WEIGHTS`, each for all sentences or as one number."""
+        corpus, history, rows = self._corpus, self._history, self._history.rows
         common, rarities, names = np.zeros((3, len(rows)), np.float32)
-        terms = list(earlier.terms - self._speaker_terms - _NEGATIONS)
-        for term, found in self._look_up(terms):
-            matches = self._term_rows[found]
+        terms = list(earlier.terms - self._speaker_terms - NEGATIONS)
+        for term, matches, is_name in history.find_terms(terms):
             common[matches] += 1
             rarities[matches] = np.maximum(rarities[matches], min(1, _RARE_WORD_SENTENCES / len(matches)))
-            names[matches if term in earlier.names else matches[self._is_name[found]]] = 1
-        pronouns = [pronoun for pronoun, people in cues.PEOPLE.items() if earlier.has(people)]
+            names[matches if term in earlier.names else matches[is_name]] = 1
         vector = corpus.read_vector(earlier)
         overlaps = common / np.sqrt(np.maximum(len(terms) * rows["term_count"], 1))
-        similarities = corpus.convert_similarities(self._vectors @ vector)
+        similarities = corpus.convert_similarities(history.vectors @ vector)
+        subjects = to_signal(history.match_subjects(earlier.labels))
+        has_vectors = self._has_vector & vector.any()
+        pronouns = [pronoun for pronoun, people in cues.PEOPLE.items() if earlier.has(people)]
         authors = self._authors != corpus.view.scope.columns.codes.get(earlier.message.author, 0)
         return {
-            "similarity": np.where(self._has_vector & vector.any(), similarities, overlaps),
+            "bias": 1,
+            "similarity": np.where(has_vectors, similarities, overlaps),
+            "distance": np.maximum(1 - np.where(has_vectors, similarities / _RELATED, np.maximum(common, subjects)), 0),
             "rare word": rarities,
             "name": names,
-            "denial": self._has_any([f"not {term}" for term in tokenize(earlier.text)]),
-            "pronoun": self._has_any(pronouns) if pronouns else 0,
-            "topic": reduce(np.maximum, map(self._match_topic, earlier.topics), np.zeros(len(rows))),
+            "pronoun": np.isin(rows["pronoun"], pronouns) if pronouns else 0,
+            "subject": subjects,
             "numbers": rows["number"] & earlier.has(cues.NUMBER),
             "other speaker": authors & (self._authors > 0) & bool(earlier.message.author),
+            "earlier statement": to_signal(earlier.labels.find_max((*LASTING, *TASKS, Act.INSTRUCTION))),
             "earlier length": math.log(max(len(terms), _USUAL_TERMS) / _USUAL_TERMS),
-            "earlier remark": earlier.has(cues.REMARK),
+            **self._own_signals,
         }
-
-    def _look_up(self, terms: Sequence[str]) -> Iterator[tuple[str, slice]]:
-        """Yield those of the terms that some sentence has, each with its entries in the table."""
-        hashes = np.array([hash(term) for term in terms], np.int64)
-        firsts, ends = self._hashes.searchsorted(hashes).tolist(), self._hashes.searchsorted(hashes, "right").tolist()
-        return ((term, slice(first, end)) for term, first, end in zip(terms, firsts, ends, strict=True) if first < end)
-
-    def _has_any(self, terms: Sequence[str]) -> NDArray[np.bool_]:
-        has_term = np.zeros(len(self._rows), np.bool_)
-        for _, found in self._look_up(terms):
-            has_term[self._term_rows[found]] = True
-        return has_term
-
-    def _match_topic(self, topic: str) -> NDArray[np.float64]:
-        """Return 0 for the sentences without a topic, and for the others about 1: the fewer they are, the more."""
-        if topic not in self._topic_matches:
-            has_topic = (self._rows["topics"] & to_bits([topic])) > 0
-            self._topic_matches[topic] = has_topic * float(np.clip(1.5 - 0.2 * math.log1p(has_topic.sum()), 0.5, 1.2))
-        return self._topic_matches[topic]
-
-
-def _weigh(signals: Mapping[str, Any]) -> Any:
-    return sum(LATER_WEIGHTS[name] * values for name, values in signals.items())

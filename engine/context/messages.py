@@ -1,12 +1,13 @@
 """Read the text of an item as sentences, with what can be told of each without the request."""
 
 import re
-from collections.abc import Sequence
+from collections import defaultdict
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from engine.context import cues
-from engine.context.topics import find_topics
+import numpy as np
+
 from engine.model.documents import (
     format_header,
     is_section,
@@ -16,9 +17,13 @@ from engine.model.documents import (
 )
 from engine.model.state import ItemState
 from engine.projections.texts.terms import ANALYZER, normalize_words
+from engine.projections.vectors.projection import SENTENCES
 from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.english.grammar import FIRST_PERSON
+from engine.text.labels.classifier import Vector, find_classifier
+from engine.text.labels.labels import Act, Ask, Label, Subject
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
 from engine.text.passages import Span
 from engine.text.roles import read_role
@@ -30,8 +35,10 @@ _WHOLE_CHARACTERS, _WINDOW_CHARACTERS = 32_000, 8_000
 """Of a text beyond the first, the second is read on each side of the match: more than a private key has."""
 _HEAD_CHARACTERS = 1_000
 _BEFORE_ALL = -(2**62)
-_BYTES_PER_CHARACTER = 40
+_BYTES_PER_CHARACTER = 50
 """Memory of a message with all that is known about its sentences."""
+_MIN_SMALL_TALK = 0.8
+"""The probability from which a sentence counts as small talk. It is high, since no context has such a one."""
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
 
 
@@ -39,6 +46,10 @@ def find_terms(text: str) -> frozenset[str]:
     """Return the terms of the text index for those words of a text that say something."""
     words = (word for word in normalize_words(text).split() if word not in UNINFORMATIVE_WORDS)
     return frozenset(ANALYZER.analyze(" ".join(words)))
+
+
+NEGATIONS = find_terms("no not never")
+"""They have a meaning, but are no subject that two sentences could share."""
 
 
 class Message(AnnotatedText):
@@ -56,6 +67,8 @@ class Message(AnnotatedText):
             (_BEFORE_ALL + item.stream, read_order(item)) if self.is_section else (item.valid_from, item.root)
         )
         """Documents come first, each in its own order."""
+        self.vector_state = 0
+        """The `vector_state` of the reader that has labelled it."""
 
     @cached_property
     def sentences(self) -> "list[Sentence]":
@@ -69,6 +82,10 @@ class Message(AnnotatedText):
     @cached_property
     def speaker(self) -> str:
         return label_speaker(self.author, self.role)
+
+    @cached_property
+    def terms(self) -> frozenset[str]:
+        return frozenset(term for sentence in self.sentences for term in sentence.terms)
 
     @cached_property
     def heading_terms(self) -> frozenset[str]:
@@ -100,51 +117,102 @@ class Sentence(AnnotatedSentence):
         return find_terms(" ".join(names)) if (names := _NAME.findall(self.text)) else frozenset()
 
     @cached_property
-    def topics(self) -> frozenset[str]:
-        return find_topics(self.terms)
+    def is_noise(self) -> bool:
+        """Whether it has no word that means something by itself, such as "Yes" or "Thanks"."""
+        return len(self.terms) < 2 and not self.message.is_section and detect_noise(self.text) is not None
 
     @cached_property
     def is_small_talk(self) -> bool:
-        return len(self.terms) < 2 and not self.message.is_section and detect_noise(self.text) is not None
+        is_spoken = bool(self.message.item.stream) and not self.message.is_section
+        return self.is_noise or (is_spoken and self.labels[Act.SMALLTALK] >= _MIN_SMALL_TALK)
+
+    @cached_property
+    def asks(self) -> bool:
+        """Whether it asks for something, with or without a question mark."""
+        return self.is_question or (self.message.is_by_person and bool(self.labels.select(Ask)))
 
     @cached_property
     def is_own(self) -> bool:
         """Whether a person says it in their own words, and hasn't pasted it."""
         return self.message.is_by_person and self.is_in_own_words
 
+    @property
+    def own_labels(self) -> dict[Label, float]:
+        """Its acts and subjects. What a person doesn't say and mean can only be small talk."""
+        acts = Act if self.message.is_by_person and not self.message.is_section and self.is_sincere else [Act.SMALLTALK]
+        labels: list[Label] = [*acts, *Subject]
+        return self.labels.select(labels)
+
     @cached_property
     def is_about_speaker(self) -> bool:
-        return self.message.is_by_person and self.has(cues.FIRST_PERSON)
+        return self.message.is_by_person and self.has(FIRST_PERSON)
+
+
+def name_labels(sentences: Iterable[Sentence]) -> dict[str, float]:
+    """Return the labels that any of these sentences has, each with its highest probability, the likeliest first."""
+    labels: dict[str, float] = {}
+    for label, probability in sorted(
+        (pair for each in sentences for pair in each.own_labels.items()), key=lambda pair: -pair[1]
+    ):
+        labels.setdefault(label.value, round(probability, 2))
+    return labels
 
 
 class MessageReader:
-    """Reads the messages of one context, each once."""
+    """Reads the messages of one context, each once, and labels them by their stored vectors."""
 
     def __init__(self, view: ReadView) -> None:
         self._view = view
         self._messages: dict[int, Message] = {}
         self.erasure_count = view.scope.columns.erasure_count
+        self.model = view.embedder.model if view.embedder else "none"
+        self.classifier = find_classifier(self.model)
+        self.vector_state = view.stores.vectors.count_added(self.model) if self.classifier else 0
+        """It changes when older items get vectors. Cached labels hold only as long as it stays."""
 
     def read(self, dense_ids: Sequence[int]) -> list[Message]:
         """Return the messages of these visible versions."""
         if missing := [dense for dense in dense_ids if dense not in self._messages]:
-            for item in self._view.items(missing):
-                self.read_around(item, 0)
+            self.read_around([(item, 0) for item in self._view.items(missing)])
         return [self._messages[dense] for dense in dense_ids]
 
-    def read_around(self, item: ItemState, character: int) -> Message:
-        """Return the message of an item; of a long text, the part around this character."""
-        if item.dense not in self._messages:
-            message = self._messages[item.dense] = self.analyze(item, character)
-            if not message.is_cut and not self._view.is_granted(item):
+    def read_around(self, places: Sequence[tuple[ItemState, int]]) -> list[Message]:
+        """Return the message of each item; of a long text, the part around this character."""
+        for message in self.analyze([place for place in places if place[0].dense not in self._messages]):
+            self._messages[message.item.dense] = message
+            if not message.is_cut and not self._view.is_granted(message.item):
                 size = len(message.text) * _BYTES_PER_CHARACTER
-                self._view.item_cache.add_analysis(item.dense, message, size, self.erasure_count)
-        return self._messages[item.dense]
+                self._view.item_cache.add_analysis(message.item.dense, message, size, self.erasure_count)
+        return [self._messages[item.dense] for item, _ in places]
 
-    def analyze(self, item: ItemState, character: int) -> Message:
-        """Return a message like `read_around`, without keeping it."""
-        if isinstance(cached := self._view.item_cache.find_analysis(item.dense), Message):
-            return cached
+    def analyze(self, places: Sequence[tuple[ItemState, int]]) -> list[Message]:
+        """Return messages like `read_around`, without keeping them."""
+        messages, new = [], []
+        for item, character in places:
+            message = self._view.item_cache.find_analysis(item.dense)
+            if not (isinstance(message, Message) and message.vector_state == self.vector_state):
+                new.append(message := self._create_message(item, character))
+                message.vector_state = self.vector_state
+            messages.append(message)
+        if self.classifier and (whole := [message for message in new if not message.is_cut]):
+            for message, vectors in self._read_vectors(whole).items():
+                message.label_with_vectors(self.classifier, vectors)
+        return messages
+
+    def _read_vectors(self, messages: Sequence[Message]) -> Mapping[Message, Mapping[int, Vector]]:
+        """Return the vectors that stand for one sentence alone, by its first character."""
+        assert self._view.embedder
+        vectors: defaultdict[Message, dict[int, Vector]] = defaultdict(dict)
+        for suffix in ("", SENTENCES):
+            wanted = [each for each in messages if not each.is_section and (len(each.sentences) > 1) == bool(suffix)]
+            dense_ids = np.array([each.item.dense for each in wanted], np.int64)
+            rows = self._view.stores.vectors.passage_rows(self.model + suffix, self._view.embedder.width, dense_ids)
+            for index, start, vector in zip(rows.indexes.tolist(), rows.starts.tolist(), rows.vectors, strict=True):
+                message = wanted[index]
+                vectors[message].setdefault(start if suffix else len(message.text) - len(message.text.lstrip()), vector)
+        return vectors
+
+    def _create_message(self, item: ItemState, character: int) -> Message:
         text = self._view.catalog.text_of(item.kind, item.properties)
         reach = _WINDOW_CHARACTERS if len(text) > _WHOLE_CHARACTERS else len(text)
         start, end = max(0, min(character, len(text)) - reach), character + reach

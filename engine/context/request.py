@@ -4,10 +4,13 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cached_property
 
-from engine.context import cues
 from engine.context.messages import find_terms
-from engine.context.topics import find_request_topics
+from engine.search.passages import PassageQuery
 from engine.search.question_parser import Question
+from engine.text.english import cues
+from engine.text.labels.classifier import find_classifier, load_word_classifier
+from engine.text.labels.features import MAX_CHARACTERS
+from engine.text.labels.labels import Ask, Labels
 from memql.text.cleaning import clean_message
 
 _MAX_FOLLOW_UP_TERMS = 3
@@ -21,6 +24,7 @@ class Request:
 
     text: str
     question: Question
+    query: PassageQuery
     max_tokens: int
     min_relevance: float | None = None
     remarks: Sequence[str] = ()
@@ -32,24 +36,25 @@ class Request:
         return find_terms(self.question.text)
 
     @cached_property
-    def topics(self) -> frozenset[str]:
-        return find_request_topics(self.terms)
+    def labels(self) -> Labels:
+        """What it asks for, and the subjects on which its answer depends. A long request says that at its end."""
+        text, vector = self.text[-MAX_CHARACTERS:], self.query.vector
+        if vector is not None and (classifier := find_classifier(self.query.model)):
+            return classifier.classify(text, vector)
+        return load_word_classifier().classify(text)
 
-    @cached_property
-    def asks_for_advice(self) -> bool:
-        return not self.question.asks_for_reply and cues.ASKS_FOR_ADVICE.search(self.text.lower()) is not None
+    @property
+    def asks_for_reply(self) -> bool:
+        return self.question.asks_for_reply or Ask.REPLY in self.labels
 
     @property
     def asks_about_user(self) -> bool:
-        return self.question.is_about_speakers or cues.ASKS_ABOUT_USER.search(self.text.lower()) is not None
-
-    @cached_property
-    def asks_for_amount(self) -> bool:
-        return cues.ASKS_FOR_AMOUNT.search(self.text.lower()) is not None
+        return self.question.is_about_speakers or Ask.PROFILE in self.labels
 
     @cached_property
     def asks_for_several(self) -> bool:
-        return self.question.asks_for_several or cues.ASKS_FOR_SERIES.search(self.text.lower()) is not None
+        kinds = Ask.LIST, Ask.AMOUNT, Ask.TASKS, Ask.PROFILE
+        return self.question.asks_for_several or bool(self.labels.select(kinds))
 
 
 def complete_request(text: str, recent_turns: Sequence[str]) -> str:

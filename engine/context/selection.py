@@ -2,32 +2,32 @@
 
 import heapq
 import math
-from collections.abc import Sequence
-from enum import Enum
-from itertools import count
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from itertools import count, islice
 
 import numpy as np
 
-from engine.context import cues
-from engine.context.candidates import Candidate
+from engine.context.candidates import Candidate, measure_length
 from engine.context.corpus import Corpus
 from engine.context.doubted_statements import find_later_sentences
 from engine.context.draft import Cause, Draft, Reason, Unit
-from engine.context.later_statements import LaterStatement, LaterStatements
+from engine.context.later_statements import LaterStatements
 from engine.context.messages import Message, Sentence
+from engine.context.omissions import Omission, find_omission, is_turn_between_people, select_likely
 from engine.context.request import Request
-from engine.context.standing import ProfileStatement
+from engine.context.standing import ProfileStatement, may_reverse
 from engine.context.surroundings import find_continuation, find_needed
 from engine.context.text import MAX_SHOWN_DOUBTS
 from engine.read.doubts import Doubt
 from engine.search.weights import SELECTION_WEIGHTS
+from engine.text.english import cues
+from engine.text.labels.labels import Act
 from engine.text.machine_text import find_log_words
 from engine.text.time_expressions import mentions_time
 
 _MAX_LATER_STATEMENTS = 4
-_LEADING_MATCHES = 3
-"""The best matches, on which the answer will rest. Each gets its likeliest change, however uncertain that is."""
-_WHOLE_TURNS, _MAX_TURN_CHARACTERS = 3, 500
+_WHOLE_TURNS = 3
 """Between people, a turn is about one thing, and the sentence that matches often only leads up to the answer."""
 _MAX_FAILURES = 8
 """Units that didn't fit, after which the text counts as full."""
@@ -36,14 +36,6 @@ _MAX_LOG_LINES = 3
 _RELATED = 0.6
 _CONTINUATION_SHARE, _SHARED_SHARE = 0.5, 0.5
 """Shares of the budget that the rest of one list may take, and that shared items may take before the user's own."""
-
-
-class Omission(Enum):
-    """Why a sentence that was scored isn't in a context."""
-
-    IRRELEVANT = "irrelevant"
-    REPEATED = "repeated"
-    NO_SPACE = "no_space"
 
 
 class Selection:
@@ -57,7 +49,8 @@ class Selection:
     def add_statement(self, statement: ProfileStatement, share: float = 1) -> bool:
         """Add a line of the profile, if the text then takes at most this share of the budget."""
         unit = Unit(statement=statement)
-        self._add_later(unit, statement.sentence, statement.line.fact.root)
+        add_later = self._add_reversal if statement.is_always else self._add_later
+        add_later(unit, statement.sentence, statement.line.fact.root)
         self._add_doubts(unit, statement.line.doubts[:MAX_SHOWN_DOUBTS], statement.line.fact.root)
         return self._draft.add(unit, int(share * self._max_bytes))
 
@@ -104,59 +97,57 @@ class Selection:
     def _select_relevant(self, candidates: Sequence[Candidate]) -> list[Candidate]:
         relevant = [each for each in candidates if each.is_relevant]
         if relevant and self._request.min_relevance is None:
-            relevant = [each for each in relevant if each.score >= relevant[0].score - SELECTION_WEIGHTS["range"]]
+            relevant = list(select_likely(self._request, relevant))
         messages = {each.sentence.message for each in candidates} - {each.sentence.message for each in relevant}
         self.omissions |= dict.fromkeys(messages, Omission.IRRELEVANT)
         return relevant
 
     def _add_best(self, candidates: Sequence[Candidate], share: float) -> None:
         draft, ties, failures, match_count = self._draft, count(), 0, 0
-        queue = [(-each.score, next(ties), each.score, each.sentence, Cause(Reason.MATCH)) for each in candidates]
+        queue = [(-each.score, next(ties), each, Cause(Reason.MATCH)) for each in candidates]
         heapq.heapify(queue)
         min_score = -math.inf
         while queue and failures < _MAX_FAILURES and draft.size + _MIN_LINE_BYTES < share * self._max_bytes:
             self._corpus.check_deadline()
-            priority, _, score, sentence, cause = heapq.heappop(queue)
+            priority, _, candidate, cause = heapq.heappop(queue)
+            sentence, score = candidate.sentence, candidate.score
             if score < min_score:
                 continue
-            if (lowered := score - self._find_penalty(sentence)) < -priority:
-                heapq.heappush(queue, (-lowered, next(ties), score, sentence, cause))
+            if self._request.min_relevance is None and (
+                omission := find_omission(self._corpus, self._request, sentence)
+            ):
+                self.omissions.setdefault(sentence.message, omission)
+            elif (lowered := score - self._find_penalty(sentence)) < -priority:
+                heapq.heappush(queue, (-lowered, next(ties), candidate, cause))
             elif not self.add_sentence(sentence, cause, share):
                 failures += 1
                 if match_count and self._request.min_relevance is None:
                     min_score = max(min_score, score - SELECTION_WEIGHTS["leftover"])
             elif cause.reason is Reason.MATCH:
-                root = sentence.message.item.root
                 self._add_rest(sentence, find_continuation(self._corpus, sentence), share)
-                if (match_count := match_count + 1) <= _LEADING_MATCHES:
-                    self._add_likeliest_change(sentence, share)
-                if match_count <= _WHOLE_TURNS and self._is_turn_between_people(sentence.message):
-                    self._add_rest(
-                        sentence,
-                        [each for each in sentence.message.sentences if not (each.is_small_talk or each.is_question)],
-                        share,
-                    )
-                for later in self._find_possible_changes(sentence)[:2]:
-                    later_score = score + SELECTION_WEIGHTS["doubt"] * min(0, later.score) - SELECTION_WEIGHTS["later"]
-                    heapq.heappush(
-                        queue, (-later_score, next(ties), later_score, later.sentence, Cause(Reason.LATER, root))
-                    )
+                if (match_count := match_count + 1) <= _WHOLE_TURNS and is_turn_between_people(
+                    self._corpus, sentence.message
+                ):
+                    rest = [each for each in sentence.message.sentences if not (each.is_noise or each.is_question)]
+                    self._add_rest(sentence, rest, share)
+                for later, odds in self._find_possible_changes(sentence):
+                    entry = replace(candidate, sentence=later, score=score + math.log(odds))
+                    if entry.score >= entry.min_score:
+                        cause = Cause(Reason.LATER, sentence.message.item.root)
+                        heapq.heappush(queue, (-entry.score, next(ties), entry, cause))
 
-    def _find_possible_changes(self, sentence: Sentence) -> list[LaterStatement]:
-        """Return the later statements. Friends keep returning to their subjects, so theirs need a sign of change."""
-        later = self._later.find(sentence) if _is_statement(sentence) else []
-        needs_cue = bool(later) and self._is_turn_between_people(sentence.message)
-        return [each for each in later if not needs_cue or each.sentence.has(cues.CHANGE)]
-
-    def _add_likeliest_change(self, sentence: Sentence, share: float) -> None:
-        later = [each.sentence for each in self._find_possible_changes(sentence)]
-        if change := next((each for each in later if each.message.is_short or each.has(cues.CHANGE)), None):
-            self.add_sentence(change, Cause(Reason.LATER, sentence.message.item.root), share)
-
-    def _is_turn_between_people(self, message: Message) -> bool:
-        neighbours = (self._corpus.find_neighbour(message, is_next=is_next) for is_next in (False, True))
-        is_turn = message.is_by_person and len(message.text) <= _MAX_TURN_CHARACTERS
-        return is_turn and any(each and each.is_by_person and each.author != message.author for each in neighbours)
+    def _find_possible_changes(self, sentence: Sentence) -> Iterator[tuple[Sentence, float]]:
+        """Yield the later statements, each with its odds as a share of the earlier one's. Friends keep returning to
+        their subjects, so theirs need a sign of change. What was corrected at once needs no guess."""
+        needed = find_needed(self._corpus, sentence)
+        if any(each.may_correct and each.message.order > sentence.message.order for each in needed):
+            return
+        for number, (later, share) in enumerate(self._later.find(sentence) if _is_statement(sentence) else ()):
+            if Act.CHANGE in later.labels or not is_turn_between_people(self._corpus, sentence.message):
+                if number == 0:
+                    yield later, min(1, share * SELECTION_WEIGHTS["missed change"])
+                elif share >= SELECTION_WEIGHTS["further change"] and Act.CHANGE in later.labels:
+                    yield later, share
 
     def _add_rest(self, sentence: Sentence, rest: Sequence[Sentence], share: float) -> None:
         """Add what goes with a sentence of the text, if there is room for all of it."""
@@ -167,9 +158,10 @@ class Selection:
                 self._draft.add(self._create_unit([sentence, *rest], Cause(Reason.MATCH)), int(max_bytes))
 
     def _find_penalty(self, sentence: Sentence) -> float:
-        """Return what a sentence loses because the text has others of its message or conversation."""
+        """Return what a sentence loses by its length, and by the lines of its message or conversation."""
         message, weights = sentence.message, SELECTION_WEIGHTS
         penalty = weights["same message"] * sum(each.message is message for each in self._draft.sentences) ** 0.5
+        penalty += weights["length"] * measure_length(sentence)
         if self._request.asks_for_several and message.item.stream and self._draft.sentences:
             neighbours = sum(each.item.stream == message.item.stream for each in self._draft.entries)
             penalty += weights["same conversation"] * neighbours**0.5
@@ -177,14 +169,15 @@ class Selection:
                 vectors = np.array([self._corpus.read_vector(each) for each in (sentence, *self._draft.sentences)])
                 similarity = self._corpus.convert_similarities(vectors[1:] @ vectors[0]).max()
                 penalty += weights["near copy"] * max(0, similarity - _RELATED)
-        return float(penalty)
+        return float(penalty) * (weights["section"] if message.is_section else 1)
 
     def _create_unit(self, sentences: Sequence[Sentence], cause: Cause) -> Unit:
         """Return the unit of a sentence, which comes first, and of those around it."""
         root = sentences[0].message.item.root
         unit = Unit(dict.fromkeys(sentences, Cause(Reason.NEEDED, root)) | {sentences[0]: cause})
+        add_later = self._add_reversal if cause.reason is Reason.ALWAYS else self._add_later
         for sentence in filter(_is_statement, sentences):
-            self._add_later(unit, sentence, sentence.message.item.root)
+            add_later(unit, sentence, sentence.message.item.root)
         self._add_doubts(unit, (), root)
         return unit
 
@@ -204,16 +197,25 @@ class Selection:
     def _add_later(self, unit: Unit, earlier: Sentence, origin: int) -> None:
         """Add the most certain later statement and the newest one, then theirs: a decision may change twice."""
         for _ in range(_MAX_LATER_STATEMENTS // 2):
-            certain = [each.sentence for each in self._later.find(earlier) if each.score >= 0]
+            certain = [each.sentence for each in self._later.find(earlier) if each.is_likely]
             if not (others := [each for each in certain if not _says_the_same(each, earlier)]):
                 return
             # The newest may repeat the first: "I live in Porto", after Braga.
-            changes = [each for each in certain if each not in others or each.has(cues.CHANGE) or each.has(cues.NUMBER)]
+            changes = [
+                each for each in certain if each not in others or Act.CHANGE in each.labels or each.has(cues.NUMBER)
+            ]
             earlier = max([others[0], *changes], key=lambda each: each.message.order)
             for later in (others[0], earlier):
                 for sentence in find_needed(self._corpus, later):
                     unit.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
                 unit.later += [] if later.message in unit.later else [later.message]
+
+    def _add_reversal(self, unit: Unit, earlier: Sentence, origin: int) -> None:
+        """Add the likeliest later statement that may end what every prompt has, however uncertain it is."""
+        for later in islice((each for each, _ in self._later.find(earlier) if may_reverse(each, earlier)), 1):
+            for sentence in find_needed(self._corpus, later):
+                unit.sentences.setdefault(sentence, Cause(Reason.LATER, origin))
+            unit.later += [] if later.message in unit.later else [later.message]
 
     def _find_restating(self, sentence: Sentence) -> ProfileStatement | None:
         """Return a line of the profile if those from this sentence say all that it does."""
@@ -229,7 +231,7 @@ class Selection:
             return words in log_lines or len(log_lines) >= _MAX_LOG_LINES
         # "I ran today" on two days tells of two runs, and "Yes" answers another question each time.
         return any(_says_the_same(each, sentence) for each in shown) and not (
-            sentence.is_small_talk or mentions_time(sentence.text)
+            sentence.is_noise or mentions_time(sentence.text)
         )
 
 

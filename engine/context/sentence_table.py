@@ -1,4 +1,4 @@
-"""The sentences of one owner's people as arrays, so that a statement is compared with all of them at once.
+"""The sentences of one owner's people as arrays, so that all of them can be selected by a label or compared at once.
 
 A table has no texts and is small. It is cached, and extended by the memories that a later context needs.
 """
@@ -9,45 +9,52 @@ from dataclasses import dataclass
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.context import cues
 from engine.context.corpus import Corpus
 from engine.context.messages import Sentence
-from engine.context.topics import to_bits
 from engine.projections.columns.visibility import Numbers
-from engine.projections.texts.terms import tokenize
-from engine.text.analyzer import STOP_WORDS
+from engine.text.english import cues
+from engine.text.labels.labels import LASTING, SUBJECT_COLUMNS, Act
 from engine.text.speakers import is_from_person
 
 _ROW = np.dtype(
     [
-        *((name, np.int64) for name in ("dense", "topics")),
+        ("dense", np.int64),
         *((name, np.int32) for name in ("start", "term_count")),
-        *((name, np.bool_) for name in ("change", "news", "number", "question", "remark")),
+        *((name, np.bool_) for name in ("number", "question")),
+        ("pronoun", "U3"),
     ],
     align=True,
 )
 _TERM = np.dtype([("hash", np.int64), ("row", np.int32), ("is_name", np.bool_)], align=True)
 _EDGE_SENTENCES = 8
-"""Of a long message, this many sentences count at its start and at its end: between them is usually what was pasted."""
-_MAX_CACHED_MEMORIES = 10_000
+"""Of a long message, this many sentences count at its start and at its end. Between them is usually what was pasted,
+so there only own words that say something lasting count."""
+_MAX_CACHED_MEMORIES, _BATCH_MEMORIES = 10_000, 100
 
 
 @dataclass(frozen=True, slots=True)
 class SentenceTable:
-    """The sentences of the versions `dense_ids`, and their terms in the order of their hashes."""
+    """The sentences of the versions `dense_ids`, the probabilities of their acts and subjects in the shape (sentences,
+    labels), and their terms in the order of their hashes. `vector_state` is that of the reader that labelled them."""
 
     dense_ids: Numbers
     rows: NDArray[np.void]
+    labels: NDArray[np.float32]
     terms: NDArray[np.void]
+    vector_state: int = 0
 
 
-_EMPTY = SentenceTable(np.empty(0, np.int64), np.empty(0, _ROW), np.empty(0, _TERM))
+_EMPTY = SentenceTable(
+    np.empty(0, np.int64), np.empty(0, _ROW), np.empty((0, SUBJECT_COLUMNS.stop), np.float32), np.empty(0, _TERM)
+)
 
 
 def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
     """Return a table with these memories of an owner. It may also have others, which the caller must leave out."""
-    view, cached = corpus.view, corpus.view.item_cache.find_analysis(owner)
-    table = cached if isinstance(cached, SentenceTable) and len(cached.dense_ids) <= _MAX_CACHED_MEMORIES else _EMPTY
+    cache, reader = corpus.view.item_cache, corpus.messages
+    table = cached if isinstance(cached := cache.find_analysis(owner), SentenceTable) else _EMPTY
+    if len(table.dense_ids) > _MAX_CACHED_MEMORIES or table.vector_state != reader.vector_state:
+        table = _EMPTY
     missing = np.setdiff1d(dense_ids, table.dense_ids, assume_unique=True)
     if not len(missing):
         return table
@@ -56,48 +63,49 @@ def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
     new_terms = [
         (hash(term), row, term in each.names)
         for row, each in enumerate(sentences, len(table.rows))
-        for term in (*each.terms, *_find_marks(each))
+        for term in each.terms
     ]
     terms = np.concatenate([table.terms, np.array(new_terms, _TERM)])
     table = SentenceTable(
         np.concatenate([table.dense_ids, missing]),
         np.concatenate([table.rows, rows]),
+        np.vstack([table.labels, *map(_read_labels, sentences)]),
         terms[np.argsort(terms["hash"], kind="stable")],
+        reader.vector_state,
     )
-    view.item_cache.add_analysis(owner, table, table.rows.nbytes + table.terms.nbytes, corpus.messages.erasure_count)
+    cache.add_analysis(owner, table, table.rows.nbytes + table.labels.nbytes + table.terms.nbytes, reader.erasure_count)
     return table
 
 
 def _read_sentences(corpus: Corpus, dense_ids: Sequence[int]) -> Iterator[Sentence]:
-    for item in filter(is_from_person, corpus.view.items(dense_ids)):
-        corpus.check_deadline()
-        message = corpus.messages.analyze(item, 0)
-        sentences = message.sentences if message.is_by_person else []
-        if message.is_cut and sentences:
-            sentences = sentences + corpus.messages.analyze(item, len(str(item.properties["text"]))).sentences
-        edges = sentences[:_EDGE_SENTENCES] + sentences[_EDGE_SENTENCES:][-_EDGE_SENTENCES:]
-        yield from (sentence for sentence in edges if not sentence.is_small_talk)
+    items = list(filter(is_from_person, corpus.view.items(dense_ids)))
+    for first in range(0, len(items), _BATCH_MEMORIES):
+        for message in corpus.messages.analyze([(item, 0) for item in items[first : first + _BATCH_MEMORIES]]):
+            corpus.check_deadline()
+            sentences = message.sentences if message.is_by_person else []
+            if message.is_cut and sentences:
+                (end,) = corpus.messages.analyze([(message.item, len(str(message.item.properties["text"])))])
+                sentences = sentences + end.sentences
+            for number, sentence in enumerate(sentences):
+                is_edge = not _EDGE_SENTENCES <= number < len(sentences) - _EDGE_SENTENCES
+                if (is_edge and not sentence.is_small_talk) or _is_lasting(sentence):
+                    yield sentence
 
 
-def _find_marks(sentence: Sentence) -> set[str]:
-    """Return further terms by which a sentence refers to an earlier one: a word that it denies, and "she" or "he" at
-    the start of a message."""
-    denied_words = " ".join(word for word in cues.DENIED_WORD.findall(sentence.lower) if word not in STOP_WORDS)
-    marks = {f"not {term}" for term in tokenize(denied_words)} if denied_words else set()
-    is_opening = sentence.number == 0 or sentence.message.is_short
-    return marks | {pronoun[1]} if is_opening and (pronoun := cues.PERSON_PRONOUN.match(sentence.lower)) else marks
+def _is_lasting(sentence: Sentence) -> bool:
+    return sentence.is_own and bool(sentence.labels.select((*LASTING, Act.INSTRUCTION)))
 
 
 def _create_row(sentence: Sentence) -> tuple[object, ...]:
-    thought = sentence.message.sentences if sentence.message.is_short else [sentence]
-    return (
-        sentence.message.item.dense,
-        to_bits(topic for each in thought for topic in each.topics),
-        sentence.message.offset + sentence.start,
-        len(sentence.terms),
-        any(each.has(cues.CHANGE) for each in thought),
-        any(each.has(cues.NEWS) for each in thought),
-        sentence.has(cues.NUMBER),
-        sentence.is_question,
-        sentence.has(cues.REMARK),
-    )
+    message = sentence.message
+    opening = cues.PERSON_PRONOUN.match(sentence.lower) if sentence.number == 0 or message.is_short else None
+    start, pronoun = message.offset + sentence.start, opening[1] if opening else ""
+    return message.item.dense, start, len(sentence.terms), sentence.has(cues.NUMBER), sentence.is_question, pronoun
+
+
+def _read_labels(sentence: Sentence) -> NDArray[np.float32]:
+    """Return the acts of a sentence, and its subjects. A short message is one thought, and shares these."""
+    labels = sentence.labels.probabilities[: SUBJECT_COLUMNS.stop].copy()
+    for other in sentence.message.sentences if sentence.message.is_short else ():
+        labels[SUBJECT_COLUMNS] = np.maximum(labels[SUBJECT_COLUMNS], other.labels.subjects)
+    return labels

@@ -1,39 +1,46 @@
 """What a context has whatever the request: the user's name, health and diet, and standing instructions. The other lines
 of a profile have to be relevant."""
 
-import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import takewhile
 
 import numpy as np
 
-from engine.context import cues
 from engine.context.corpus import Corpus
-from engine.context.messages import Message, Sentence, find_terms
+from engine.context.history import History
+from engine.context.messages import NEGATIONS, Message, Sentence, find_terms
 from engine.context.request import Request
 from engine.context.text import format_dated_line
-from engine.context.topics import find_topics
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import utc_offset
+from engine.model.state import ItemState
 from engine.profiles.profile import Profile, ProfileLine
-from engine.profiles.sections import CONSTRAINT_WORDS, Section
-from engine.projections.texts.terms import tokenize
+from engine.profiles.sections import Section, has_health_predicate, is_health_fact
 from engine.refusals import unwrap
+from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.announcements import can_instruct
+from engine.text.english.grammar import BEFORE_SUBJECT
+from engine.text.english.sincerity import CONDITION
+from engine.text.english.statements import HEALTH
 from engine.text.gazetteer import ORGANIZATION
-from engine.text.speakers import is_from_person
+from engine.text.labels.classifier import load_word_classifier
+from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Style, Subject
 
-_MAX_READ_MESSAGES = 200
-"""The newest messages with the words of a lasting statement that are read."""
-_MAX_QUOTED_CHARACTERS = 240
-_HEALTH_TERMS = frozenset(tokenize(f"{cues.HEALTH_WORDS} eat drink mg"))
-_INSTRUCTION_TERMS = frozenset(tokenize(cues.INSTRUCTION_WORDS))
-_DECISION_TERMS = frozenset(tokenize(cues.DECISION_WORDS))
-_STANDING_PREDICATES = ("allergic_to", "diagnosed_with", "is", "eats", "drinks")
-_CLAUSE_END = re.compile(r"[;:]| (?:i|we|my|but|so|because|which|by|btw|can|could|what|must|need|avoid|cannot|only)\b")
-_CONDITIONS = frozenset("disease sensitivity meat pork alcohol nuts peanuts shellfish caffeine sugar".split())
-"""Further last words of a constraint that is about health or diet."""
+STANDING = Act.HEALTH, Act.INSTRUCTION
+_MAX_SENTENCES = 100
+"""The likeliest sentences with a label that are read. More would fit into no prompt."""
+_MAX_QUOTED_CHARACTERS = 300
+_MIN_ANNOUNCEMENT, _ANNOUNCEMENT_REACH = 0.7, 8
+"""The probability from which a sentence introduces the words of others, and the sentences after it that it covers."""
+_SUBJECTS = {"lives_in": Subject.HOME, "works_at": Subject.WORK, "works_as": Subject.WORK}
+"""Those of the facts whose objects are mostly names, which the classifier doesn't know."""
+_MIN_CHANGE, _NARROW_SUBJECTS = 0.15, (Subject.FOOD, Subject.DRINK)
+_OPPOSITES = (
+    (Style.SHORT, Style.LONG), (Style.FORMAL, Style.CASUAL), (Style.LISTS, Style.PROSE), (Style.EMOJI, Style.PLAIN),
+    (Style.METRIC, Style.IMPERIAL), (Style.LANGUAGE, Style.LANGUAGE), (Style.ADDRESS, Style.ADDRESS),
+)  # fmt: skip
+_OPPOSITE = {**dict(_OPPOSITES), **{other: one for one, other in _OPPOSITES}}
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -54,27 +61,37 @@ def find_profile_statements(
     statements, name_terms = [], find_terms(str(profile.entity.properties.get("name")))
     for line in profile.lines:
         terms = find_terms(line.text)
-        is_always = _holds_always(line)
-        is_relevant = bool((terms - name_terms) & request.terms or find_topics(terms) & request.topics)
+        is_always = _may_hold_always(line)
         has_own_words = line.source is None or line.fact.version > 1
         is_basic = line.is_essential and line.section is Section.ABOUT
-        if is_always or is_whole or (is_relevant and (has_own_words or is_basic)):
+        if is_always or is_whole or ((has_own_words or is_basic) and _is_relevant(line, terms - name_terms, request)):
             sentence = _find_sentence(corpus, line, terms)
+            is_always = is_always and (has_own_words or _is_confirmed(line, sentence))
             text = format_dated_line(line, utc_offset(sentence.message.item))
-            statements.append(ProfileStatement(line, text, terms, sentence, is_always))
+            if is_always or is_whole or has_own_words or is_basic:
+                statements.append(ProfileStatement(line, text, terms, sentence, is_always))
     return statements
 
 
-def _holds_always(line: ProfileLine) -> bool:
-    """Return whether any request needs a line. Who avoids crowds, or buys vegan soap, has only a preference."""
-    predicate, object_ = (str(line.fact.properties.get(name) or "") for name in ("predicate", "object"))
-    if line.section is not Section.CONSTRAINTS:
-        return line.is_essential and predicate in ("named", "rule")
-    head = re.split(r" (?:in|for|to|with|due|because|that|and|of|since|from) ", object_)[0]
-    return predicate in _STANDING_PREDICATES or any(
-        CONSTRAINT_WORDS.match(word) or word in _CONDITIONS
-        for word in re.findall(r"\w+", head.lower().removesuffix("-free"))[-1:]
-    )
+def _may_hold_always(line: ProfileLine) -> bool:
+    """Return whether any request needs a line. Who avoids crowds has only a preference."""
+    if line.section is Section.CONSTRAINTS:
+        return is_health_fact(line.fact)
+    return line.is_essential and line.fact.properties.get("predicate") in ("named", "rule")
+
+
+def _is_confirmed(line: ProfileLine, sentence: Sentence) -> bool:
+    """Return whether the sentence that told a constraint is about health too. It has a vector, unlike the fact."""
+    if line.section is not Section.CONSTRAINTS or has_health_predicate(line.fact):
+        return True
+    return sentence.labels[Act.HEALTH] >= max(SELECTION_WEIGHTS["standing health"], sentence.labels[Act.TASTE])
+
+
+def _is_relevant(line: ProfileLine, terms: frozenset[str], request: Request) -> bool:
+    if subject := _SUBJECTS.get(str(line.fact.properties.get("predicate"))):
+        is_open_advice = Ask.ADVICE in request.labels and not request.labels.select(Subject)  # "Plan my day"
+        return bool(terms & request.terms) or subject in request.labels or is_open_advice
+    return bool(terms & request.terms) or load_word_classifier().classify(line.text).shares_subject(request.labels)
 
 
 def _find_sentence(corpus: Corpus, line: ProfileLine, terms: frozenset[str]) -> Sentence:
@@ -88,73 +105,118 @@ def _find_sentence(corpus: Corpus, line: ProfileLine, terms: frozenset[str]) -> 
     return Sentence(Message(line.fact, "", line.text), 0, 0, len(line.text), line.text)
 
 
-def find_lasting_sentences(
-    corpus: Corpus, profile: Profile | None, lines: Sequence[ProfileStatement]
+def find_standing_lines(
+    history: History, profile: Profile | None, statements: Sequence[ProfileStatement]
+) -> list[ProfileStatement | Sentence]:
+    """Return these lines of the profile, and the user's statements of health and diet and instructions that none of
+    them has: the parser can't read every sentence, and doesn't read what `remember` stores. Instructions that a newer
+    one contradicts are left out."""
+    health = find_own_sentences(history, profile, Act.HEALTH, SELECTION_WEIGHTS["standing health"])
+    possible = find_own_sentences(history, profile, Act.INSTRUCTION)
+    certain = [each for each in possible if each.labels[Act.INSTRUCTION] >= SELECTION_WEIGHTS["standing instruction"]]
+    instructions = [*filter(None, map(_read_instruction, statements)), *certain]
+    # What contradicts an instruction is one too, even if it is less clear by itself.
+    certain += [each for each in possible if any(_is_replaced(earlier, [each]) for earlier in instructions)]
+    lines: list[ProfileStatement | Sentence] = [*statements]
+    known_terms = frozenset(term for each in statements for term in each.terms)
+    for act, sentences in ((Act.HEALTH, health), (Act.INSTRUCTION, certain)):
+        for sentence in sentences:
+            own_terms = frozenset(term for each in statements if each.sentence is sentence for term in each.terms)
+            if not (sentence in lines or sentence.terms <= known_terms or _says_no_more(sentence, own_terms, act)):
+                lines.append(sentence)
+    return [line for line in lines if not _is_replaced(_read_instruction(line), [*instructions, *certain])]
+
+
+def find_own_sentences(
+    history: History, profile: Profile | None, act: Act, min_probability: float = MIN_PROBABILITY
 ) -> list[Sentence]:
-    """Return the user's statements of health and diet, and instructions, that none of these lines has: the parser can't
-    read every sentence, and doesn't read what `remember` stores."""
-    health = _find_own_sentences(corpus, profile, _HEALTH_TERMS, cues.HEALTH)
-    instructions = _find_own_sentences(corpus, profile, _INSTRUCTION_TERMS, cues.INSTRUCTION)
-    known_terms = {term for line in lines for term in line.terms}
-    sentences = [*health, *(each for each in instructions if can_instruct(each.message.text, each.start))]
-    return [
-        sentence
-        for sentence in sentences
-        if not _find_key_terms(sentence) <= known_terms and not _is_withdrawn(corpus, sentence)
-    ]
-
-
-def find_decisions(corpus: Corpus, profile: Profile | None) -> list[Sentence]:
-    """Return the sentences in which the user decides something, the newest first."""
-    decisions = _find_own_sentences(corpus, profile, _DECISION_TERMS, cues.DECISION)
-    return [sentence for sentence in decisions if not _is_withdrawn(corpus, sentence)]
-
-
-def _find_own_sentences(
-    corpus: Corpus, profile: Profile | None, terms: frozenset[str], cue: re.Pattern[str]
-) -> Iterator[Sentence]:
-    dense_ids = corpus.select_memories(corpus.find_any(terms), corpus.view.scope.principal.id)
+    """Return the user's own sentences with a label that haven't been withdrawn, the likeliest first."""
     entity = profile.entity.properties if profile else {}
     aliases = entity.get("aliases")
     names = [None, entity.get("name"), *(aliases if isinstance(aliases, list) else ())]
-    items = [
-        item
-        for item in corpus.view.items(dense_ids[-_MAX_READ_MESSAGES:].tolist())
-        if is_from_person(item) and item.domain != ORGANIZATION and item.properties.get("author") in names
+    probabilities = history.read_probabilities(act)
+    count = min(int(np.count_nonzero(probabilities >= min_probability)), _MAX_SENTENCES)
+    sentences = [
+        sentence
+        for sentence in history.read_sentences(history.sort_rows(probabilities)[:count] if count else ())
+        if sentence and sentence.message.item.domain != ORGANIZATION
+        if sentence.message.item.properties.get("author") in names and _is_stated(sentence, act)
     ]
-    for message in sorted(
-        corpus.messages.read([item.dense for item in items]), key=lambda each: each.order, reverse=True
-    ):
-        for sentence in takewhile(lambda each: not each.may_open_fiction, message.sentences):
-            if sentence.has(cue) and len(sentence.text) <= _MAX_QUOTED_CHARACTERS and _is_stated(sentence, cue):
-                yield sentence
+    return [sentence for sentence in sentences if not _is_withdrawn(history.corpus, sentence, act)]
 
 
-def _is_stated(sentence: Sentence, cue: re.Pattern[str]) -> bool:
-    """Return whether the cue is in the speaker's own, sincere words, outside of quotation marks and conditions."""
+def _is_stated(sentence: Sentence, act: Act) -> bool:
+    """Return whether the speaker means a sentence, and it is short enough to be quoted each time."""
     message = sentence.message
-    words = message.sincere_words[sentence.start : sentence.end].lower().replace("’", "'")
-    if not message.is_by_person or not (match := cue.search(words)):
+    if len(sentence.text) > _MAX_QUOTED_CHARACTERS or not (sentence.is_sincere and sentence.is_prose):
         return False
-    is_quoted = message.is_in_quotes(sentence.start + match.end() - 1)
-    if cue is cues.HEALTH and sentence.number and message.item.stream and not sentence.is_about_speaker:
-        return False  # "Vegan" in a list may be anybody.
-    is_asked = sentence.is_question and "," not in words[match.end() :]
-    return not (is_quoted or is_asked or re.search(r"\b(?:if|whether)\b", words[: match.start()]))
+    is_partly_own = sentence.sincere_words != message.text[sentence.start : sentence.end]
+    if is_partly_own and act not in load_word_classifier().classify(sentence.sincere_words):
+        return False
+    if (cue := HEALTH.search(sentence.lower)) and CONDITION.search(sentence.lower, 0, cue.start()):
+        return False
+    before = message.sentences[: sentence.number]
+    if any(each.may_open_fiction for each in before):
+        return False
+    # What announces a block of code announces nothing after it.
+    nearest = takewhile(lambda each: each.is_prose, reversed(before[-_ANNOUNCEMENT_REACH:]))
+    if any(each.labels[Act.ANNOUNCEMENT] >= _MIN_ANNOUNCEMENT for each in nearest):
+        return False
+    return act is not Act.INSTRUCTION or can_instruct(message.text, sentence.start)
 
 
-def _is_withdrawn(corpus: Corpus, sentence: Sentence) -> bool:
-    """Return whether a sentence gave a fact that has ended, or was corrected or forgotten."""
+def _is_withdrawn(corpus: Corpus, sentence: Sentence, act: Act) -> bool:
+    """Return whether what gives a sentence its label became a fact that has ended, or was corrected or forgotten."""
     view, columns = corpus.view, corpus.view.scope.columns
     events = unwrap(view.expand([sentence.message.item.root], "out", ["DERIVED_FROM"])).ends
     roots = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True)).ends
     roots = roots[columns.column("kind")[roots] == columns.codes.get("Fact", -1)]
     facts = view.items(roots[view.scope.visible_versions(roots) != roots].tolist())
-    key_terms = _find_key_terms(sentence)
-    return any(2 * len(key_terms & find_terms(str(fact.properties.get("text")))) > len(key_terms) for fact in facts)
+    texts = [str(fact.properties.get("text")) for fact in facts if _has_act(fact, act)]
+    return _says_no_more(sentence, find_terms(" ".join(texts)), act)
 
 
-def _find_key_terms(sentence: Sentence) -> frozenset[str]:
-    """Return the terms from the last word of a sentence's cue to the end of its clause: "allergic to nuts and eggs"."""
-    cue = next(filter(None, (each.search(sentence.lower) for each in (cues.HEALTH, cues.INSTRUCTION, cues.DECISION))))
-    return find_terms(_CLAUSE_END.split(sentence.lower[sentence.lower.rfind(" ", 0, cue.end()) + 1 :])[0])
+def _has_act(fact: ItemState, act: Act) -> bool:
+    if act is Act.HEALTH:
+        return is_health_fact(fact)
+    return act is not Act.INSTRUCTION or fact.properties.get("predicate") == "rule"
+
+
+def _says_no_more(sentence: Sentence, terms: frozenset[str], act: Act) -> bool:
+    """Return whether facts with these terms are all that gives a sentence a label: no other clause has it too."""
+    if terms.isdisjoint(sentence.terms):
+        return False
+    others = [clause for clause in BEFORE_SUBJECT.split(sentence.text) if terms.isdisjoint(find_terms(clause))]
+    return not any(act in load_word_classifier().classify(clause) for clause in others)
+
+
+def may_reverse(later: Sentence, earlier: Sentence) -> bool:
+    """Return whether a later sentence tells of a change in the matter of a standing one. It would be in every prompt
+    too, so it isn't enough that both are about a child, or about anything medical."""
+    if later.labels[Act.CHANGE] < _MIN_CHANGE:
+        return False
+    if any(min(later.labels[act], earlier.labels[act]) >= SELECTION_WEIGHTS[f"standing {act}"] for act in STANDING):
+        return True
+    shares_subject = any(subject in later.labels and subject in earlier.labels for subject in _NARROW_SUBJECTS)
+    return shares_subject or not (later.terms - later.names - NEGATIONS).isdisjoint(earlier.terms)
+
+
+def _read_instruction(line: ProfileStatement | Sentence) -> Sentence | None:
+    """Return the sentence of a line that is an instruction."""
+    if isinstance(line, ProfileStatement):
+        return line.sentence if line.line.section is Section.INSTRUCTIONS else None
+    return line if line.labels[Act.INSTRUCTION] > line.labels[Act.HEALTH] else None
+
+
+def _is_replaced(instruction: Sentence | None, instructions: Sequence[Sentence]) -> bool:
+    """Return whether later instructions ask for the opposite of each style of one."""
+    if instruction is None or not (styles := _read_styles(instruction)):
+        return False
+    later = (each for each in instructions if each.message.order > instruction.message.order)
+    return styles <= {_OPPOSITE[style] for each in later for style in _read_styles(each)}
+
+
+def _read_styles(instruction: Sentence) -> set[Style]:
+    """Return the styles that an instruction asks for. One that names both opposites wants the likelier."""
+    labels = instruction.labels
+    return {style for style in Style if labels[style] >= max(SELECTION_WEIGHTS["style"], labels[_OPPOSITE[style]])}

@@ -4,9 +4,10 @@ import re
 from collections.abc import Iterator
 from itertools import islice, takewhile
 
-from engine.context import cues
 from engine.context.corpus import Corpus
 from engine.context.messages import Message, Sentence
+from engine.text.english import cues
+from engine.text.labels.labels import Act
 from engine.text.names import count_names
 from engine.text.noise_filter import is_yes_or_no
 
@@ -51,7 +52,10 @@ def find_continuation(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
     if (reply := _find_reply(corpus, sentence)) is None:
         following = sentences[sentence.number + 1 :][:1]
         previous = sentences[: sentence.number][-1:] if _has_open_pronoun(sentence) else []
-        return [*previous, *(each for each in following if each.has(cues.REFERENCE) and not each.has(cues.REMARK))]
+        return [
+            *previous,
+            *(each for each in following if each.has(cues.REFERENCE) and Act.SMALLTALK not in each.labels),
+        ]
     return find_needed(corpus, next((each for each in reply.sentences if not each.is_small_talk), reply.sentences[0]))
 
 
@@ -72,7 +76,7 @@ def _find_reply(corpus: Corpus, sentence: Sentence) -> Message | None:
 def _find_antecedent(corpus: Corpus, sentence: Sentence) -> Sentence | None:
     """Return the sentence that "it" refers to, or the question before a short answer."""
     message, refers = sentence.message, sentence.has(cues.REFERENCE)
-    before = next((each for each in reversed(message.sentences[: sentence.number]) if not each.is_small_talk), None)
+    before = next((each for each in reversed(message.sentences[: sentence.number]) if not each.is_noise), None)
     is_answer = is_yes_or_no(sentence.text) or (
         len(sentence.terms) <= _MAX_ANSWER_TERMS and not sentence.is_about_speaker
     )
@@ -122,7 +126,8 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
         (
             each
             for each in after
-            if each.has(cues.CHANGE) and (each.topics & sentence.topics or each.terms & sentence.terms)
+            if Act.CHANGE in each.labels
+            and (each.terms & sentence.terms or each.labels.shares_subject(sentence.labels))
         ),
         1,
     )
@@ -132,7 +137,7 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
         following = None if is_asked else corpus.find_neighbour(following, is_next=True)
     next_turn = following.sentences[:1] if following and _has_same_speaker(following, message) else []
     for correction in (*after[:_MAX_CORRECTION_DISTANCE], *next_turn):
-        if correction.may_correct:
+        if correction.may_correct or Act.CORRECTION in correction.labels:
             # After "No, wait.", the correction itself is still to come.
             yield from correction.message.sentences[correction.number :][: 1 if len(correction.terms) > 1 else 2]
 
@@ -140,7 +145,7 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
 def _restricts(sentence: Sentence) -> bool:
     is_dependent = sentence.has(cues.REFERENCE) or len(sentence.terms) <= _MAX_ANSWER_TERMS
     return sentence.has(cues.RESTRICTION) or (
-        is_dependent and (sentence.has(cues.NEGATION) or sentence.has(cues.CHANGE))
+        is_dependent and (sentence.has(cues.NEGATION) or Act.CHANGE in sentence.labels)
     )
 
 

@@ -18,7 +18,6 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from itertools import count, groupby
 
-from engine.context import cues
 from engine.context.messages import Message, Sentence
 from engine.model.documents import (
     SEPARATOR,
@@ -30,6 +29,7 @@ from engine.model.state import ItemState
 from engine.profiles.profile import Profile, ProfileLine
 from engine.read.doubts import Doubt
 from engine.text.control_characters import remove_control_characters
+from engine.text.english import cues
 from engine.text.speaker_labels import begins_with_label, label_speaker, quote_name
 from memql.text.cleaning import clean_text
 

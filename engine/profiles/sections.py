@@ -5,7 +5,6 @@ diet, standing instructions, home, work and family. They have their own, larger 
 displace them.
 """
 
-import re
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -16,6 +15,8 @@ from engine.limits import Limits
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
 from engine.text.facts.vocabulary import is_trait
+from engine.text.labels.classifier import load_word_classifier
+from engine.text.labels.labels import Act
 
 
 class Section(Enum):
@@ -38,10 +39,10 @@ class _Priority(IntEnum):
     OPTIONAL = 2
 
 
+_HEALTH_PREDICATES = ("allergic_to", "diagnosed_with")
 _ESSENTIAL_PREDICATES = {
     **dict.fromkeys(("named", "lives_in", "works_at", "works_as"), Section.ABOUT),
-    "allergic_to": Section.CONSTRAINTS,
-    "diagnosed_with": Section.CONSTRAINTS,
+    **dict.fromkeys(_HEALTH_PREDICATES, Section.CONSTRAINTS),
     "rule": Section.INSTRUCTIONS,
     "family": Section.PEOPLE,
     "partner": Section.PEOPLE,
@@ -59,12 +60,7 @@ _BACKGROUND_PREDICATES = ("born_in", "grows_up_in", "used_to_")
 _WORK_PREDICATES = ("works_", "teaches", "studies")
 """Beginnings of further predicates for what somebody does for a living."""
 _DIET_PREDICATES = ("eats", "drinks")
-CONSTRAINT_WORDS = re.compile(
-    r"\b(?:allerg|intoleran|anaphyla|vegan|vegetarian|pesc[ae]tarian|kosher|halal|gluten|lactose|dairy|co?eliac"
-    r"|diets?\b|dietary|keto\b|teetotal|sober\b|diabet|asthma|epilep|wheelchair|pregnan|deaf\b|(?:colou?r)?blind\b"
-    r"|dyslex|medication|insulin|avoids?\b)"
-)
-"""Beginnings of words for diets and medical conditions. They come with any predicate: "is", "has", "follows"."""
+_MIN_HEALTH_PROBABILITY = 0.6
 _PRECEDENCE = (Section.CONSTRAINTS, Section.INSTRUCTIONS, *Section)
 """The order in which sections get a line if there is little space."""
 
@@ -132,12 +128,19 @@ def _classify(candidate: Candidate) -> tuple[Section, _Priority]:
     return section, _Priority.OPTIONAL
 
 
+def has_health_predicate(fact: ItemState) -> bool:
+    predicate = fact.properties.get("predicate")
+    return predicate in _HEALTH_PREDICATES or (predicate in _DIET_PREDICATES and bool(fact.properties.get("negated")))
+
+
+def is_health_fact(fact: ItemState) -> bool:
+    """Return whether a fact tells of health or diet. Facts have no vectors, so only their words can show that."""
+    text = str(fact.properties.get("text"))
+    return has_health_predicate(fact) or load_word_classifier().classify(text)[Act.HEALTH] >= _MIN_HEALTH_PROBABILITY
+
+
 def _is_constraint(candidate: Candidate) -> bool:
-    predicate = candidate.text_of("predicate")
-    if predicate in _DIET_PREDICATES and candidate.fact.properties.get("negated"):
-        return True
-    words = f"{predicate.replace('_', ' ')} {candidate.text_of('qualifier')} {candidate.text_of('object')}"
-    return CONSTRAINT_WORDS.search(words.casefold()) is not None
+    return candidate.text_of("predicate") == "avoids" or is_health_fact(candidate.fact)
 
 
 def _rank(candidate: Candidate, section: Section, priority: _Priority) -> tuple[int, ...]:

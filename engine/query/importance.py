@@ -3,12 +3,13 @@ the estimate unless a query asks for it."""
 
 from collections.abc import Iterator
 
-from engine.context import cues
 from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.read.activation import read_activation
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from engine.text.english import statements as cues
+from engine.text.english.cues import NUMBER
 
 _CUES = (
     (cues.HEALTH, "it is about health or diet", 0.9),
@@ -17,7 +18,7 @@ _CUES = (
     (cues.DECISION, "it states a decision", 0.5),
     (cues.PREFERENCE, "it states a preference", 0.5),
     (cues.FIRST_PERSON, "its author speaks of themselves", 0.2),
-    (cues.NUMBER, "it has a number", 0.2),
+    (NUMBER, "it has a number", 0.2),
 )
 _GENERATED_ROLES = ("assistant", "tool")
 """Their "I" and their advice say nothing about the user."""

@@ -10,6 +10,7 @@ from typing import TypeAlias, TypeVar
 
 import numpy as np
 
+from engine.context.messages import MessageReader, name_labels
 from engine.journal import provenance
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.visibility import Numbers
@@ -163,6 +164,11 @@ class LazyGraph:
             hint = "it depends on the present use of the item: remove AS OF, or this function"
             raise UndefinedResultError("Q307", "importance is not estimated AS OF an earlier time", hint)
         return find_importance_reasons(self.views[node.time], node.state)
+
+    def labelled_sentences(self, node: Node) -> Sequence[tuple[str, Mapping[str, float]]]:
+        self.check()
+        (message,) = MessageReader(self.views[node.time]).analyze([(node.state, 0)])
+        return [(each.text, name_labels([each])) for each in message.sentences]
 
     def state_value(self, node: Node, name: str) -> int | float | datetime | None:
         if self._is_past[node.time]:

@@ -1,7 +1,11 @@
 """The weights of search and of contexts, with their reasons.
 
-They were fitted on the development sets of LoCoMo, BEAM and the histories (`bench/contexts.py`), and on half of the
-changes (`bench/changes.py`), and rounded. One set serves all kinds of conversation.
+`SENTENCE_WEIGHTS` and `LATER_WEIGHTS` are written by this command, with the development sets that `bench/contexts.py`
+reads, and with IMPLIED: pairs of changes from STALE and LoCoMo-Plus in the form of the histories.
+
+    ./run train weights HISTORIES:4 LOCOMO:2 BEAM:1.5 IMPLIED:0.5 --changes HISTORIES --write
+
+The other tables were chosen by the benchmarks on the same data. One set serves all kinds of conversation.
 """
 
 SEARCH_WEIGHTS = {
@@ -27,58 +31,75 @@ SEARCH_WEIGHTS = {
 """The score of a message."""
 
 SENTENCE_WEIGHTS = {
-    "meaning": 7.0,  # Its cosine with the request.
-    "words": 2.0,  # Its share of the request's words. Small, since its message has them too.
-    "message": 0.6,  # The z-score of its message in the search.
-    "message between people": 1.6,  # There the speaker and the neighbours say more than the sentence does.
-    "time": 1.0,  # What the search adds for a time in the request, once more: it should select.
+    "bias": -2.3,  # Against needing nothing at all.
+    "general request": -3.4,  # A calculation or a question of knowledge needs nothing.
+    "meaning": 4.9,  # Its cosine with the request.
+    "words": 1.5,  # Its share of the request's words.
+    "words, for a lookup": 2.0,  # A question for one thing has a word of its answer.
+    "behind in its message": -3.5,  # How much nearer to the request another sentence of its message is.
+    "message": 0.4,  # The z-score of its message in the search.
+    "message between people": 1.0,  # There the speaker and the neighbours say more than the sentence does.
+    "time": 1.2,  # What the search adds for a time in the request, once more: it should select.
     "caller's weights": 1.0,  # Likewise for `near`, importance, recency and use.
-    "topic": 0.8,
-    "reply": -1.7,  # An assistant repeats the request's words, and knows nothing of the user.
-    "wanted reply": 1.0,  # "What did you recommend?"
-    "about the speaker": 1.5,  # Also what was stored with `remember`.
-    "question": -0.8,
-    "remark": -0.7,  # "That sounds like a good place to start."
-    "preference": 2.6,  # For advice. It seldom resembles the request.
-    "account": 0.3,  # Of something that happened, for a request that is not for advice.
-    "number": 1.1,  # For "how many".
-    "length": -0.6,  # Of the logarithm of its length beyond a usual one, since it takes more of the budget.
-    "log or code": -2.0,
+    "subject": 0.6,  # It shares one with the request, perhaps without any common word.
+    "subject, for advice": 1.3,
+    "other subject": -1.3,  # Both clearly have one, and not the same.
+    "reply": -2.1,  # An assistant repeats the request's words, and knows nothing of the user.
+    "wanted reply": 2.3,  # "What did you recommend?"
+    "written down": 1.5,  # By `remember`, or in a document.
+    "first person": 0.6,
+    "question": -0.6,
+    "not meant": -1.5,  # A paste or a story tells nothing of the user, unless it is asked for.
+    "small talk": -1.8,
+    "lasting, for advice": 0.8,  # Health, life, tastes, goals, decisions and changes seldom resemble the request.
+    "health, for advice": 3.3,
+    "taste, for advice": 3.7,
+    "change": 0.5,
+    "account": 0.2,  # Of what happened or is to do, for a request that is not for advice.
+    "about the user": 3.0,  # For a request about the user as a whole.
+    "task": 2.1,  # For a request about what is still to do.
+    "number": 0.9,  # For "how many".
+    "length": 0.5,  # Of the logarithm of its length beyond a usual one.
+    "log or code": -1.7,
 }
-"""The score of a sentence for a context: one more makes it about e times as likely to be needed."""
+"""The score of a sentence for a context: its log odds of being needed."""
 
 LATER_WEIGHTS = {
-    "bias": -7.3,  # A needless line costs less than a missed change.
-    "similarity": 10.0,  # The cosine of the two sentences.
-    "request": 3.0,  # The cosine of the later one with the request.
-    "rare word": 1.2,
-    "name": 2.0,
-    "denial": 2.5,  # It negates a word of the earlier one.
-    "pronoun": 2.5,  # It begins with "she", and the earlier one tells of a sister.
-    "topic": 3.8,  # A change often shares no word with what it ends.
-    "change": 2.7,  # "quit", "no longer"
-    "news": 1.5,  # "now", "new"
-    "no cue": -1.2,  # It has neither, and no number.
-    "numbers": 1.5,  # Both have one, which may be a new amount or date.
-    "question": -3.0,
+    "bias": -5.8,  # Against there being no change at all.
+    "similarity": 0.9,  # The cosine of the two sentences.
+    "distance": -3.6,  # How far that is below the cosine of related ones: a change of something else.
+    "rare word": 2.1,
+    "name": 1.0,
+    "pronoun": 3.0,  # It begins with "she", and the earlier one tells of a sister.
+    "subject": 2.1,  # A change often shares no word with what it ends.
+    "numbers": 1.1,  # Both have one, which may be a new amount or date.
+    "change": 2.9,
+    "length": -1.4,  # Of the logarithm of its words: long sentences share words and subjects by chance.
+    "question": -2.0,
     "other speaker": -3.5,  # Their "I" is somebody else, but they may overturn a common decision.
-    "length": -3.4,  # Of the logarithm of its words: long sentences share words and topics by chance.
-    "earlier length": -4.5,
-    "remark": -2.5,
-    "earlier remark": -4.0,
-    "crowd": -1.4,  # Where many later sentences qualify, the subject is just a frequent one, and one has to stand out.
+    "earlier statement": 1.8,
+    "earlier length": -2.7,  # Likewise.
 }
-"""The score of a later sentence for an earlier one. From 0 on, the earlier one is never shown without it."""
-MIN_LATER_SCORE = -3.0
-"""From here up to 0, a later sentence competes for the budget."""
+"""The score of a later sentence for an earlier one: its log odds of changing that."""
 
 SELECTION_WEIGHTS = {
-    "range": 9.5,  # What scores so much less than the best sentence is left out, even if there is room.
+    "standing health": 0.6,  # The probability from which a sentence is in every context.
+    "standing instruction": 0.55,
+    "clear match": 1.5,  # Matches with this score go before further quotations that always hold.
+    "style": 0.2,  # Likewise for the style of an instruction. Few of all sentences have one, so it is low.
+    "floor": -1.0,  # A sentence with a lower score is left out even if there is room, unless it is close.
+    "share": 0.0005,  # So is any with less of all odds than this times its rank.
+    "several": 1.5,  # How much lower both limits are if several things are asked for, and between people.
+    "range": 9.5,  # A section is left out if it scores so much less than the best sentence.
     "leftover": 2.0,  # Likewise after one that didn't fit: being short is no reason to get the last bytes.
-    "later": 1.2,  # A later sentence that competes has the score of the earlier one less this,
-    "doubt": 1.0,  # and this times its own, which is negative.
-    "same message": 0.3,  # Times the root of the sentences that the text has of the same message.
+    "likely change": 0.3,  # From this share on, an earlier sentence is never shown without the later one.
+    "possible change": 0.03,  # From this on, the likeliest later one competes, with that share of the earlier's odds
+    "missed change": 6.0,  # times this, since a needless line costs less than a missed change.
+    "further change": 0.1,  # From this on, other later ones that tell of a change compete too.
+    "length": 1.2,  # Of the logarithm of its length beyond a usual one, since it takes more of the budget.
+    "same message": 0.7,  # Times the root of the sentences that the text has of the same message.
     "near copy": 6.0,  # For a request about several things: times its cosine with a line, beyond that of related ones.
     "same conversation": 0.3,  # Also for those: other instances were told on other days.
+    "section": 0.3,  # The share of these four that a section loses, since its sentences belong together.
 }
-"""How a context spends its budget, on the scale of `SENTENCE_WEIGHTS`."""
+"""How a context spends its budget."""

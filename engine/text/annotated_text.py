@@ -1,4 +1,5 @@
-"""A text with what can be told from it alone: its sentences, whose words they are, and which are meant as said.
+"""A text with what can be told from it alone: its sentences, whose words they are, which are meant as said, and
+their labels.
 
 Facts, contexts, insights and the checks of a language model read these annotations, so they agree. Each is computed
 when it is first read, and lives as long as its `AnnotatedText`.
@@ -6,12 +7,14 @@ when it is first read, and lives as long as its `AnnotatedText`.
 
 import re
 from bisect import bisect_right
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from functools import cached_property
 from typing import Self, cast
 
 from engine.text import sincerity
+from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
+from engine.text.labels.labels import Labels
 from engine.text.machine_text import blank_machine_text
 from engine.text.own_words import keep_own_words
 from engine.text.sentences import find_sentences
@@ -26,11 +29,11 @@ class AnnotatedText:
     """A text by `author`. If it is a part of a longer one, `head` is the start of that, which may say that the rest is
     pasted or made up. All positions are characters of `text`.
 
-    >>> text = AnnotatedText("I own a yacht. Scratch that. I like tea.", "Ann")
+    >>> text = AnnotatedText("I own a yacht. Just kidding! I like tea.", "Ann")
     >>> text.sentences[0].retraction.text
-    'Scratch that.'
-    >>> text.sincere_words
-    '                           . I like tea.'
+    'Just kidding!'
+    >>> text.sentences[2].labels.select(Act)
+    {Act.TASTE: 0.98}
     """
 
     def __init__(self, text: str, author: str, *, head: str = "") -> None:
@@ -68,6 +71,20 @@ class AnnotatedText:
         for each in self.retractions:
             characters[each.statement_start : each.end] = " " * (each.end - each.statement_start)
         return "".join(characters)
+
+    @cached_property
+    def unquoted_words(self) -> str:
+        """The sincere words with spaces in place of quotations."""
+        characters = list(self.sincere_words)
+        for start, end in self._quotations:
+            characters[start:end] = " " * (end - start)
+        return "".join(characters)
+
+    def label_with_vectors(self, classifier: Classifier, vectors: Mapping[int, Vector]) -> None:
+        """Label the sentences that begin at these characters by their vectors too. The others have only their words."""
+        for sentence in self.sentences:
+            if sentence.start in vectors:
+                sentence.labels = classifier.classify(sentence.text, vectors[sentence.start])
 
     def excerpt(self, start: int, end: int) -> str:
         """Return the clean text of these characters."""
@@ -111,6 +128,11 @@ class AnnotatedSentence:
     text: str
 
     @cached_property
+    def labels(self) -> Labels:
+        """What it does and is about, taken by itself: whoever said it, and even if it is taken back."""
+        return load_word_classifier().classify(self.text)
+
+    @cached_property
     def is_question(self) -> bool:
         return self.text.rstrip("\"')”*! ").endswith(("?", "？", "؟"))
 
@@ -147,6 +169,16 @@ class AnnotatedSentence:
                 number = min(self.message.find_sentence(each.end - 1), len(self.message.sentences) - 1)
                 return cast(Self, self.message.sentences[number])
         return None
+
+    @property
+    def is_sincere(self) -> bool:
+        """Whether any of it is the author's own, and neither quoted, made up nor taken back."""
+        return any(map(str.isalnum, self.sincere_words))
+
+    @cached_property
+    def sincere_words(self) -> str:
+        """What is left of it without the words of others, quotations, and what is made up or taken back."""
+        return self.message.unquoted_words[self.start : self.end]
 
     @property
     def may_be_joke(self) -> bool:

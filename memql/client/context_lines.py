@@ -20,11 +20,14 @@ class ContextLine:
     origin: str | None
     signals: Mapping[str, float] = field(repr=False, hash=False)
     """What each signal added to the score of its best sentence. The names may change between releases."""
+    sentence_labels: Mapping[str, float] = field(default_factory=dict, repr=False, hash=False)
+    """What its sentences do and are about, such as `health` or `@food`, with their probabilities."""
 
     @classmethod
     def parse(cls, line: Mapping[str, Any]) -> ContextLine:
         signals = {signal["name"]: signal["share"] for signal in line["signals"]}
-        return cls(line["label"], line["id"], line["text"], line["reason"].lower(), line["origin"], signals)
+        labels = {label["name"]: label["probability"] for label in line.get("sentenceLabels", ())}
+        return cls(line["label"], line["id"], line["text"], line["reason"].lower(), line["origin"], signals, labels)
 
 
 @dataclass(frozen=True, slots=True)

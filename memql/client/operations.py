@@ -83,11 +83,18 @@ CONTEXT = _query(
 """A server of 0.2.0 accepts this one too."""
 FULL_CONTEXT = _query(
     "FullContext",
+    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!]",
+    "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns) "
+    f"{{ {_CONTEXT} }}",
+)
+"""A server of 0.3.0 accepts this one too."""
+EXPLAINED_CONTEXT = _query(
+    "ExplainedContext",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!], "
-    "$expected: [ItemReference!], $explain: Boolean! = false",
+    "$expected: [ItemReference!]",
     "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns, "
-    f"expected: $expected) {{ {_CONTEXT} expected @include(if: $explain) {{ label omission absence }} "
-    "lines @include(if: $explain) { label id text reason origin signals { name share } } }",
+    f"expected: $expected) {{ {_CONTEXT} expected {{ label omission absence }} "
+    "lines { label id text reason origin signals { name share } sentenceLabels { name probability } } }",
 )
 ANSWERS = _query(
     "Answers",

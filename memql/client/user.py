@@ -150,9 +150,10 @@ class AsyncUser(AsyncQueries):
             now=now,
             recentTurns=read_recent_turns(recent_turns or (), question) or None,
             expected=[{"id": item} if isinstance(item, str) else item for item in items] or None,
-            explain=explain or bool(items) or None,
         )
-        return AsyncContext.parse(await self._read_context(variables, options), question, self._connection)
+        return AsyncContext.parse(
+            await self._read_context(variables, options, explain or bool(items)), question, self._connection
+        )
 
     async def search(
         self,
@@ -326,13 +327,14 @@ class AsyncUser(AsyncQueries):
         """Return the sharers that this user has blocked."""
         return [node["blockedOwner"] for node in await self._read_pages(operations.BLOCKED_SHARERS)]
 
-    async def _read_context(self, variables: dict[str, Any], options: dict[str, Any]) -> Any:
-        if not options:
+    async def _read_context(self, variables: dict[str, Any], options: dict[str, Any], explain: bool) -> Any:
+        if not (options or explain):
             return await self._read_filtered(operations.CONTEXT, variables)
         try:
-            context = await self._read_filtered(operations.FULL_CONTEXT, variables | options)
+            operation = operations.EXPLAINED_CONTEXT if explain else operations.FULL_CONTEXT
+            context = await self._read_filtered(operation, variables | options)
         except OperationError as error:
-            if "explain" in options or "Unknown argument" not in str(error):
+            if explain or "Unknown argument" not in str(error):
                 raise
             self._connection.state.warn_once("the server ignores `now` and `recent_turns`: upgrade it")
             return await self._read_filtered(operations.CONTEXT, variables)

@@ -151,9 +151,8 @@ class User(Queries):
             now=now,
             recentTurns=read_recent_turns(recent_turns or (), question) or None,
             expected=[{"id": item} if isinstance(item, str) else item for item in items] or None,
-            explain=explain or bool(items) or None,
         )
-        return Context.parse(self._read_context(variables, options), question, self._connection)
+        return Context.parse(self._read_context(variables, options, explain or bool(items)), question, self._connection)
 
     def search(
         self,
@@ -323,13 +322,14 @@ class User(Queries):
         """Return the sharers that this user has blocked."""
         return [node["blockedOwner"] for node in self._read_pages(operations.BLOCKED_SHARERS)]
 
-    def _read_context(self, variables: dict[str, Any], options: dict[str, Any]) -> Any:
-        if not options:
+    def _read_context(self, variables: dict[str, Any], options: dict[str, Any], explain: bool) -> Any:
+        if not (options or explain):
             return self._read_filtered(operations.CONTEXT, variables)
         try:
-            context = self._read_filtered(operations.FULL_CONTEXT, variables | options)
+            operation = operations.EXPLAINED_CONTEXT if explain else operations.FULL_CONTEXT
+            context = self._read_filtered(operation, variables | options)
         except OperationError as error:
-            if "explain" in options or "Unknown argument" not in str(error):
+            if explain or "Unknown argument" not in str(error):
                 raise
             self._connection.state.warn_once("the server ignores `now` and `recent_turns`: upgrade it")
             return self._read_filtered(operations.CONTEXT, variables)

@@ -7,7 +7,7 @@ Function names are case-insensitive. The binder, completion, the manual and the 
 from collections.abc import Mapping
 from types import MappingProxyType
 
-from memql.functions import aggregates, graphs, importance, lists, numbers, texts, times, versions
+from memql.functions import aggregates, graphs, importance, lists, numbers, sentences, texts, times, versions
 from memql.functions.function import Aggregate, Function, UndefinedResultError
 
 __all__ = [
@@ -31,6 +31,7 @@ _TABLES = (
     versions.FUNCTIONS,
     numbers.FUNCTIONS,
     importance.FUNCTIONS,
+    sentences.FUNCTIONS,
 )
 """The tables in the order in which completion suggests their functions."""
 

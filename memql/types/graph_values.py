@@ -143,6 +143,9 @@ class EmptyGraph:
     def importance_reasons(self, node: Node) -> list[tuple[str, float]]:
         return []
 
+    def labelled_sentences(self, node: Node) -> Sequence[tuple[str, Mapping[str, float]]]:
+        return ()
+
     def state_value(self, node: Node, name: str) -> int | float | datetime | None:
         return None
 
@@ -188,6 +191,10 @@ class GraphAccess(Protocol):
 
     def importance_reasons(self, node: Node) -> list[tuple[str, float]]:
         """Return what makes a node important now, each with a weight from 0 to 1."""
+        ...
+
+    def labelled_sentences(self, node: Node) -> Sequence[tuple[str, Mapping[str, float]]]:
+        """Return the sentences of a node's text, each with the probabilities of the labels that it has."""
         ...
 
     def state_value(self, node: Node, name: str) -> int | float | datetime | None:

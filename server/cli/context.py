@@ -22,7 +22,9 @@ CONTEXT_QUERY = """
             text tokens omittedCount position embedder notices
             profile { entity { id } omittedCount sections { kind lines { text when fact { id } source { id } } } }
             hits { score relevance node { id kind sharedBy validFrom properties } sources { id externalKey } }
-            lines @include(if: $explain) { label id text reason origin signals { name share } }
+            lines @include(if: $explain) {
+                label id text reason origin signals { name share } sentenceLabels { name probability }
+            }
             expected { label omission absence }
         }
     }
@@ -117,4 +119,5 @@ def print_context(
 def _explain_line(line: Mapping[str, Any]) -> str:
     reason = _LINE_REASONS[line["reason"]].format(origin=f"[{line['origin']}]" if line["origin"] else "another line")
     signals = ", ".join(f"{signal['name']} {signal['share']:+.2f}" for signal in line["signals"])
-    return f"[{line['label']}] {reason}" + (f": {signals}" if signals else "")
+    labels = ", ".join(f"{label['name']} {label['probability']:.0%}" for label in line["sentenceLabels"])
+    return f"[{line['label']}] {reason}" + (signals and f": {signals}") + (labels and f"; labels: {labels}")

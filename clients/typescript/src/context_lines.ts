@@ -12,6 +12,8 @@ export interface ContextLine {
   readonly origin: string | null;
   /** What each signal added to the score of its best sentence. The names may change between releases. */
   readonly signals: Readonly<Record<string, number>>;
+  /** What its sentences do and are about, such as `health` or `@food`, with their probabilities. */
+  readonly sentenceLabels: Readonly<Record<string, number>>;
 }
 
 /** The `label` of an item's line, or the `reason` why it has none, such as `irrelevant`, `no_space` or `filter`. */
@@ -20,18 +22,20 @@ export interface ExpectedLine {
   readonly reason: string | null;
 }
 
-export interface ContextLineJson extends Omit<ContextLine, "reason" | "signals"> {
+export interface ContextLineJson extends Omit<ContextLine, "reason" | "signals" | "sentenceLabels"> {
   readonly reason: string;
   readonly signals: readonly { name: string; share: number }[];
+  readonly sentenceLabels: readonly { name: string; probability: number }[];
 }
 
 export type ExpectedLineJson = Readonly<Record<"label" | "omission" | "absence", string | null>>;
 
-export function parseLine({ reason, signals, ...line }: ContextLineJson): ContextLine {
+export function parseLine({ reason, signals, sentenceLabels, ...line }: ContextLineJson): ContextLine {
   return {
     ...line,
     reason: reason.toLowerCase() as ContextLine["reason"],
     signals: Object.fromEntries(signals.map(({ name, share }) => [name, share])),
+    sentenceLabels: Object.fromEntries(sentenceLabels.map(({ name, probability }) => [name, probability])),
   };
 }
 

@@ -84,16 +84,24 @@ export const operations = {
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!",
     `result: promptContext(input: $input, maxTokens: $maxTokens, profile: $profile) { ${CONTEXT} }`,
   ),
+  /** A server of 0.3.0 accepts this one too. */
   fullContext: query(
     "FullContext",
+    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!]",
+    `result: promptContext(
+      input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns
+    ) { ${CONTEXT} }`,
+  ),
+  explainedContext: query(
+    "ExplainedContext",
     `$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!],
-    $expected: [ItemReference!], $explain: Boolean!`,
+    $expected: [ItemReference!]`,
     `result: promptContext(
       input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns, expected: $expected
     ) {
       ${CONTEXT}
-      lines @include(if: $explain) { label id text reason origin signals { name share } }
-      expected @include(if: $explain) { label omission absence }
+      lines { label id text reason origin signals { name share } sentenceLabels { name probability } }
+      expected { label omission absence }
     }`,
   ),
   answers: query(

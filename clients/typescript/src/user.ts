@@ -418,12 +418,12 @@ export class User extends Queries {
     const explain = Boolean(options.explain) || expected.length > 0;
     if (!now && !recentTurns && !explain) return this.readFiltered(operations.context, variables);
     try {
-      const context = await this.readFiltered<ContextJson>(operations.fullContext, {
+      const operation = explain ? operations.explainedContext : operations.fullContext;
+      const context = await this.readFiltered<ContextJson>(operation, {
         ...variables,
         now,
         recentTurns,
-        expected,
-        explain,
+        ...(explain ? { expected } : {}),
       });
       const hasOnlyDay = now && context.givenItems.length === 0 && !context.text.includes("\n");
       return hasOnlyDay ? { ...context, text: "", tokens: 0 } : context;

@@ -295,6 +295,11 @@ class VectorIndex:
                 dense_ids = dense_ids[dense_ids > space.last_dense]
         return dense_ids
 
+    def count_added(self, model: str) -> int:
+        """Return the number of vectors of a model that were added to older versions."""
+        names = model + ADDED, model + SENTENCES + ADDED
+        return sum(space.count for (name, _), space in self._spaces.items() if name in names)
+
     def count_by_model(self, mask: Mask) -> dict[str, int]:
         """Return how many of the versions in the mask have a vector of each model."""
         has_vector: dict[str, Mask] = {}

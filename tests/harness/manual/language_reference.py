@@ -4,7 +4,19 @@ from collections.abc import Iterator, Mapping, Sequence
 from itertools import groupby
 
 from memql.error_codes import CODES
-from memql.functions import Aggregate, Function, aggregates, graphs, importance, lists, numbers, texts, times, versions
+from memql.functions import (
+    Aggregate,
+    Function,
+    aggregates,
+    graphs,
+    importance,
+    lists,
+    numbers,
+    sentences,
+    texts,
+    times,
+    versions,
+)
 from memql.limits import FIXED_LIMITS
 from tests.harness.manual.pages import escape_text, format_table
 
@@ -16,6 +28,7 @@ FAMILIES: Mapping[str, Sequence[Function | Aggregate]] = {
     "Nodes, relations and paths": graphs.FUNCTIONS,
     "Versions and their times": versions.FUNCTIONS,
     "Importance": importance.FUNCTIONS,
+    "Sentences": sentences.FUNCTIONS,
     "Aggregates": aggregates.AGGREGATES,
 }
 

@@ -174,7 +174,9 @@ async def test_stock_replies_and_their_questions_do_not_fill_a_context(caller):
     await record(caller, "fitting", ("user", "My new saddle has size 155."))
     context = "\n".join(await read_context(caller, "What is my saddle size?"))
     assert "size 155" in context
-    assert (context.count("] user:"), context.count("] assistant:")) == (2, 1)
+    assert context.count("] user:") <= 2
+    assert context.count("] assistant:") == 1
+    assert "What is my saddle size?" not in context, "it only repeats the request"
     assert len(await search(caller, "What is my saddle size?")) == 9, "a minimum relevance of 0 returns all"
 
 
@@ -198,8 +200,8 @@ async def test_unanswered_questions_are_one_hit_unless_they_tell_something(calle
     await record(caller, "other", ("user", "And my saddle size?"), author="Eli")
     context = "\n".join(await read_context(caller, "My saddle size?"))
     assert "I am sore" in context
-    assert (context.count("] user:"), context.count("] Eli:")) == (2, 1)
-    assert "\n".join(await read_context(caller, "saddle size")).count("] user:") == 5
+    assert (context.count("] user:"), context.count("] Eli:")) == (1, 0), "the others only repeat the request"
+    assert len(await search(caller, "saddle size")) == 6
 
 
 async def test_what_people_do_not_know_is_no_stock_reply(caller):

@@ -5,17 +5,19 @@ counts only until a chosen sentence has it. As in contexts, it comes with what i
 """
 
 import math
-import re
 from collections import Counter
 from collections.abc import Mapping
 
 import numpy as np
 
-from engine.context import cues
+from engine.context.history import Histories
 from engine.context.later_statements import LaterStatements
 from engine.context.messages import Sentence, find_terms
 from engine.context.surroundings import find_needed
 from engine.lifecycle.insights.compression.transcript import Transcript
+from engine.text.english import cues
+from engine.text.english.grammar import FIRST_PERSON
+from engine.text.labels.labels import LASTING, TASKS, Act
 
 _MIN_CHARACTERS, _MAX_CHARACTERS, _SHARE = 300, 1_000, 0.2
 """Bounds of the space for sentences, and between them its share of the conversation."""
@@ -23,12 +25,14 @@ _MIN_TERMS, _USUAL_TERMS, _MAX_SENTENCE_CHARACTERS = 3, 8, 300
 _MAX_ATTEMPTS = 20
 _MIN_SCORE_SHARE = 0.25
 """Share of the best score below which a sentence only fills space."""
-_REACTION = re.compile(r"\A(?:yes|yeah|no|haha|wow)\b|\bmust (?:be|have been|say)\b|\bhere(?:'?s| is)\b")
-"""Words of a sentence that says little without the message before it, or without a picture."""
-_CUE_FACTORS = (
-    (cues.DECISION, 1.6), (cues.CHANGE, 1.4), (cues.FIRST_PERSON, 1.6), (cues.PAST, 1.2), (cues.NUMBER, 1.2),
-    (cues.REMARK, 0.5), (cues.REFERENCE, 0.6), (_REACTION, 0.4),
-)  # fmt: skip
+_CUE_FACTORS = (FIRST_PERSON, 1.4), (cues.NUMBER, 1.2), (cues.REFERENCE, 0.6)
+_LABEL_FACTORS = (
+    ((*LASTING, *TASKS), 2.0),
+    ((Act.DECISION, Act.CHANGE), 1.4),
+    ((Act.EVENT,), 1.5),
+    ((Act.SMALLTALK,), 0.2),
+)
+"""The factor for a sentence that is certain to have one of these labels."""
 _NAME_FACTOR, _QUESTION_FACTOR, _REPLY_FACTOR = 1.3, 0.5, 0.3
 
 
@@ -40,7 +44,7 @@ def choose_sentences(transcript: Transcript) -> list[Sentence]:
     weights = {term: math.log1p(count) for term, count in counts.items() if term not in speakers}
     factors = {each: _rate(each) for message in messages for each in message.sentences if _can_stand_alone(each)}
     space = np.clip(_SHARE * sum(len(message.text) for message in messages), _MIN_CHARACTERS, _MAX_CHARACTERS)
-    later = LaterStatements(transcript.corpus, frozenset(), np.empty(0, np.int64))
+    later = LaterStatements(Histories(transcript.corpus))
     chosen: set[Sentence] = set()
     min_score = _MIN_SCORE_SHARE * max((factors[each] * _weigh(each, weights) for each in factors), default=0)
     for _ in range(min(_MAX_ATTEMPTS, len(factors))):
@@ -67,6 +71,7 @@ def _rate(sentence: Sentence) -> float:
     if not sentence.message.is_by_person:
         return factor * _REPLY_FACTOR
     factor *= _NAME_FACTOR if sentence.names else 1
+    factor *= math.prod(each ** sentence.labels.find_max(labels) for labels, each in _LABEL_FACTORS)
     return factor * math.prod(each for cue, each in _CUE_FACTORS if sentence.has(cue))
 
 
@@ -83,5 +88,5 @@ def _complete(transcript: Transcript, later: LaterStatements, sentence: Sentence
         needed = set(find_needed(transcript.corpus, pending.pop())) - unit
         unit |= needed
         statements = (statement for each in needed if each.is_own for statement in later.find(each))
-        pending += (each.sentence for each in statements if each.score >= 0 or each.sentence.has(cues.CHANGE))
+        pending += (each.sentence for each in statements if each.is_likely or Act.CHANGE in each.sentence.labels)
     return unit

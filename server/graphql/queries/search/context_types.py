@@ -31,6 +31,12 @@ class SentenceSignal:
     share: float = field("Its contribution; negative for a penalty.")
 
 
+@strawberry.type(description="What a sentence does or is about, according to the classifier.")
+class SentenceLabel:
+    name: str = field("Such as `health` or `instruction`; a subject begins with `@`. Releases may add more.")
+    probability: float = field("From 0.3 to 1; less likely labels are left out.")
+
+
 @strawberry.type(description="A numbered line of a context, and why it is there.")
 class ContextLine:
     label: str = field("`2` for the hit `[2]`, `P1` for a line of the profile.")
@@ -41,6 +47,9 @@ class ContextLine:
     signals: list[SentenceSignal] = strawberry.field(
         description="How its best sentence was scored, the largest share first; empty if it wasn't.",
         directives=[Cost(weight=0, assumed_size=1)],
+    )
+    sentence_labels: list[SentenceLabel] = strawberry.field(
+        description="The labels of its sentences, the likeliest first.", directives=[Cost(weight=0, assumed_size=1)]
     )
 
 

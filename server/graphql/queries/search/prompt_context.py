@@ -10,8 +10,8 @@ import strawberry
 
 from engine.context.context import Line, WrittenContext, write_context
 from engine.context.draft import Reason
+from engine.context.omissions import Omission
 from engine.context.request import Request, complete_request
-from engine.context.selection import Omission
 from engine.context.text import estimate_prompt_tokens
 from engine.model.local_time import to_local
 from engine.model.reference_resolution import ReferenceContext
@@ -38,6 +38,7 @@ from server.graphql.queries.search.context_types import (
     ContextOmission,
     ExpectedLine,
     PromptContext,
+    SentenceLabel,
     SentenceSignal,
 )
 from server.graphql.queries.search.expected_hits import AbsenceReason, SearchLookup, find_expected_item
@@ -139,7 +140,10 @@ async def create_prompt_context(
         remarks += [_PENDING_REMARK] if context.lacks_recent_memories else []
         question = search.session.parse_question(completed.text)
         is_overview = not (completed.text.strip() or input_.embedding or input_.near)
-        request = Request(completed.text, question, options.max_tokens, input_.min_relevance, remarks, is_overview)
+        query = search.ranking.passage_query
+        request = Request(
+            completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview
+        )
         profile = _find_profile(view, options.profile_of) if options.profile or options.profile_of else None
         is_own_profile = options.profile and not options.profile_of
         written = write_context(view, request, search.mask, search.ranking, profile, is_own_profile=is_own_profile)
@@ -244,6 +248,7 @@ def _list_lines(lines: Sequence[Line]) -> list[ContextLine]:
                 SentenceSignal(name=name, share=share)
                 for name, share in sorted(line.shares.items(), key=lambda each: -each[1])
             ],
+            sentence_labels=[SentenceLabel(name=name, probability=each) for name, each in line.labels.items()],
         )
         for line in lines
     ]

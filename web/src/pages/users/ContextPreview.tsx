@@ -90,7 +90,7 @@ function ContextText({ context }: { context: Context }) {
 
 /** Why a line is there, where it comes from, and the facts that it tells. */
 function Explanation({
-  line: { id, label, reason, origin, signals },
+  line: { id, label, reason, origin, signals, sentenceLabels },
   context,
 }: {
   line: Line;
@@ -109,6 +109,7 @@ function Explanation({
           {text.reasons[reason]}
           {origin && ` [${origin}]`}
           {reason === "MATCH" && names.length > 0 && `: ${names.slice(0, SHOWN_SIGNALS).join(", ")}`}
+          {sentenceLabels.length > 0 && text.labels(sentenceLabels.map(({ name }) => name))}
         </span>
         <Link to="/item/$id" params={{ id }}>
           {text.source}

@@ -37,6 +37,7 @@ export const text = {
     LATER: "Said later than",
     NEEDED: "Needed to understand",
   } satisfies Record<ContextLineReason, string>,
+  labels: (names: readonly string[]) => `. Labels: ${names.join(", ")}`,
   source: "Source",
   line: (label: string) => `line ${label}`,
 
