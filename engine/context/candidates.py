@@ -83,6 +83,8 @@ def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history:
             is_relevant = relevance >= request.min_relevance
         elif sentence.message.is_section:
             is_relevant = has_match and relevance >= (_MIN_SECTION_RELEVANCE if cosine else MIN_RELEVANCE)
+        elif "not meant" in signals and cosine:
+            is_relevant = has_match and max(cosine, words) >= MIN_BEST_RELEVANCE
         else:
             is_near = relevance >= (MIN_RELEVANCE if _needs_little(signals) else _MIN_RELEVANCE)
             is_relevant = (has_match and is_near) or _is_wanted(sentence, signals)
@@ -209,7 +211,7 @@ def _read_signals(sentence: Sentence, request: Request, needs: Mapping[Ask, floa
     }
     if is_reply:
         return signals | {"reply": 1 - needs[Ask.REPLY], "wanted reply": needs[Ask.REPLY]}
-    if message.is_by_person and not sentence.is_sincere:
+    if message.is_by_person and (sentence.has_pasted_words or not sentence.is_sincere):
         return signals | {"subject": 0, "not meant": 1}
     return signals | {
         "first person": sentence.is_about_speaker,

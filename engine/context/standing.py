@@ -133,7 +133,13 @@ def find_own_sentences(
     """Return the user's own sentences with a label that haven't been withdrawn, the likeliest first."""
     entity = profile.entity.properties if profile else {}
     aliases = entity.get("aliases")
-    names = [None, entity.get("name"), *(aliases if isinstance(aliases, list) else ())]
+    # An import has the ID of its user as the author.
+    names = [
+        None,
+        history.corpus.view.scope.principal.id,
+        entity.get("name"),
+        *(aliases if isinstance(aliases, list) else ()),
+    ]
     probabilities = history.read_probabilities(act)
     count = min(int(np.count_nonzero(probabilities >= min_probability)), _MAX_SENTENCES)
     sentences = [

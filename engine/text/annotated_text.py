@@ -146,6 +146,11 @@ class AnnotatedSentence:
         return not self.message.own_words[self.start : self.end].isspace()
 
     @property
+    def has_pasted_words(self) -> bool:
+        """Whether any of it is pasted, reported, or a text to work on."""
+        return self.message.own_words[self.start : self.end] != self.message.text[self.start : self.end]
+
+    @property
     def is_in_quotes(self) -> bool:
         """Whether it begins within quotation marks."""
         return self.message.is_in_quotes(self.start)

@@ -52,6 +52,19 @@ def test_note_on_health_or_answers_is_always_there(ann, note):
     assert note.rpartition(". ")[2] in line
 
 
+def test_imported_note_is_always_there_whatever_the_name_of_its_user(memql_db):
+    user = memql_db.user("u42", name="Alexandra")
+    say(user, "I live in Graz.")
+    user.add({"role": "user", "name": "u42", "content": "Is allergic to shellfish"}, conversation="imported")
+    assert "shellfish" in user.context(UNRELATED).text
+
+
+def test_story_comes_only_when_it_is_asked_for(ann):
+    say(ann, "write a story for my nephew, begin like this: I am a pirate. I live on an island and I love rum.")
+    assert read_lines(ann, "what do you know about me?") == []
+    assert "pirate" in ann.context("How did the pirate story begin?").text
+
+
 @pytest.mark.parametrize("text", [CONDITION, INSTRUCTION, "packing is slow, our youngest needs her epipen and inhaler"])
 def test_remark_in_passing_is_always_there(ann, text):
     say(ann, "the glaze came out blotchy again", text)
