@@ -118,6 +118,8 @@ class VectorWorker(Worker):
             kinds = [kind.name for kind in view.catalog.kinds.values() if kind.name not in _WITHOUT_VECTORS]
             dense_ids: Numbers = np.flatnonzero(view.scope.visible_of_kinds(*kinds, PLAIN_KIND))
             missing = view.stores.vectors.find_missing(self._embedder.model, dense_ids[dense_ids > self._last_dense])
+            if view.stores.vectors.position < view.position:
+                return True  # A rebuild has just cleared the store, so vectors only seem to be missing.
             scanned = view.items(np.union1d(missing, self._find_older_messages(view))[:_SCANNED_ITEMS].tolist())
             without_vector = set(missing[:_SCANNED_ITEMS].tolist())
             items = [item for item in scanned if item.dense in without_vector or _has_sentences(item)][:_BATCH_ITEMS]
