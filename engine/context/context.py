@@ -23,7 +23,7 @@ from engine.context.selection import Selection
 from engine.context.standing import (
     STANDING,
     ProfileStatement,
-    find_own_sentences,
+    find_decisions,
     find_profile_statements,
     find_standing_lines,
 )
@@ -96,8 +96,7 @@ def write_context(
     for line in (each for each in statements if not each.is_always):
         if not (is_whole or line.sentence.terms <= line.terms) or not selection.add_statement(line, _PROFILE_SHARE):
             left.append(line)
-    decisions = find_own_sentences(history, profile, Act.DECISION) if request.is_overview else ()
-    for decision in sorted(decisions, key=lambda each: each.message.order, reverse=True):
+    for decision in find_decisions(history, profile) if request.is_overview else ():
         selection.add_sentence(decision, Cause(Reason.MATCH))
     selection.add_candidates(candidates)
     for line in left:

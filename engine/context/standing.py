@@ -22,7 +22,7 @@ from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.announcements import can_instruct
 from engine.text.english.grammar import BEFORE_SUBJECT
 from engine.text.english.sincerity import CONDITION
-from engine.text.english.statements import HEALTH
+from engine.text.english.statements import DECISION, HEALTH
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Style, Subject
@@ -35,6 +35,7 @@ _MIN_ANNOUNCEMENT, _ANNOUNCEMENT_REACH = 0.7, 8
 """The probability from which a sentence introduces the words of others, and the sentences after it that it covers."""
 _SUBJECTS = {"lives_in": Subject.HOME, "works_at": Subject.WORK, "works_as": Subject.WORK}
 """Those of the facts whose objects are mostly names, which the classifier doesn't know."""
+_POSSIBLE_DECISION, _CLEAR_DECISION = 0.01, 0.7
 _MIN_CHANGE, _NARROW_SUBJECTS = 0.15, (Subject.FOOD, Subject.DRINK)
 _OPPOSITES = (
     (Style.SHORT, Style.LONG), (Style.FORMAL, Style.CASUAL), (Style.LISTS, Style.PROSE), (Style.EMOJI, Style.PLAIN),
@@ -111,8 +112,8 @@ def find_standing_lines(
     """Return these lines of the profile, and the user's statements of health and diet and instructions that none of
     them has: the parser can't read every sentence, and doesn't read what `remember` stores. Instructions that a newer
     one contradicts are left out."""
-    health = find_own_sentences(history, profile, Act.HEALTH, SELECTION_WEIGHTS["standing health"])
-    possible = find_own_sentences(history, profile, Act.INSTRUCTION)
+    health = _find_own_sentences(history, profile, Act.HEALTH, SELECTION_WEIGHTS["standing health"])
+    possible = _find_own_sentences(history, profile, Act.INSTRUCTION)
     certain = [each for each in possible if each.labels[Act.INSTRUCTION] >= SELECTION_WEIGHTS["standing instruction"]]
     instructions = [*filter(None, map(_read_instruction, statements)), *certain]
     # What contradicts an instruction is one too, even if it is less clear by itself.
@@ -127,7 +128,15 @@ def find_standing_lines(
     return [line for line in lines if not _is_replaced(_read_instruction(line), [*instructions, *certain])]
 
 
-def find_own_sentences(
+def find_decisions(history: History, profile: Profile | None) -> list[Sentence]:
+    """Return the sentences in which the user decides something, the newest first. The classifier hardly tells a terse
+    decision about code from a single command, so the usual wordings count too, and otherwise only a clear label."""
+    sentences = _find_own_sentences(history, profile, Act.DECISION, _POSSIBLE_DECISION)
+    decisions = [each for each in sentences if each.has(DECISION) or each.labels[Act.DECISION] >= _CLEAR_DECISION]
+    return sorted(decisions, key=lambda each: each.message.order, reverse=True)
+
+
+def _find_own_sentences(
     history: History, profile: Profile | None, act: Act, min_probability: float = MIN_PROBABILITY
 ) -> list[Sentence]:
     """Return the user's own sentences with a label that haven't been withdrawn, the likeliest first."""

@@ -1,6 +1,6 @@
 """The usual wordings of some statements, in lower case. Don't add to them: teach the classifier by examples.
 
-Some are features of the classifier. The estimate of importance uses them alone, because retention rules forget by it:
+Some support the classifier. The estimate of importance uses them alone, because retention rules forget by it:
 with labels, new weights would make a stored rule forget other memories.
 """
 
