@@ -42,8 +42,9 @@ def read_context(page: Page) -> str:
 
 def test_a_wrong_line_of_a_context_is_corrected(page: Page, db: Database) -> None:
     ravi = db.user("ravi")
-    context = ravi.context(REQUEST)
-    context.answered("Anywhere without shellfish [P1].")
+    context = ravi.context(REQUEST, explain=True)
+    label = next(line.label for line in context.lines if line.text.startswith("Ravi is allergic to"))
+    context.answered(f"Anywhere without shellfish [{label}].")
     page.goto(USERS)
     page.get_by_label("Find by name or ID").fill("RAV")
     expect(page.get_by_text("1 user", exact=True)).to_be_visible()
@@ -53,7 +54,7 @@ def test_a_wrong_line_of_a_context_is_corrected(page: Page, db: Database) -> Non
     page.keyboard.press("Enter")
     assert read_context(page) == context.text
 
-    line = page.get_by_role("listitem").filter(has_text="[P1] Ravi is allergic to")
+    line = page.get_by_role("listitem").filter(has_text="] Ravi is allergic to")
     expect(line).to_contain_text("Holds for any request")
     line.get_by_role("link", name="I'm allergic to shellfish").click()
     expect(page.get_by_role("heading", name="Event", exact=True)).to_be_visible()
