@@ -58,7 +58,8 @@ class Line:
 
 @dataclass(frozen=True, slots=True)
 class WrittenContext:
-    """`omissions` has the items that were scored and aren't quoted, the best first, by dense id."""
+    """`omissions` has the items that were scored and aren't quoted, the best first, by dense id. `quotes_match`: a
+    line matches the request, even if it would be there anyway."""
 
     text: str
     profile: Profile | None
@@ -67,6 +68,7 @@ class WrittenContext:
     lines: Sequence[Line]
     noted_items: Sequence[ItemState]
     omissions: Mapping[int, Omission]
+    quotes_match: bool
 
 
 def write_context(
@@ -164,4 +166,7 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
         if message not in draft.entries and message not in draft.restated
     }
     text = (draft.text + remarks).lstrip("\n")
-    return WrittenContext(text, draft.profile, draft.profile_text, profile_lines, lines, noted_items, omissions)
+    quotes_match = any(each.is_relevant and each.is_close and each.sentence in draft.sentences for each in candidates)
+    return WrittenContext(
+        text, draft.profile, draft.profile_text, profile_lines, lines, noted_items, omissions, quotes_match
+    )

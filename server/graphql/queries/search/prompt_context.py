@@ -164,7 +164,7 @@ async def create_prompt_context(
     result.notices += notices
     if input_.as_of is None and not options.is_preview:
         await context.count_use(edge.node.state for edge in result.hits)
-        has_match = any(line.reason is ContextLineReason.MATCH for line in result.lines)
+        has_match = written.quotes_match or any(line.reason is ContextLineReason.MATCH for line in result.lines)
         await context.count_search(is_empty=not (has_match or result.omitted_count))
     return result
 
