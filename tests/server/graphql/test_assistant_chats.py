@@ -168,14 +168,14 @@ FAILED_ATTEMPTS = [
 ]
 
 
-async def test_stock_replies_and_their_questions_do_not_fill_a_context(caller):
+async def test_stock_replies_and_their_questions_do_not_fill_a_context(caller, request):
     for number, (question, reply) in enumerate(FAILED_ATTEMPTS):
         await record(caller, f"chat-{number}", ("user", question), ("assistant", reply))
     await record(caller, "fitting", ("user", "My new saddle has size 155."))
     context = "\n".join(await read_context(caller, "What is my saddle size?"))
     assert "size 155" in context
-    assert context.count("] user:") <= 2
-    assert context.count("] assistant:") == 1
+    user_lines = {"vectors": 1, "words": 2}[request.node.callspec.id]
+    assert (context.count("] user:"), context.count("] assistant:")) == (user_lines, 1)
     assert "What is my saddle size?" not in context, "it only repeats the request"
     assert len(await search(caller, "What is my saddle size?")) == 9, "a minimum relevance of 0 returns all"
 
@@ -201,6 +201,7 @@ async def test_unanswered_questions_are_one_hit_unless_they_tell_something(calle
     context = "\n".join(await read_context(caller, "My saddle size?"))
     assert "I am sore" in context
     assert (context.count("] user:"), context.count("] Eli:")) == (1, 0), "the others only repeat the request"
+    assert "\n".join(await read_context(caller, "saddle size")).count("] user:") == 2
     assert len(await search(caller, "saddle size")) == 6
 
 
