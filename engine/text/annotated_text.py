@@ -155,11 +155,6 @@ class AnnotatedSentence:
         """Whether it begins within quotation marks."""
         return self.message.is_in_quotes(self.start)
 
-    @property
-    def is_made_up(self) -> bool:
-        """Whether it has words such as "pretend …", or comes after them."""
-        return self.message.made_up_start < self.end
-
     @cached_property
     def may_open_fiction(self) -> bool:
         """Whether the text is made up from this sentence on, or may be."""

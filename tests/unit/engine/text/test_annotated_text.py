@@ -29,7 +29,7 @@ def test_possible_correction_takes_nothing_back() -> None:
 
 def test_text_is_made_up_from_its_frame_on() -> None:
     sentences = AnnotatedText("I like tea. Pretend I am a pirate. I own a ship.", "Ann").sentences
-    assert [each.is_made_up for each in sentences] == [False, True, True]
+    assert [each.message.made_up_start < each.end for each in sentences] == [False, True, True]
     assert [each.may_open_fiction for each in sentences] == [False, True, False]
 
 
