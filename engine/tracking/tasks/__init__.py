@@ -1,0 +1,1 @@
+"""To-dos and appointments, and what later messages do to them."""

@@ -1,0 +1,83 @@
+"""What the trackers read and cite: the messages of conversations, and parts of them."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
+from datetime import datetime
+from functools import cached_property
+from typing import TypeAlias
+
+import numpy as np
+from numpy.typing import NDArray
+
+from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
+from engine.text.labels.labels import Labels
+
+METHOD = "extractive"
+"""The property `method` of what is tracked, by which it differs from what a person or a program wrote."""
+
+Vectors: TypeAlias = NDArray[np.float32]
+
+
+@dataclass(eq=False)
+class Turn:
+    """A message with the ID of its memory. `time` is in the speaker's time zone. `sequence` orders messages of the same
+    time. `read_previous` returns the message before it in its conversation, whoever wrote it. `read_vectors` returns
+    the stored unit vectors of its sentences, in the shape (sentences, width); without an embedder the width is 0."""
+
+    id: str
+    text: AnnotatedText
+    time: datetime
+    sequence: int
+    conversation: int
+    is_by_person: bool
+    read_previous: "Callable[[], Turn | None]" = field(repr=False)
+    read_vectors: Callable[[], Vectors] = field(repr=False)
+
+    @cached_property
+    def previous(self) -> "Turn | None":
+        return self.read_previous()
+
+    @cached_property
+    def vectors(self) -> Vectors:
+        return self.read_vectors()
+
+    @property
+    def order(self) -> tuple[datetime, int]:
+        return self.time, self.sequence
+
+    def cite(self, sentence: AnnotatedSentence) -> "Source":
+        return Source(self, sentence.start, sentence.end)
+
+
+@dataclass(frozen=True, slots=True)
+class Source:
+    """The characters of a message from which something is known."""
+
+    turn: Turn
+    start: int
+    end: int
+
+    @property
+    def text(self) -> str:
+        """The words, without secrets and invisible characters."""
+        return self.turn.text.excerpt(self.start, self.end)
+
+
+@dataclass(frozen=True, slots=True)
+class PhraseModel:
+    """Vectors and labels of phrases that have none stored, such as one clause of a sentence. `embed` returns unit
+    vectors in the shape (phrases, width), takes milliseconds for each new phrase, and remembers recent ones. Without an
+    embedder the width is 0, so all cosines are. `classifier` is that of the embedder, if it has one."""
+
+    embed: Callable[[Sequence[str]], Vectors]
+    classifier: Classifier | None = None
+
+    def embed_one(self, phrase: str) -> Vector:
+        vector: Vector = self.embed([phrase])[0]
+        return vector
+
+    def classify(self, phrase: str) -> Labels:
+        if self.classifier is None:
+            return load_word_classifier().classify(phrase)
+        return self.classifier.classify(phrase, self.embed_one(phrase))
