@@ -1,0 +1,49 @@
+"""Turns for the tests of the trackers, with the real embedder and without a server."""
+
+from datetime import UTC, datetime
+from functools import cache
+
+import numpy as np
+
+from engine.embedding.minilm import MiniLM
+from engine.embedding.minilm_models import ENGLISH
+from engine.text.annotated_text import AnnotatedText
+from engine.text.labels.classifier import find_classifier
+from engine.tracking.turns import PhraseModel, Turn
+from tests.harness.minilm_model import MODEL
+
+WITHOUT_EMBEDDER = PhraseModel(lambda phrases: np.zeros((len(phrases), 0), np.float32))
+
+
+@cache
+def load_phrase_model():
+    """Return the default model. Mark the test with `needs_model`."""
+    embedder = MiniLM(MODEL, 1, ENGLISH)
+    embed_one = cache(lambda phrase: embedder.embed([phrase])[0])
+    return PhraseModel(
+        lambda phrases: np.array([embed_one(each) for each in phrases], np.float32).reshape(-1, embedder.width),
+        find_classifier(embedder.model),
+    )
+
+
+def read_turns(script, model=None):
+    """Return the user's turns. A line `# 2026-06-01` begins a conversation at noon, `A …` is a message of the
+    assistant, and any other line one of the user."""
+    model, turns, previous = model or load_phrase_model(), [], None
+    conversation, time = 0, datetime(2026, 6, 1, 12, tzinfo=UTC)
+    for number, line in enumerate(filter(None, map(str.strip, script.splitlines()))):
+        if line.startswith("# "):
+            conversation, previous = conversation + 1, None
+            time = datetime.fromisoformat(f"{line[2:]}T12:00Z")
+            continue
+        text = AnnotatedText(line.removeprefix("A "), "")
+        vectors = model.embed([sentence.text for sentence in text.sentences])
+        if model.classifier:
+            starts = (sentence.start for sentence in text.sentences)
+            text.label_with_vectors(model.classifier, dict(zip(starts, vectors, strict=True)))
+        previous = Turn(
+            f"m{number}", text, time, number, conversation, not line.startswith("A "),
+            lambda turn=previous: turn, lambda stored=vectors: stored,
+        )  # fmt: skip
+        turns.append(previous)
+    return [turn for turn in turns if turn.is_by_person]
