@@ -15,7 +15,7 @@ from datetime import UTC, datetime, timedelta, tzinfo
 
 from engine.text.english import read_words
 from engine.text.english.times import DURATION, ONWARD, RELATIONS, Relation
-from engine.text.time_expressions.periods import Period, Precision
+from engine.text.time_expressions.periods import Period, Precision, Selector
 from engine.text.time_expressions.phrases import Phrase, find_phrases, is_date
 from engine.text.time_expressions.resolution import PhraseResolver
 
@@ -58,16 +58,18 @@ _MAX_GROUP = 4
 """Phrases that name one time together: "at 8pm", "on Friday", "evening" and "next week"."""
 
 
-def find_time_expressions(text: str, moment: datetime | None, years: Sequence[int] = ()) -> list[TimeExpression]:
+def find_time_expressions(
+    text: str, moment: datetime | None, years: Sequence[int] = (), *, selector: Selector | None = None
+) -> list[TimeExpression]:
     """Return the times that a text names, in order. `moment` is when it was said, in the zone of the speaker. Without a
     moment, relative times are left out. A time without a year ("in July") is the one that the tense suggests, or if
-    `years` are given, there is one expression for each."""
+    `years` are given, there is one expression for each. A `selector` such as "future" overrides the tense."""
     lower = _lower(text)
     phrases = list(find_phrases(text, lower))
     if not phrases:
         return []
     zone = moment.tzinfo if moment and moment.tzinfo else UTC
-    resolver = PhraseResolver(lower, moment.replace(tzinfo=UTC) if moment else None, zone, years)
+    resolver = PhraseResolver(lower, moment.replace(tzinfo=UTC) if moment else None, zone, years, selector)
     return [
         _create_expression(group, period, lower, zone)
         for group, periods in _resolve_groups(phrases, lower, resolver)
