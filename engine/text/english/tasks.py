@@ -1,206 +1,274 @@
-"""How people say that they have something to do, and that it is done, moved or given up. Texts are in lower case."""
+"""How people say that they have something to do, and that it is done, moved or given up. Texts are in lower case, and
+no longer than a sentence."""
 
 import re
 
 from engine.text.english import read_table, read_words
 from engine.text.english.grammar import NUMERALS
 
+# Words
+
 CHORE_VERBS = read_words("tasks.verbs.chores")
 NO_CHORE_VERBS = read_words("tasks.verbs.no_chores")
 DESK_VERBS = read_words("tasks.verbs.desk")
+WRITING_VERBS = read_words("tasks.verbs.writing")
 EDITING_VERBS = read_words("tasks.verbs.editing")
+HANDOVER_VERBS = read_words("tasks.verbs.handovers")
+FINISHING_VERBS = ("finish", "complete")
 ALIKE_VERBS: list[list[str]] = [group.split() for group in read_table("tasks")["verbs"]["alike"]]
 BASIC_FORMS = {form: forms.split()[0] for forms in read_words("tasks.verbs.irregular") for form in forms.split()[1:]}
 EMPTY_WORDS = read_words("tasks.words.empty")
+PREPOSITIONS = read_words("tasks.words.prepositions")
 TEXT_NOUNS = read_words("tasks.words.texts")
 OCCASIONS = read_words("tasks.words.occasions")
 ENDING = re.compile(r"(?<=\w{2})(?:'s|(?<!s)s)\Z")
-VERB_ENDING = re.compile(r"(?:(?<=\w{3})(?:ing|ied|ed|ie|e|y|al)|(?<=\w[^e])ed)\Z")
+VERB_ENDING = re.compile(r"(?:(?<=\w{3})(?:ing|ied|ed|ie|e|y|al|ance)|(?<=\w[^e])ed)\Z")
 
-_FILLERS = (
-    r"(?:(?:also|still|really|just|actually|probably|prob|definitely|def|do|now|only|first|finally|urgently|honestly"
-    r"|seriously|totally|already|even|desperately|then) ){0,3}"
+_ADVERBS = (
+    r"(?:(?:also|still|really|just|actually|probably|prob|definitely|def|do(?= need| have)|now|only|first|finally"
+    r"|urgently|honestly|seriously|totally|already|even|desperately|then) ){0,3}"
 )
-_OPENERS = (
-    r"(?:(?:oh|ok|okay|k|ugh|right|well|so|and|but|also|anyway|btw|yeah|yes|yep|no|wait|hey|pls|please|plus|lol|then|now"
-    r"|actually|finally|just|today|tomorrow|tonight)\W+){0,4}"
+_OPENING = (
+    r"\A\W*(?:(?:oh|ok|okay|k|ugh|right|well|so|and|but|also|anyway|btw|yeah|yes|yep|no wait|wait|hey|pls|please|plus"
+    r"|lol|then|now|actually|finally|just|sorry|to(?! ?do))\b\W*){0,4}"
 )
-_LIST = r"(?:my|the|our) (?:[\w-]+ ){0,2}?(?:list|to-?dos?|tasks|calendar|diary|reminders)\b"
+_LIST = r"(?:my|the|our) (?:(?:[\w-]+ ){0,2}?(?:to[- ]?dos?(?: list)?|tasks|calendar|diary|reminders)|(?:\w+ )??list)\b"
 _NOT = r"(?:not|never|\w+n't|(?:do|did|does|have|has|had|is|are|was|ca|wo|could)nt|cannot)"
 _PAST = rf"(?:\w+[^e\W]ed|{'|'.join(sorted(BASIC_FORMS))})"
+_WE = r"(?:i|we)(?:'?(?:ve|m)|'ll|'d|'re| am| are| will| have)?"
 
 # Clauses
 
 SEPARATOR = re.compile(
-    r"(?:[,;:](?!\d\d)|[()]|\.{2,9}|…| [-–—+&](?= )"
-    r"|\b(?:and|but|so(?! (?:much|many|far))|then|plus|because|cos|coz|cuz|since|(?:al)?though|which|when|while|if|unless"
-    r"|otherwise|once)\b(?!-))"
+    r"[,;:](?!\d\d)|[()—…]|\.{2,9}| [-–+&](?= )|\b(?:and|but|so(?! (?:much|many|far|done))|then|plus|because|cos|coz"
+    r"|cuz"
+    r"|since|(?:al)?though|which|when|while|if|unless|otherwise|once)\b(?!-)"
 )
 JOINT = re.compile(r"(?:[\s,;+&]|and\b|then\b|plus\b)*")
 """What stands between the items of a list."""
-AND = re.compile(r"and|[&+]")
+AND = re.compile(r"\band\b|[&+]")
+ADDITIVE = re.compile(r"\W*(?:oh )?(?:and|also|plus)\b")
 CONDITION = re.compile(r"\b(?:if|unless|whether|suppose|imagine|in case)\b")
 SUBORDINATION = re.compile(r"\b(?:if|unless|when|once)\b")
-OPENING = re.compile(rf"\W*{_OPENERS}")
+OPENING = re.compile(_OPENING)
 FINITE = re.compile(
-    r"\b(?:i|im|ive|we|you|he|hes|she|shes|they|its|it's|thats|that's|theres|there's|is|are|was|were|has|have|had|will|can"
-    rf"|needs?|wants?|says?|{_NOT})\b"
+    r"\b(?:i|im|ive|we|you|he|hes|she|shes|they|its|it's|thats|that's|theres|there's|is|are|was|were|has|have|had|will"
+    rf"|can|needs?|wants?|says?|{_NOT})\b"
 )
 """What shows that words are a clause, and not the name of a thing."""
 QUESTION = re.compile(
-    rf"\W*{_OPENERS}(?:(?:what|how|why|where|who)(?:'?s)?\b(?! a\b)|(?:when|which)(?:'?s| is| do| does| should| one)\b"
+    rf"{_OPENING}(?:(?:what|how|why|where|who)(?:'?s)?\b(?! a\b)|(?:when|which)(?:'?s| is| do| does| should| one)\b"
     r"|(?:do|did|should|shall|can|could|would|will|have|must|am) (?:i|we|you|u)\b|(?:is|are|does) )"
 )
 """A question without its mark."""
 REQUEST = re.compile(
-    r"\b(?:(?:can|could|would|will) (?:you|u)\b(?! (?:please )?(?:remind|add|put))|help\b|how (?:do|can|should|would|to)\b"
-    r"|any (?:tips|ideas|advice|suggestions)|(?:give|show|tell) me\b|what should\b|here(?:'s| is| are)\b|assist)"
+    r"\b(?:(?:can|could|would|will) (?:you|u)\b(?! (?:please )?remind)|help\b|how (?:do|can|should|would|to)\b|assist"
+    r"|any (?:tips|ideas|advice|suggestions)|(?:give|show|tell) me\b|what should\b|here(?:'s| is| are)\b)"
 )
-PRONOUN = re.compile(r"\b(?:it|them|that|this|those|these|him|her|one)\b")
-POSSESSIVE = re.compile(r"\b(?:my|our)\b")
-NAMED_TEXT = re.compile(r"\b(?:titled|called|named|about|to include|for me)\b|['\"“‘:]\w.*['\"”’]")
+RELATIVE = re.compile(r"\b(?:that|which) \Z")
+ONLY_PRONOUN = re.compile(
+    r"\w+(?: and \w+)?(?: up| for| to)? (?:(?:it|them|him|her)(?: \w+ed)?|that|this|those|one|some|mine)(?: (?:up|off"
+    r"|out|in|back|again|done))?"
+)
+"""An action that can't be understood alone: "pick it up"."""
+ON_PRONOUN = re.compile(r"\w+ (?:it|them|that)\b(?: \w+)?\Z|\w+ (?:it|them)\b")
+"""An action on something that was just named."""
+OWN_OBJECT = re.compile(r"\w+ (?:my|our)\b")
+NAMED_TEXT = re.compile(r"\b(?:titled|called|named|about|to include|for me)\b|\s['\"“‘]\w")
+NEW_VALUE = re.compile(r"\b(?:from|to) [$€£]?\d")
 DETERMINER = re.compile(r"(?:the|an?|my|our|his|her|their|some)\b")
 
 # Things to do
 
 _MUST = (
-    r"(?:needs? to|need 2|(?:have |ve )?(?:still )?(?:got to|gotta)|have (?:yet )?to|hafta|must|should|ought to|(?:had )?better"
-    r"|(?:supposed|meant) to|(?:keep|been) (?:meaning|forgetting) to|promised (?:\w+ ){0,2}?(?:to|i'?d|i would))"
+    r"(?:need to|need 2|(?:have |ve )?(?:still )?(?:got to|gotta)|have (?:yet )?to|hafta|must|(?:supposed|meant) to"
+    r"|promised (?:\w+ ){0,2}?(?:to|i'?d|i would))"
 )
 OBLIGATION = re.compile(
-    rf"(?:\b(?:i|we)(?:'?(?:ve|m|ll|d)|'re| am| will| have)? |\A\W*{_OPENERS}){_FILLERS}(?P<modal>{_MUST}) {_FILLERS}"
-    r"(?:(?:remember|not forget|make sure|go(?: and)?(?= (?:buy|get|pick))) (?:to )?)?"
+    rf"(?:(?:\b{_WE} |{_OPENING}(?:(?:today|tomorrow|tonight) )?){_ADVERBS}(?:(?P<firm>{_MUST})|should|ought to"
+    r"|had better"
+    rf"|(?:keep|(?<!'d )been) (?:meaning|forgetting) to)|\b(?:wants?|asked|told) me to) {_ADVERBS}(?:(?:remember"
+    r"|not forget|make sure) to "
+    r"|(?P<time>(?:set aside|make|find) (?:some |the )?time to )|go (?:and )?(?=buy|get|pick))?"
 )
-WEAK_MODAL = re.compile(r"should|ought|better")
 REMINDER = re.compile(
-    r"\b(?:remind me|(?:set|add|make|need) (?:me )?a reminder|(?:don'?t|do not) let me forget|(?:mustn'?t|can'?t) forget"
-    rf"|note to self)\b(?: (?:[\w:.']+ ){{0,5}}?(?:to|about(?! (?:what|how))|that i (?:need|have) to) |\W*\Z|(?P<when> .*))"
-    rf"|\A\W*{_OPENERS}(?:(?:don'?t|do not) forget|remember) to (?!be\b|use\b|include\b)"
+    r"\b(?:remind me|(?:set|add|make|need) (?:me )?a reminder|(?:don'?t|do not) let me forget|(?:mustn'?t"
+    r"|can'?t) forget)"
+    r"\b(?! (?:what|how|why|who|where|which|of|again)\b)(?: (?:[\w:.']+ ){0,5}?(?:to|about(?! (?:what|how))) |.*)"
+    rf"|{_OPENING}(?:(?:don'?t|do not) forget|remember) to (?!use\b|include\b)"
 )
-ADDITION = re.compile(rf"\b(?:add|put|stick|pop) (?P<item>.{{1,80}}?) (?:(?:to|on|onto|in) {_LIST}|(?:in|down)\W*\Z)")
+ADDITION = re.compile(
+    r"\b(?:add|put|stick|pop) (?P<item>.{1,80}?) (?:to|on|onto|in) "
+    r"(?:my|the|our) (?:list|(?:\w+ )?(?:to[- ]?dos?|tasks?|reminders))\b"
+)
 PROMISE = re.compile(
-    rf"(?:\b(?:i|we)(?:'ll| will|'?m (?:going to|gonna|planning to)| am (?:going|planning) to| plan to)|\bill|\Agonna) {_FILLERS}"
+    rf"(?:\b(?:i|we)(?:'ll| will|(?:'?m| am) (?:going to|gonna|planning to)| plan to)|\bill|\Agonna) {_ADVERBS}"
 )
 NEED_OF_THING = re.compile(
-    rf"(?<=\w) {_FILLERS}(?:needs? (?:\w+ing\b(?<!thing)|to be \w+ed\b|(?:a|an) (?:clean|wash|service)\b)|(?:is |are )?due\b(?! to))"
+    rf"(?<=\w) {_ADVERBS}(?:needs? (?:to be |an? )?(?P<verb>\w+(?:ing|ed)(?<!thing)|(?<=a )(?:clean|wash|service))\b"
+    r"|(?:is |are )?due\b(?! to))"
 )
-OMISSION = re.compile(rf"(?:\b(?:i|we) |\A\W*)still (?:haven'?t|have not) (?={_PAST}\b)")
+BACKLOG = re.compile(
+    r"\b(?:i|we)(?:'?ve)? (?:still |also )?(?:have|got|have got) (?P<action>(?:\S+ ){1,4}?(?:left )?to (?P<verb>\w+).*)"
+)
+"""The thing comes before its verb: "I have a form to sign"."""
+OMISSION = re.compile(rf"(?:\b(?:i|we) |\A)still (?:haven'?t|have not) (?P<verb>{_PAST})\b")
+CAUSATIVE = re.compile(rf"\A(?:get|have) (?:\S+ ){{1,5}}?(?<!the )(?<!a )(?<!some )(?P<verb>{_PAST})\b")
+"""What somebody else is to do: "get the bike serviced"."""
 LIST_HEAD = re.compile(
-    r"\b(?:to-?\s?dos?(?: list)?|(?:my|the|weekend|today'?s|this week'?s) (?:list|jobs)|tasks|chores|errands|reminders?"
-    r"|pending|outstanding|brain ?dump|note to self|(?:need|have|got) to)\b(?: [\w']+){0,3}\W*\Z"
+    r"\b(?:to[- ]?dos?(?: list)?|(?:my|weekend|today'?s|this week'?s) (?:list|jobs|tasks)|chores|errands|reminders?"
+    r"|pending|outstanding|note to self|i (?:still )?(?:need|have|got) to)\b(?: [\w']+){0,3}\W*\Z|\A(?:tasks|jobs)\W*\Z"
 )
 BULLET = re.compile(r"\s*(?:[-*•–]|\d{1,2}[.)])\s+(?:\[ ?\]\s*)?")
+DUE = re.compile(r"\bdue\b")
+DEADLINE = re.compile(r"\b(?:deadline|due|last (?:date|day)|closes|by|before)\b")
 TITLE_END = re.compile(
-    r"(?<! to)(?<! for)(?<! with) (?:(?:that |as |before |after |until |where )?(?:i|im|ive|we|he|hes|she|shes|they)\b"
-    r"|(?:it's|its|it (?:still )?(?:is|has|was|keeps)|before it|or else|at some point|as well|asap|btw|tbh|lol|obvs"
-    r"|obviously|pls|please|tho|soon|sometime|eventually|in order to|to (?:make sure|ensure|see if))\b)"
+    r" (?:(?:that |as |before |after |until |where )?(?:i|im|ive|we|he|hes|she|shes|they)\b"
+    r"|(?:it's|its|it (?:still )?(?:is|has|was|keeps)|before (?:it|any\w+)|or else|at some point|as well|asap|btw|tbh"
+    r"|lol"
+    r"|obvs|obviously|pls|please|tho|soon|sometime|eventually|in order to|to (?:make sure|ensure|see if)|instead)\b"
+    r"|(?:next time|anyway|for (?:ages|weeks|months|a while))\b)"
 )
-TITLE_TAIL = re.compile(r"(?: (?:too|now|later|also|first|by|at|for|from|before|to|of|is|are|the|this|until)){1,4}\Z")
+TITLE_TAIL = re.compile(
+    r"(?: (?:too|now|later|also|first|by|at|for|from|before|to|of|is|are|the|this|and|or|a|until)){1,4}\Z"
+)
 IDIOM = re.compile(
-    r"(?:go(?: now| to (?:bed|sleep|work)|\W*\Z)|(?:run|leave|get (?:going|back to|ready|on with|better|used|over|through|to|up))\b"
-    r"(?: now|\W*\Z| (?:work|it|my|this|that|the)\b)|get (?:some|more) (?:sleep|rest)|make (?:sure|it|an effort|peace)"
-    r"|take (?:a (?:break|breath|step|moment|look)|it|care of my|things)|(?:tell|ask|thank|show|give|hand it to) you"
-    r"|give (?:it|that|this|them)\b(?! back)|(?:check|look into) (?:it|that|this|them|those)\b|work on|find (?:a (?:way|balance)|ways|out)"
-    r"|do (?:it|that|this|more|better|something|some)\b|start \w+ing|get my (?:act|head|life)|see (?:it|that|if|how|what))"
+    r"go(?: to (?:bed|sleep|work)|\Z)|(?:run|leave|sign off|log off|get going|wrap (?:\w+ )?up|come back)(?: for|\Z)"
+    r"|.*\bnow\Z"
+    r"|get (?:started|organi[sz]ed|an? (?:\w+ )?(?:sense|idea|feel|grip|handle)|back to|ready|on with|better|used"
+    r"|over|through|to|up|my (?:act|head|life)|(?:some|more) (?:sleep|rest))\b"
+    r"|make (?:sure|it|an effort|peace)|take (?:a (?:break|breath|step|moment|look)|care of my|things)|work on"
+    r"|give (?:it|that|this|them)\b(?! back)|(?:check|look into) (?:it|that|this|them|those)\b|start \w+ing"
+    r"|find (?:a (?:way|balance)|ways|out)|do (?:it|that|this|more|better|something)\b|see (?:it|that|if|how|what)"
 )
-HABIT = re.compile(
-    r"\b(?:every|each|always|usually|often|sometimes|daily|regularly|more|less|whenever|someday|one day|these days|you|your)\b"
+GENERALITY = re.compile(
+    r"\b(?:every|each|always|usually|often|sometimes|daily|regularly|whenever|someday|one day|these days|your?)\b"
+    r"|\b(?:more|less)\Z"
 )
+"""A habit, a wish, or words to the assistant."""
 
 # Appointments
 
 APPOINTMENT_HEAD = re.compile(
-    rf"\W*{_OPENERS}(?:(?:(?:i|we)(?:'?ve|'?m|'re|'ll| am| are| will)? )?{_FILLERS}"
-    r"(?:(?:need to |must )?remember (?:that )?|(?:have got|have|got|booked|scheduled|made|took|be) )|(?:i'?m|i am|we'?re|we are) "
-    r"|there(?:'?s| is) )?(?:(?:an?|the|my|our) )?"
+    rf"(?:.* that (?=the |my )|{_OPENING})(?:{_WE} |there(?:'?s| is) )?{_ADVERBS}(?:(?:(?:need to "
+    r"|must )?remember(?: that)?|have got|have|got"
+    r"|(?:been|going|off) to|(?:(?:s?he|they) )?\w+(?: (?:up )?(?:for|to))?(?= an? )|signed up for|booked|scheduled"
+    r"|moved) "
+    r"(?!it\b|them\b|one\b))?(?:(?:an?|the|my|our) )?"
 )
 APPOINTMENT_TAIL = re.compile(
-    r"(?:'s)?(?: (?:is|are|was|has|have|been|will|be|now|all|got|booked|scheduled|set|planned|fixed|confirmed|coming|up"
-    r"|happening|on|for|at|in|to|from|the|of|(?:re)?scheduled|moved|pushed|postponed|shifted|starts?)){0,7}\s*\Z"
+    r"(?:'s)?(?: (?:is|are|was|has|have|been|will|be|now|all|got|booked|set|planned|fixed|confirmed|coming up|happening"
+    r"|on|for|at|in|to|from|the|of|beginning|starting|(?:re)?scheduled|moved|pushed|postponed|shifted"
+    r"|starts?)){0,7}\s*\Z"
 )
-BOOKING = re.compile(
-    r"\b(?:booked|scheduled|arranged|fixed|set|confirmed|got|made|took|invited|signed up|registered)\b"
-)
+BOOKING = re.compile(r"\b(?:booked|scheduled|arranged|confirmed|invited|signed up|registered|(?:got|made|took) an?)\b")
 MOVE = re.compile(
-    r"\b(?:mov(?:ed|ing)|pushed|postponed|rescheduled|rebooked|shifted|shoved|bumped|changed|switched|updated|deferred"
-    r"|delayed|extended|brought forward|put back|make (?:it|that)|now|instead)\b"
+    r"\b(?:moved|pushed|postponed|rescheduled|rebooked|shifted|shoved|bumped|changed|switched|updated|deferred|delayed"
+    r"|extended|brought forward|put back|make (?:it|that)|i meant|now|instead)\b"
 )
+NO_NAME = re.compile(rf"{MOVE.pattern}|\b(?:coming|starts?|starting|booked|scheduled|due|same)\b")
+COPULA = re.compile(r"\s*(?:is (?=the |my |our ))?")
+SUBJECT_OR_DETERMINER = re.compile(rf"{_WE}\b|{DETERMINER.pattern}")
+BARE_SUBJECT = re.compile(rf"\b{_WE} {_ADVERBS}\Z")
+INTRODUCTION = re.compile(r"\b(?:an?|to|for the) \Z")
+"""The end of a head that brings up a new matter."""
+FRAGMENT = re.compile(
+    rf"(?:{'|'.join(sorted(PREPOSITIONS))}|it|its|they|theyre|he|hes|she|shes|u|that|thats|there|is|be|needs?|try|want"
+    r"|spend|getting)\b"
+)
+ORDER = re.compile(rf"\w+ (?:me|to|{DETERMINER.pattern})\b")
+SIMPLE_PAST = re.compile(rf"\b(?:was|were)\b|\b(?:i|we|he|she|they) {_ADVERBS}{_PAST}\b|\A{_PAST}\b")
 
 # What becomes of them
 
 PAST = re.compile(rf"\b{_PAST}\b")
 COMPLETION = re.compile(
-    r"\b(?:done|did|sorted|finished|completed?|handled|dealt with|t(?:aken|ook) care of|got (?:a?round to)|managed to"
-    r"|(?:was|were) able to|wrapped up|out of the way|over with|(?:ticked|crossed|checked) (?:\w+ )?off)\b|[✓✔✅]"
+    r"\b(?:(?<!so )done|did|sorted|finished|completed|(?<=is )complete|handled|dealt with|t(?:aken|ook) care of"
+    r"|got a?round to"
+    r"|managed to|(?:was|were) able to|wrapped up|out of the way|over with|(?:tick|cross"
+    r"|check)(?:ed)? (?:\w+ ){0,3}off)\b"
+    r"|[✓✔✅]"
 )
-RESULT = re.compile(r"(?:\b(?:is|are)|s) (?:now |finally |all )?(?:in|back|on its way|here|on(?=\W*\Z))\b")
+RESULT = re.compile(r"(?:\b(?:is|are)|s) (?:now |finally |all )?(?:back|on its way|(?:in|on|here)\Z)\b")
 REMOVAL = re.compile(
-    rf"\b(?:off|(?:remove|removed|delete|drop)\b.{{0,80}}? from|no longer on) {_LIST}"
-    r"|\b(?:take|cross|tick|check|strike) (?:that|it|this|them)(?: one)? off\b"
+    rf"\b(?:off|(?:removed?|delete|drop)\b.{{0,80}}? from|no longer on) {_LIST}|\btake (?:that|it|this"
+    r"|them)(?: one)? off\Z"
+    r"|\b(?:tick|cross) (?:\w+ ){0,3}off\b"
 )
 ABANDONMENT = re.compile(
-    r"\b(?:(?:pull(?:ed|ing)|dropp(?:ed|ing)|back(?:ed|ing)) out|call(?:ed|ing) (?:it )?off|cancell?(?:ed|ing)|fell through"
-    r"|(?:scrapp|binn|ditch|skipp|abandon)(?:ed|ing)|g[ia]v(?:e|en|ing) up on|decided (?:against|not to)|no need (?:to|for)"
-    r"|changed my mind about|no longer (?:need|have|want|plan|going|doing|\w+ing)\w*|not (?:bothering|happening|needed)"
-    r"|(?:don'?t|do not|won'?t) (?:need|have to|bother)|never ?mind|withdr[ae]wn?)\b"
-    rf"|\A\W*{_OPENERS}(?:forget|scrap|scratch|skip|ditch|bin|drop(?! off)|cancel)\b"
-    rf"|(?:\b(?:is|are)|\ws|'s) off(?=\W*\Z| now| then| btw)|\b{_NOT} (?=.{{0,80}}\b(?:after all|any ?more)\b)"
-    rf"|\A\W*{_OPENERS}(?:i'?m |i am |we'?re |we are )?not (?:going to|gonna|doing|going|\w+ing(?= (?:the|my)\b))"
+    rf"(?:\b(?:{_WE}|to) |{_OPENING}){_ADVERBS}(?:pull|dropp?|back)(?:ed|ing)? out\b"
+    r"|\b(?:call(?:ed|ing) (?:it )?off|cancell?(?:ed|ing)|had to cancel|fell through|(?:scrapp|binn|ditch|skipp"
+    r"|abandon)(?:ed|ing)"
+    r"|g[ia]v(?:e|en|ing) up on|decided (?:against|not to)|no need (?:to|for)|changed my mind about|never ?mind"
+    r"|no longer (?:need|have to|want|plan|\w+ing)|not (?:bothering|happening|needed)"
+    r"|(?:don'?t|do not|won'?t) (?:need|have to|bother))\b"
+    rf"|{_OPENING}(?:(?:you can )?(?:forget|scrap|scratch|skip|ditch|bin|drop(?! .*\boff)|cancel)"
+    rf"|(?:{_WE} )?not (?:gonna|doing|going|\w+ing(?= (?:the|my)\b)))\b"
+    rf"|(?:\b(?:is|are)|s) off(?=\Z| now| btw)|\b{_NOT} (?=.{{0,80}}\b(?:after all|any ?more)\b)"
 )
 DOUBT = re.compile(
-    r"\b(?:might|may|maybe|perhaps|would|could|should|wish|hope|hoping|almost|nearly|thinking|thought|tempted|considering)\b"
+    r"\b(?:might|(?<!\d )(?<!of )(?<!in )may(?! \d)|maybe|perhaps|would|could|should|wish|hope|hoping|almost|nearly"
+    r"|thinking|thought|tempted|considering)\b"
 )
-NEGATION = re.compile(rf"\b(?:{_NOT}|no|nobody|nothing)\b")
+NEGATION = re.compile(rf"\b(?:{_NOT}|no(?! wait| longer)|nobody|nothing)\b")
+POSTPONEMENT = re.compile(
+    r"\b(?:today|tonight|yet|for now|right now|this (?:week|weekend|morning|evening)|until|till)\b"
+)
 UNFINISHED = re.compile(
-    r"\b(?:will|\w+'ll|gonna|going to|needs?|needed|wants?|wanted|must|ha(?:ve|s|d) to|got to|gotta|yet|still|half(?:way)?"
-    r"|partly|mostly|start(?:ed|ing)|began|tried|trying|forgot|failed|meant|supposed|about to|waiting|being|getting"
-    r"|tomorrow|can|to be|to get|last (?:year|time)|years ago|used to|wrong)\b"
+    r"\b(?:will|\w+'ll|gonna|going to|needs?|needed|wants?|wanted|must|ha(?:ve|s|d) to|got to|gotta|yet|still|partly"
+    r"|half(?:way| of| done| finished| the)|mostly|start(?:ed|ing)|began|tried|trying|forgot|failed|meant|supposed"
+    r"|about to|waiting|being|getting|to be|to get|last (?:year|time)|years ago|used to|so done|wrong|(?:part|some"
+    r"|most) of)\b"
 )
-OTHER_SUBJECT = re.compile(
-    rf"\A\W*{_OPENERS}(?!(?:i|ive|we|weve)\b)(?P<subject>(?:[\w']+ ){{1,3}}?){_PAST} (?:the|an?|his|her|their)\b"
+OTHER_SUBJECT = re.compile(rf"{_OPENING}(?P<subject>(?:[\w']+ ){{0,3}}?){_PAST} (?:the|an?|his|her|their|me|us)\b")
+SPEAKER = re.compile(r"\b(?:i|ive|we|weve)\b")
+FAILURE = re.compile(rf"(?:no|nobody)\b|(?:(?:it|they|he|she) )?{_NOT}\b")
+"""How the clause after a vain attempt begins: "rang them, no answer"."""
+THIRD_PERSON = re.compile(r"\b(?:he|she|they)\b")
+REPORTING_WORDS = re.compile(
+    rf"{_LIST}|{COMPLETION.pattern}|{MOVE.pattern}|\b(?:pull|back|scrap|bin|ditch|skip|abandon|cancel|remove|delete"
+    r"|(?<=to )track|tracking|bother|happen|forget|scratch|decided|against|mind|don'?t|won'?t|take(?=.* off))"
+    r"(?:\w?(?:ed|ing)|d)?\b"
 )
-ASSENT = re.compile(r"\W*(?:yes|yep|yeah|yup|i did|i have)\b(?!.*\b(?:but|not)\b)")
+"""The words of a report that don't name its matter."""
 ASKS_IF_DONE = re.compile(r"\b(?:did you|have you|were you able)\b")
+CUE = re.compile(
+    r"\b(?:off|out of|list|to[- ]?dos?|tasks?|remind|forget|longer|any ?more|after all|no need|not (?:\w+ing|gonna)"
+    r"|scrap\w*|scratch|ditch\w*|cancel\w*|never ?mind|don'?t need|moved|pushed|postponed|rescheduled|gotta|must"
+    r"|(?:need|have|got) to|needs \w+ing|done|did the|sorted|finished|completed|able to|managed|care of|booked|bought"
+    r"|ordered|paid|sent|rang|called|got|grabbed|picked|spoke|came|arrived|back from|(?:is|are) (?:in|on|back)(?! \w)"
+    r"|(?:pulled|dropped|backed) out|meant|time to)\b|[✓✔✅]"
+)
+"""Words after which a sentence is read whatever its labels, which miss much of what is typed in a hurry."""
 
 # Days and hours, as people type them
 
-_HOURS = "one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve"
-_HOUR = rf"(?:[01]?\d|2[0-3]|{_HOURS})"
-CLOCK = re.compile(
-    rf"(?<![\w$€£.:/-])(?P<at>(?:at|@|around|by) ?)?(?P<half>half (?:past )?)?(?P<hour>{_HOUR})(?:(?P<mark>[:.])(?P<minute>[0-5]\d))?"
-    r"(?: ?(?P<suffix>[ap]m\b|[ap]\.m\.|o'?clock\b))?(?![\w%/]|[.,]\d)"
-    r"(?! (?:of|quid|euros?|dollars?|pounds|days?|weeks?|months?|hours?|min|jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec))"
-)
-EVENING = re.compile(r"\b(?:tonight|evening|night|dinner|afternoon)\b")
-SAME_TIME = re.compile(r"\bsame time\b")
 NUMBERS = {word: int(number) for word, number in NUMERALS.items()}
+_HOUR = r"(?:[01]?\d|2[0-3]|one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve)"
 _WEEKDAY = r"(?:(?:mon|tues|wednes|thurs|fri|satur|sun)day|mon|tues?|weds?|thur?s?|fri|sat|sun)"
 _MONTH = r"(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)"
+CLOCK = re.compile(
+    rf"(?<![\w$€£.:/-])(?P<at>(?:at|@|around|by) ?)?(?P<half>half (?:past )?)?(?P<hour>{_HOUR})"
+    r"(?:(?P<mark>[:.])(?P<minute>[0-5]\d))?(?: ?(?P<suffix>[ap]m\b|[ap]\.m\b\.?|o'?clock\b))?(?![\w%/]|[.,]\d)"
+    rf"(?! (?:of|quid|euro|dollar|pound|day|week|month|hour|min|{_MONTH}))"
+)
+EVENING = re.compile(r"\b(?:tonight|evening|night|dinner|supper|drinks|party|concert|gig|afternoon)\b")
+SAME_TIME = re.compile(r"\b(?:same time|meant)\b")
+MONTH_OF_DATE = re.compile(rf"(?<=\d ){_MONTH}|\b{_MONTH}(?=\w* \d)")
+"""Beside a number, "may" and "march" are months even in lower case."""
+_UNITS = "first second third fourth fifth sixth seventh eighth ninth".split()
+_TEENS = "tenth eleventh twelfth thirteenth fourteenth fifteenth sixteenth seventeenth eighteenth nineteenth".split()
+ORDINALS = [*_UNITS, *_TEENS, "twentieth", *(f"twenty-{each}" for each in _UNITS), "thirtieth", "thirty-first"]
+SPELLED_DAY = re.compile(
+    rf"(?:(?<=on the )|(?<=by the )|(?<=to the ))(?:{'|'.join(ORDINALS)})(?= *\Z| (?:at|about|with|for|of {_MONTH}))"
+)
 DAY_OF_MONTH = re.compile(
     rf"\b(?:(?:on|by|for|to|before|until|from) )?(?:{_WEEKDAY},? )?(?:the )?(?P<day>[0-3]?\d)(?:st|nd|rd|th)\b"
-    rf"(?! (?:(?:of|to|-|and) (?:the )?(?:\d\d?\w\w )?)?{_MONTH}| (?:floor|birthday|anniversary|time|grade|year|place|century))"
+    r"(?: (?:to|-|until) (?:the )?\d\d?(?:st|nd|rd|th)\b)?"
+    rf"(?! +(?:of )?{_MONTH}| (?:floor|birthday|anniversary|time|grade|year|place|century)) *"
 )
 SHORT_DAY = re.compile(
-    rf"\b(?:(?:on|by|for|to|before|until) )?(?:(?P<tomorrow>tmrw|tmr|tomoz|tomorow|tommorr?ow)|(?<!last )(?!(?<!on )(?<!by )s[au][tn]\b)"
-    rf"(?P<weekday>{_WEEKDAY}))\b"
+    r"\b(?:(?:on|by|for|to|before|until) )?(?:tmrw|tmr|tomoz|tomorow|tommorr?ow"
+    rf"|(?<!last )(?<!every )(?!(?<!on )(?<!by )(?<!is )s[au][tn]\b)(?P<weekday>{_WEEKDAY}))\b"
 )
 ENDS_WITH_DAY = re.compile(rf"(?:\d(?:st|nd|rd|th)|\b{_WEEKDAY}|\b{_MONTH}\w*|tomorrow),? \Z")
-LIST = re.compile(_LIST)
-DEADLINE = re.compile(r"\b(?:deadline|due|last (?:date|day)|closes|by)\b")
-OCCASION = re.compile(rf"\b(?:{'|'.join(sorted(OCCASIONS))})\b")
-NO_NAME = re.compile(rf"{MOVE.pattern}|\b(?:coming|starts?|booked|scheduled)\b")
-SIMPLE_PAST = re.compile(rf"\b(?:was|were)\b|\b(?:i|we|he|she|they) {_FILLERS}{_PAST}\b|\A{_PAST}\b")
-THING_PRONOUNS = frozenset(["it", "them"])
-TICK = re.compile(r"\b(?:tick|cross|check)")
-NEGATED_REMOVAL = re.compile(rf"\b{_NOT}\b.{{0,80}}\b(?:off|from)\b")
-THIRD_PERSON = re.compile(r"\b(?:he|she|they)\b")
-REPORTING_WORDS = re.compile(
-    rf"{COMPLETION.pattern}|{MOVE.pattern}|\b(?:pull|back|scrap|bin|ditch|skip|abandon|cancel|remove|delete|track|bother|happen"
-    r"|take|cross|tick|forget|scratch|drop|decided|against|mind|dont|don't|wont|won't)(?:\w?(?:ed|ing)|d)?\b"
-)
-"""The words of a report that don't name its matter."""
-CUE = re.compile(
-    r"\b(?:done|sorted|finished|completed|off|out of|list|to-?dos?|tasks?|remind|forget|longer|any ?more|after all|no need"
-    r"|not (?:\w+ing|gonna)|scrap\w*|scratch|cancel\w*|(?:pulled|dropped|backed) out|never ?mind|don'?t need|moved|pushed|postponed"
-    r"|rescheduled|booked|bought|ordered|paid|sent|rang|called|got|grabbed|picked|able to|managed|care of|spoke)\b"
-)

@@ -1,16 +1,17 @@
-"""Cut a person's sentences into the parts that may each name a task, and reduce these to comparable words."""
+"""Cut a person's sentences into the parts that may each name a task."""
 
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass
-from functools import lru_cache
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
 
-from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
+from engine.tracking.tasks.dates import Due, find_due
+from engine.tracking.tasks.matters import lower
+from engine.tracking.turns import Turn
 
-_WORD = re.compile(r"[^\W\d_][\w'-]*")
-_DOUBLED = re.compile(r"(\w)\1\Z")
+_MAX_NAME_WORDS = 4
+_MAX_TITLE_WORDS = 12
 
 
 @dataclass(frozen=True, slots=True)
@@ -18,10 +19,14 @@ class Clause:
     """Characters of a message between commas or conjunctions. `text` has them in lower case, with spaces in place of
     quotations, and `link` is what separates them from the clause before."""
 
+    turn: Turn
     start: int
-    end: int
     text: str
     link: str
+
+    @property
+    def end(self) -> int:
+        return self.start + len(self.text)
 
     @property
     def is_joined(self) -> bool:
@@ -31,43 +36,63 @@ class Clause:
     @property
     def is_name(self) -> bool:
         """Whether it only names something, and says nothing of it."""
-        return len(self.text.split()) <= 4 and not (english.FINITE.search(self.text) or english.PAST.search(self.text))
+        is_short = len(self.text.split()) <= _MAX_NAME_WORDS
+        return is_short and not (english.FINITE.search(self.text) or english.PAST.search(self.text))
+
+    @property
+    def is_hypothetical(self) -> bool:
+        return bool(english.SUBORDINATION.search(self.link) or english.CONDITION.search(self.text))
+
+    @property
+    def is_chore(self) -> bool:
+        """Whether it begins with the basic form of a verb such as "buy"."""
+        verb, *rest = self.skip(english.OPENING).text.split() or [""]
+        return verb in english.CHORE_VERBS and not any(map(english.FINITE.fullmatch, rest[:2]))
 
     def cut(self, start: int, end: int | None = None) -> "Clause":
         """Return the part between these characters of `text`."""
-        text = self.text[start:end]
-        return Clause(self.start + start, self.start + start + len(text), text, self.link)
+        return replace(self, start=self.start + start, text=self.text[start:end])
+
+    def skip(self, beginning: re.Pattern[str]) -> "Clause":
+        match = beginning.match(lower(self.turn.text.sincere_words[self.start : self.end]))
+        return self.cut(match.end()) if match else self
+
+    def join(self, following: "Clause") -> "Clause":
+        return replace(self, text=lower(self.turn.text.unquoted_words[self.start : following.end]))
+
+    def find_due(self) -> Due:
+        return find_due(self.text, self.turn.time)
+
+    def quote(self, omitted: Sequence[tuple[int, int]] = ()) -> str:
+        """Return the words as they were written, without some spans of `text`."""
+        edges = [self.start, *(self.start + edge for span in omitted for edge in span), self.end]
+        parts = (
+            self.turn.text.excerpt(*span) for span in zip(edges[::2], edges[1::2], strict=True) if span[0] < span[1]
+        )
+        return " ".join(" ".join(parts).split())
 
 
-def lower(text: str) -> str:
-    """Return the text as the patterns expect it, with the same positions."""
-    return text.replace("İ", "I").lower().replace("’", "'")
-
-
-def split_clauses(sentence: AnnotatedSentence) -> Iterator[Clause]:
-    text, spoken = lower(sentence.sincere_words), sentence.message.sincere_words[sentence.start : sentence.end]
-    start = previous_end = bullet.end() if (bullet := english.BULLET.match(text)) else 0
+def split_clauses(turn: Turn, sentence: AnnotatedSentence) -> Iterator[Clause]:
+    text, with_quotations = lower(sentence.sincere_words), turn.text.sincere_words[sentence.start : sentence.end]
+    start = previous_end = bullet.end() if (bullet := english.BULLET.match(with_quotations)) else 0
     for end, following in (*(each.span() for each in english.SEPARATOR.finditer(text)), (len(text), 0)):
-        part = spoken[start:end]
+        part = with_quotations[start:end]
         if any(map(str.isalnum, part)):
-            first, last = end - len(part.lstrip()), start + len(part.rstrip(" .!\t"))
-            yield Clause(sentence.start + first, sentence.start + last, text[first:last], text[previous_end:first])
+            first, last = end - len(part.lstrip()), start + len(part.rstrip(" .!?\t"))
+            yield Clause(turn, sentence.start + first, text[first:last], text[previous_end:first])
             previous_end = last
         start = max(start, following)
 
 
-def split_words(text: str) -> list[str]:
-    return _WORD.findall(text)
+def is_statement(sentence: AnnotatedSentence) -> bool:
+    return not sentence.is_question and not english.QUESTION.match(lower(sentence.sincere_words))
 
 
-@lru_cache(4096)
-def stem(word: str) -> str:
-    """Return what the forms of a word have in common."""
-    word = english.ENDING.sub("", english.BASIC_FORMS.get(word, word).rstrip("'"))
-    return _DOUBLED.sub(r"\1", english.VERB_ENDING.sub("", word))
-
-
-def find_terms(text: str) -> tuple[str, ...]:
-    """Return the stems of the words that tell one matter from another, in order."""
-    words = (word for word in split_words(lower(text)) if word not in STOP_WORDS and word not in english.EMPTY_WORDS)
-    return tuple(dict.fromkeys(map(stem, words)))
+def shorten(words: str) -> str:
+    """Return the words up to what only comments on them."""
+    words = " ".join(words.split()[:_MAX_TITLE_WORDS])
+    for pattern in (english.TITLE_END, english.TITLE_TAIL):
+        if match := pattern.search(lower(words)):
+            words = words[: match.start()]
+    words = words.strip(" ,.!?-")
+    return words[1:-1].strip(".") if words[:1] in "\"“'" and words[-1:] in "\"”'" else words

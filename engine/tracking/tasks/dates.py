@@ -2,7 +2,7 @@
 it to the 12th"), and a loose number beside it is an hour."""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import date, datetime, time, timedelta
 
 from engine.text.english import tasks as english
@@ -12,17 +12,21 @@ from engine.text.time_expressions import find_time_expressions, to_datetime
 _END_OF_DAY = time(23, 59, 59)
 _FIRST_MORNING_HOUR = 7
 """Nobody has an appointment "at 3" in the night."""
-_MAX_RANGE = timedelta(days=31)
+_NIGHT = timedelta(hours=6)
+"""How far "tonight" reaches into the next day."""
+_MONTH = timedelta(days=31)
 
 
 @dataclass(frozen=True, slots=True)
 class Due:
-    """A day, an hour or both. `spans` are their characters in the text. `lacks_month`: the day is "the 12th"."""
+    """A day, an hour or both. `spans` are their characters in the text. `lacks_month`: the day is "the 12th".
+    `is_vague`: it is the last one of a longer period, or a deadline."""
 
     day: date | None = None
     clock: time | None = None
     spans: tuple[tuple[int, int], ...] = ()
     lacks_month: bool = False
+    is_vague: bool = False
     keeps_clock: bool = False
 
     def __bool__(self) -> bool:
@@ -34,7 +38,7 @@ class Due:
             return former
         day = self.day or (former or said_at).date()
         if former and self.lacks_month:
-            day = _find_day_of_month(day.day, max(said_at, former - _MAX_RANGE / 2).date()) or day
+            day = _find_day_of_month(day.day, max(said_at, former - _MONTH / 2).date()) or day
         keeps_clock = former is not None and (self.keeps_clock or former.date() == day)
         return datetime.combine(
             day, self.clock or (former.time() if former and keeps_clock else _END_OF_DAY), said_at.tzinfo
@@ -44,42 +48,48 @@ class Due:
 def find_due(text: str, said_at: datetime) -> Due:
     """Return the day and the hour that a text in lower case names. Of several days the last counts: "from 3 to 5 May"
     is one, but "tomorrow is off, it's now the 23rd" has two."""
+    text = english.SPELLED_DAY.sub(lambda day: f"{english.ORDINALS.index(day[0]) + 1}th".ljust(len(day[0])), text)
     clocks = [each for each in english.CLOCK.finditer(text) if _is_clock(each, text)]
     for each in clocks:
         text = text[: each.start()] + " " * len(each[0]) + text[each.end() :]
-    spans = [each.span() for each in clocks]
-    days = _find_days(text, said_at)
-    spans += [span for span, _, _ in days]
-    day, lacks_month = next(((day, bare) for _, day, bare in reversed(days) if day >= said_at.date()), (None, False))
-    clock = _read_clock(clocks[-1], text) if clocks and (day or not days) else None
-    return Due(day, clock, tuple(sorted(spans)), lacks_month, english.SAME_TIME.search(text) is not None)
+    days = [each for each in _find_days(text, said_at) if not text.startswith("'s", each.spans[0][1])]
+    days.sort(key=lambda each: each.spans)
+    due = next((each for each in reversed(days) if each.day and each.day >= said_at.date()), Due())
+    return replace(
+        due,
+        clock=_read_clock(clocks[-1], text) if clocks and (due or not days) else None,
+        spans=tuple(sorted([*(each.span() for each in clocks), *(each.spans[0] for each in days)])),
+        keeps_clock=english.SAME_TIME.search(text) is not None,
+    )
 
 
-def _find_days(text: str, said_at: datetime) -> list[tuple[tuple[int, int], date, bool]]:
-    """Return the characters of each day, its date, and whether it was named without a month."""
+def _find_days(text: str, said_at: datetime) -> list[Due]:
     today, days = said_at.date(), []
-    for each in find_time_expressions(text, said_at, selector="future"):
-        first, end = (
-            to_datetime(moment).astimezone(said_at.tzinfo) for moment in (each.time_span.start, each.time_span.end)
+    capitalized = english.MONTH_OF_DATE.sub(lambda month: month[0].title(), text)
+    for each in find_time_expressions(capitalized, said_at, selector="future"):
+        first = to_datetime(each.time_span.start).astimezone(said_at.tzinfo)
+        last = to_datetime(each.time_span.end - 1).astimezone(said_at.tzinfo) - _NIGHT
+        is_vague = (
+            each.precision not in ("day", "part of day")
+            or each.relation == "by"
+            or first <= said_at < last - timedelta(days=1)
         )
-        is_first = each.precision in ("day", "part of day") and end - first != timedelta(days=2)  # not a weekend
-        day = first if is_first or each.relation in ("before", "from") else end - timedelta(seconds=1)
-        if not english.DAY_OF_MONTH.fullmatch(text, each.start, each.end):
-            days.append(((each.start, each.end), day.date(), False))
+        day = last if is_vague and each.relation not in ("before", "from") else first
+        days.append(Due(day.date(), spans=((each.start, each.end),), is_vague=is_vague))
     for match in english.DAY_OF_MONTH.finditer(text):
-        overlapping = [each for each in days if each[0][0] < match.end() and match.start() < each[0][1]]
-        is_whole = all(match.start() <= start and end <= match.end() for (start, end), _, _ in overlapping)
-        if is_whole and (named := _find_day_of_month(int(match["day"]), today)):
-            days = [*(each for each in days if each not in overlapping), (match.span(), named, True)]
+        overlapping = [each for each in days if each.spans[0][0] < match.end() and match.start() < each.spans[0][1]]
+        if all(match.start() <= each.spans[0][0] and each.spans[0][1] <= match.end() for each in overlapping):
+            days = [each for each in days if each not in overlapping]
+            days.append(Due(_find_day_of_month(int(match["day"]), today), spans=(match.span(),), lacks_month=True))
     if not days and (short := english.SHORT_DAY.search(text)):
         weekday = next((n for n, name in enumerate(WEEKDAYS) if name[:3] == (short["weekday"] or "")[:3]), None)
         distance = 1 if weekday is None else (weekday - today.weekday() - 1) % 7 + 1
-        days.append((short.span(), today + timedelta(days=distance), False))
-    return sorted(days)
+        days.append(Due(today + timedelta(days=distance), spans=(short.span(),)))
+    return days
 
 
 def _find_day_of_month(number: int, earliest: date) -> date | None:
-    days = (earliest + timedelta(days=distance) for distance in range(2 * _MAX_RANGE.days))
+    days = (earliest + timedelta(days=distance) for distance in range(2 * _MONTH.days))
     return next((day for day in days if day.day == number), None)
 
 

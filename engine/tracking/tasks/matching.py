@@ -1,25 +1,24 @@
 """Decide whether later words are about a task: by the words that they share, and by their vectors where those leave it
 open. A task that is wrongly ended is lost, so anything short of certain is only a doubt."""
 
-from collections.abc import Sequence
 from enum import IntEnum
-from itertools import pairwise
 
 from engine.text.english import tasks as english
 from engine.text.labels.labels import MIN_PROBABILITY
-from engine.tracking.tasks.clauses import stem
-from engine.tracking.tasks.plans import PLAUSIBLE, Plan
-from engine.tracking.tasks.reports import Outcome, Report
+from engine.tracking.tasks.matters import Matter, stem_all
+from engine.tracking.tasks.mentions import PLAUSIBLE, Outcome, Plan, Report
 from engine.tracking.turns import PhraseModel
 
-_SAME_MATTER = 0.75
-_CLOSE = 0.55
-_RELATED = 0.45
-"""Cosines of a title and a clause."""
-_ALIKE = [frozenset(map(stem, group)) for group in english.ALIKE_VERBS]
-_KNOWN_VERBS = frozenset[str]().union(*_ALIKE)
-_VERBS = _KNOWN_VERBS | frozenset(map(stem, english.CHORE_VERBS))
-_OCCASIONS = frozenset(map(stem, english.OCCASIONS))
+# Cosines of two phrases
+_SAME = 0.8
+_CLOSE = 0.6
+_RELATED = 0.4
+
+_ALIKE = [stem_all(group) for group in english.ALIKE_VERBS]
+_GROUPED_VERBS = frozenset[str]().union(*_ALIKE)
+_HANDOVERS, _FINISHING = stem_all(english.HANDOVER_VERBS), stem_all(english.FINISHING_VERBS)
+_VERBS = _GROUPED_VERBS | stem_all(english.CHORE_VERBS)
+_TELLING_VERBS = _VERBS - stem_all(english.EMPTY_WORDS)
 
 
 class Certainty(IntEnum):
@@ -29,74 +28,73 @@ class Certainty(IntEnum):
 
 
 def is_repetition(known: Plan, plan: Plan, model: PhraseModel) -> bool:
-    """Return whether two plans name the same matter, whatever their dates."""
-    old, new = set(known.terms), set(plan.terms)
-    if old.isdisjoint(new) or _have_other_qualifiers(known.terms, plan.terms):
+    """Return whether two plans name the same thing to do, whatever their dates."""
+    old, new = known.matter, plan.matter
+    if old.terms.isdisjoint(new.terms) or old.conflicts_with(new):
         return False
     if known.verb and plan.verb and not _are_alike(known.verb, plan.verb):
-        return (
-            old == new
-            and _compare(known.title, plan.title, model) >= _SAME_MATTER
-            and not {known.verb, plan.verb} <= _KNOWN_VERBS
-        )
-    return old <= new or new <= old or (len(old & new) > 1 and _compare(known.title, plan.title, model) >= 0.85)
+        return not {known.verb, plan.verb} <= _GROUPED_VERBS and _compare(old, new, model) >= _SAME
+    is_part = (old.terms <= new.terms or new.terms <= old.terms) and not old.core.isdisjoint(new.core)
+    return is_part or _compare(old, new, model) >= _SAME
 
 
-def match_report(plan: Plan, report: Report, model: PhraseModel) -> tuple[Certainty, float]:
-    """Return how certainly a report is about a plan, and a score by which plans of the same certainty compare."""
-    own = set(plan.terms) - _OCCASIONS or set(plan.terms)
-    shared = own.intersection(report.terms)
-    has_verb = plan.verb in report.verbs or plan.verb in report.terms
-    if not shared:
-        is_telling = report.outcome is not Outcome.MOVED and report.probability >= MIN_PROBABILITY
-        cosine = _compare(plan.title, report.text, model) if is_telling and report.terms else 0
+def match_report(plan: Plan, report: Report, matter: Matter, model: PhraseModel) -> tuple[Certainty, float]:
+    """Return how certainly a report on a matter is about a plan, and a score by which equally certain ones compare."""
+    own = plan.matter
+    has_verb = any(_are_alike(plan.verb, each) for each in report.verbs) or plan.verb in matter.terms
+    if own.terms.isdisjoint(matter.terms):
+        is_telling = report.probability >= MIN_PROBABILITY or plan.verb in report.verbs
+        cosine = _compare(own, matter, model) if is_telling and not report.is_reference else 0
         return (Certainty.DOUBTFUL if cosine >= _RELATED else Certainty.NONE), cosine - 1
-    coverage = len(shared) / len(own)
-    others = set(report.terms) - set(plan.terms) - report.verbs - _OCCASIONS - {plan.verb}
-    score = coverage + has_verb / 2 - len(others) / 100
-    if _have_other_qualifiers(plan.terms, [each for each in report.terms if each not in report.verbs]):
-        is_close = _compare(plan.title, report.text, model) >= _CLOSE
-        return (Certainty.DOUBTFUL if is_close else Certainty.NONE), score
-    is_named = not others or coverage > 0.5 or (coverage == 0.5 and (has_verb or len(shared) > 1))
-    if not is_named:
-        cosine = _compare(plan.title, report.text, model)
-        is_named = cosine >= _CLOSE
-        if not is_named and cosine < _RELATED - PLAUSIBLE and model.classifier:
+    shared, others = own.terms & (matter.terms | report.verbs), matter.core - own.terms - {plan.verb}
+    coverage = max(len(shared) / len(own.terms), len(shared & own.core) / len(own.core))
+    score = len(shared) / len(own.terms) + has_verb / 2 - len(others) / 100
+    is_named = not others or (coverage > 0.5 and (has_verb or len(shared) > 1))
+    if not is_named or (plan.category == "todo" and shared.isdisjoint(own.core) and not has_verb):
+        cosine = _compare(own, matter, model)
+        is_moved = report.outcome is Outcome.MOVED and plan.category == "appointment"  # Few things are.
+        is_named = cosine >= _RELATED or coverage == 1 if is_moved else cosine >= _CLOSE and coverage >= 0.5
+        if not (is_named or is_moved) and (
+            report.is_reference or (cosine < _RELATED and not has_verb and coverage < 1)
+        ):
             return Certainty.NONE, score
-    if report.outcome in (Outcome.ABANDONED, Outcome.MOVED) or plan.category == "appointment":
-        return (Certainty.CERTAIN if is_named else Certainty.DOUBTFUL), score
-    if is_named and not report.is_by_other and _is_deed(plan, report, model):
+    if is_named and _is_whole(plan, report, matter) and _is_outcome(plan, report, matter, model):
         return Certainty.CERTAIN, score
-    return (Certainty.DOUBTFUL if is_named or report.probability >= PLAUSIBLE else Certainty.NONE), score
+    is_telling = has_verb or report.outcome is not Outcome.HAPPENED or report.probability >= PLAUSIBLE
+    is_telling |= coverage == 1 and report.verbs.isdisjoint(_TELLING_VERBS)
+    return (Certainty.DOUBTFUL if is_telling else Certainty.NONE), score
 
 
-def _is_deed(plan: Plan, report: Report, model: PhraseModel) -> bool:
-    """Return whether what happened to the matter of a to-do is what was to be done: a ferry that is booked isn't paid."""
+def _is_whole(plan: Plan, report: Report, matter: Matter) -> bool:
+    """Return whether a report is about all of this very matter: not about one of two things, "a page of the essay", or
+    another thing of its sort."""
+    own = plan.matter
+    is_pair = plan.category == "todo" and english.AND.search(own.text)
+    if is_pair and 2 * len(own.terms & report.all_terms) <= len(own.terms):
+        return False
+    is_part = own.terms.isdisjoint(matter.core) and not matter.core <= {plan.verb}
+    return not (is_part or report.is_uncertain or own.conflicts_with(matter))
+
+
+def _is_outcome(plan: Plan, report: Report, matter: Matter, model: PhraseModel) -> bool:
+    """Return whether what happened to the matter of a to-do ends it: a ferry that is booked isn't paid."""
+    if report.outcome in (Outcome.ABANDONED, Outcome.MOVED) or plan.category == "appointment":
+        return True
     if any(_are_alike(plan.verb, verb) for verb in report.verbs):
         return True
     if report.outcome is Outcome.FINISHED:
-        return plan.verb not in _KNOWN_VERBS or not any(
-            each in _KNOWN_VERBS and each not in plan.terms and not _are_alike(plan.verb, each) for each in report.terms
-        )
+        if plan.verb in _HANDOVERS and report.verbs & _FINISHING and plan.verb not in matter.terms:
+            return False
+        named_verbs = (matter.terms - plan.matter.terms) & _GROUPED_VERBS
+        return plan.verb not in _GROUPED_VERBS or all(_are_alike(plan.verb, each) for each in named_verbs)
     if report.probability < MIN_PROBABILITY:
         return False
-    if not plan.verb:
-        return True
-    return (
-        report.verbs.isdisjoint(_VERBS - {stem("go"), stem("get")})
-        and _compare(plan.title, report.text, model) >= _CLOSE
-    )
+    return not plan.verb or (report.verbs.isdisjoint(_VERBS) and _compare(plan.matter, matter, model) >= _CLOSE)
 
 
 def _are_alike(verb: str, other: str) -> bool:
     return verb == other or any(verb in group and other in group for group in _ALIKE)
 
 
-def _have_other_qualifiers(terms: Sequence[str], others: Sequence[str]) -> bool:
-    """Return whether both name a thing of the same sort, but each another one: "pet insurance", "car insurance"."""
-    before = {term: previous for previous, term in pairwise(terms) if previous not in others}
-    return any(term in before and previous not in terms for previous, term in pairwise(others))
-
-
-def _compare(title: str, words: str, model: PhraseModel) -> float:
-    return float(model.embed_one(title) @ model.embed_one(words))
+def _compare(matter: Matter, other: Matter, model: PhraseModel) -> float:
+    return float(model.embed_one(matter.text) @ model.embed_one(other.text))

@@ -1,86 +1,94 @@
-"""Find the words of a message that may say what became of a task, without knowing the tasks."""
+"""Find the words of a sentence that may say what became of a task."""
 
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass, replace
-from enum import Enum, auto
+from dataclasses import replace
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
 from engine.text.labels.labels import Act
-from engine.tracking.tasks.clauses import Clause, find_terms, lower, split_clauses, split_words, stem
-from engine.tracking.tasks.dates import Due, find_due
-from engine.tracking.turns import Turn
+from engine.tracking.tasks.clauses import Clause
+from engine.tracking.tasks.dates import Due
+from engine.tracking.tasks.matters import Matter, lower, read_matter, stem_all
+from engine.tracking.tasks.mentions import Outcome, Report
+
+_MAX_ANTECEDENTS = 3
 
 
-class Outcome(Enum):
-    FINISHED = auto()
-    """It is said in words that fit any task: "sorted"."""
-    HAPPENED = auto()
-    """Something was done or has come about, which may or may not be the task."""
-    ABANDONED = auto()
-    MOVED = auto()
+def find_reports(sentence: AnnotatedSentence, clauses: Sequence[Clause], before: Sequence[Clause]) -> Iterator[Report]:
+    """Iterate over the reports in the clauses of a sentence. `before` are those of the sentence before it."""
+    reports = [_read_clause(sentence, clauses, index, before) for index in range(len(clauses))]
+    completed = [
+        each for index, report in enumerate(reports) if (each := report or _share_report(clauses, reports, index))
+    ]
+    for report in completed:
+        alike = (each for each in completed if each.outcome is report.outcome)
+        yield replace(
+            report, all_terms=frozenset(term for each in alike for matter in each.matters for term in matter.terms)
+        )
 
 
-@dataclass(frozen=True, slots=True)
-class Report:
-    """A clause about some matter, which `terms` name; without them it is the one that was just talked about. `verbs` are
-    the stems of its verbs in the past, and `probability` is that of the label `done`."""
-
-    outcome: Outcome
-    start: int
-    end: int
-    text: str
-    terms: tuple[str, ...]
-    verbs: frozenset[str]
-    probability: float
-    due: Due
-    is_by_other: bool
-
-
-def read_reports(turn: Turn, sentence: AnnotatedSentence) -> list[Report]:
-    clauses = list(split_clauses(sentence))
-    reports = [_read_clause(turn, sentence, clauses, index) for index in range(len(clauses))]
-    return list(_share_outcomes(turn, clauses, reports))
-
-
-def _read_clause(turn: Turn, sentence: AnnotatedSentence, clauses: Sequence[Clause], index: int) -> Report | None:
-    clause = clauses[index]
+def _read_clause(
+    sentence: AnnotatedSentence, clauses: Sequence[Clause], index: int, before: Sequence[Clause]
+) -> Report | None:
+    clause, text, due = clauses[index], clauses[index].text, Due()
     outcome = _find_outcome(clause, is_question=sentence.is_question and index == len(clauses) - 1)
-    if outcome is None:
+    if outcome is None or english.CONDITION.search(clauses[0].link):
         return None
-    words, due, end = turn.text.excerpt(clause.start, clause.end), Due(), clause.end
-    named = lower(words)
+    named, end = clause, clause.end
     if outcome is Outcome.MOVED:
-        due = find_due(clause.text, turn.time)
-        named = " ".join(clause.text[: due.spans[0][0]].split()) if due.spans else named
-        if following := clauses[index + 1 : index + 2]:  # "They moved it, 12th at 9", "…, same time"
-            longer = find_due(clause.text + following[0].link + following[0].text, turn.time)
-            if not due.day or longer.day == due.day:
-                due, end = longer, following[0].end
+        due = clause.find_due()
+        named = clause.cut(0, due.spans[0][0]) if due.spans else clause
+        for following in clauses[index + 1 : index + 2]:  # "They moved it, 12th at 9", "…, same time"
+            longer = clause.join(following).find_due()
+            if longer != due and due.day in (None, longer.day) and not _read_matter(following):
+                due, end = longer, following.end
         if not due:
-            outcome, end = Outcome.HAPPENED, clause.end
-            if not english.PAST.search(clause.text):
+            if english.UNFINISHED.search(text) or not english.PAST.search(text):
                 return None
-    verbs = frozenset(map(stem, english.PAST.findall(clause.text)))
-    for pattern in (english.LIST, english.REPORTING_WORDS):
-        named = pattern.sub(" ", named)
-    other = english.OTHER_SUBJECT.match(clause.text)
-    is_by_other = bool(other and (find_terms(other["subject"]) or english.THIRD_PERSON.search(other["subject"])))
-    probability = sentence.labels[Act.DONE]
-    return Report(outcome, clause.start, end, words, find_terms(named), verbs, probability, due, is_by_other)
+            outcome, end = Outcome.HAPPENED, clause.end
+    verbs = stem_all(english.PAST.findall(text))
+    matters = (
+        [matter]
+        if (matter := _read_matter(named, verbs)) and not english.ON_PRONOUN.match(named.skip(english.OPENING).text)
+        else []
+    )
+    is_reference = not matters
+    if is_reference:
+        matters = list(filter(None, map(_read_matter, reversed([*before, *clauses[:index]]))))[:_MAX_ANTECEDENTS]
+    is_uncertain = _is_uncertain(outcome, clause, clauses[index + 1 : index + 2])
+    return Report(
+        outcome, clause.start, end, matters, is_reference, verbs, sentence.labels[Act.DONE], due, is_uncertain
+    )
+
+
+def _is_uncertain(outcome: Outcome, clause: Clause, following: Sequence[Clause]) -> bool:
+    """Return whether something may only be put off, was done by somebody else, or was tried in vain."""
+    if outcome in (Outcome.ABANDONED, Outcome.MOVED):
+        return outcome is Outcome.ABANDONED and english.POSTPONEMENT.search(clause.text) is not None
+    subject = match["subject"] if (match := english.OTHER_SUBJECT.match(clause.text)) else ""
+    if not english.SPEAKER.search(subject) and (read_matter(subject) or english.THIRD_PERSON.search(subject)):
+        return True
+    return outcome is Outcome.HAPPENED and any(english.FAILURE.match(each.text) for each in following)
+
+
+def _read_matter(clause: Clause, verbs: frozenset[str] = frozenset()) -> Matter:
+    words = lower(clause.quote(clause.find_due().spans))
+    return replace(read_matter(english.REPORTING_WORDS.sub(" the ", words), verbs), text=clause.quote())
 
 
 def _find_outcome(clause: Clause, *, is_question: bool) -> Outcome | None:
     text = clause.text
-    if english.SUBORDINATION.search(clause.link) or english.CONDITION.search(text) or english.DOUBT.search(text):
+    if clause.is_hypothetical:
         return None
-    if english.REMOVAL.search(text) and not english.NEGATED_REMOVAL.search(text):
-        return Outcome.FINISHED if english.TICK.search(text) else Outcome.ABANDONED
-    if is_question or english.QUESTION.match(text):
+    if (match := english.REMOVAL.search(text)) and not english.NEGATION.search(text, 0, match.start()):
+        return Outcome.FINISHED if english.COMPLETION.search(text) else Outcome.ABANDONED
+    if is_question or english.QUESTION.match(text) or english.DOUBT.search(text):
         return None
     if match := english.ABANDONMENT.search(text):
-        before = text[: match.start()]
-        return None if english.NEGATION.search(before) or english.UNFINISHED.search(before) else Outcome.ABANDONED
+        is_open = any(
+            each.search(text, 0, match.start()) for each in (english.NEGATION, english.OBLIGATION, english.PROMISE)
+        )
+        return None if is_open or english.REMINDER.search(text) else Outcome.ABANDONED
     if english.NEGATION.search(text):
         return None
     if english.MOVE.search(text) and not english.COMPLETION.search(text):
@@ -92,29 +100,17 @@ def _find_outcome(clause: Clause, *, is_question: bool) -> Outcome | None:
     return Outcome.HAPPENED if english.PAST.search(text) or english.RESULT.search(text) else None
 
 
-def _share_outcomes(turn: Turn, clauses: Sequence[Clause], reports: Sequence[Report | None]) -> Iterator[Report]:
-    """Iterate over the reports, with one for each further name in "bought the crate and the lead" and in "jabs and
-    insurance done"."""
-    for index, (clause, report) in enumerate(zip(clauses, reports, strict=True)):
-        if report:
-            yield report
-            continue
-        for step in (-1, 1):
-            other, links = index, ""
-            while 0 <= other + step < len(clauses) and reports[other] is None and clauses[other].is_name:
-                links += clauses[max(other, other + step)].link
-                other += step
-            shared = reports[other]
-            if not shared or not english.JOINT.fullmatch(links) or not english.AND.search(links):
-                continue
-            is_verb_last = english.PAST.fullmatch(split_words(clauses[other].text)[-1]) is not None
-            if is_verb_last == (step == 1) and (terms := find_terms(clause.text)):
-                words = turn.text.excerpt(clause.start, clause.end)
-                yield replace(
-                    shared,
-                    start=min(clause.start, shared.start),
-                    end=max(clause.end, shared.end),
-                    text=words,
-                    terms=terms,
-                )
-                break
+def _share_report(clauses: Sequence[Clause], reports: Sequence[Report | None], index: int) -> Report | None:
+    """Return the report of a further name: "bought the crate and the lead", "jabs and insurance done"."""
+    for step in (-1, 1):
+        other, links = index, ""
+        while 0 <= other + step < len(clauses) and reports[other] is None and clauses[other].is_name:
+            links += clauses[max(other, other + step)].link
+            other += step
+        shared, clause = reports[other], clauses[index]
+        if shared and english.JOINT.fullmatch(links) and english.AND.search(links) and (matter := _read_matter(clause)):
+            is_verb_last = any(map(english.PAST.fullmatch, clauses[other].text.split()[1:][-2:]))
+            if is_verb_last == (step == 1) and not clause.is_chore:
+                start, end = min(clause.start, shared.start), max(clause.end, shared.end)
+                return replace(shared, start=start, end=end, matters=[matter], is_reference=False)
+    return None

@@ -1,0 +1,55 @@
+"""What one message says of tasks, read without knowing the tasks. Mentions have characters of their message, and don't
+refer to it, so that they can be cached for as long as it lives."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+from enum import Enum, auto
+from typing import Literal
+
+from engine.tracking.tasks.dates import Due
+from engine.tracking.tasks.matters import Matter
+
+PLAUSIBLE = 0.1
+"""The probability of a label that is enough if the grammar agrees."""
+LIKELY = 0.5
+
+
+@dataclass(frozen=True, slots=True)
+class Plan:
+    """Something that is still to come. `verb` is the stem of what is to be done, if that is said."""
+
+    category: Literal["todo", "appointment"]
+    start: int
+    end: int
+    title: str
+    verb: str
+    matter: Matter
+    due: Due
+
+
+class Outcome(Enum):
+    FINISHED = auto()
+    """It is said in words that fit any task: "sorted"."""
+    HAPPENED = auto()
+    """Something was done or has come about, which may or may not be the task."""
+    ABANDONED = auto()
+    MOVED = auto()
+
+
+@dataclass(frozen=True, slots=True)
+class Report:
+    """What became of something. `matters` has what the clause names; if `is_reference`, it only says "it", and they are
+    those of the clauses before it, the nearest first. `verbs` are the stems of its verbs in the past, and `probability`
+    is that of the label `done`. `is_uncertain`: somebody else did it, or it may only be put off. `all_terms` are those
+    of everything in the sentence that has this outcome."""
+
+    outcome: Outcome
+    start: int
+    end: int
+    matters: Sequence[Matter]
+    is_reference: bool
+    verbs: frozenset[str]
+    probability: float
+    due: Due
+    is_uncertain: bool
+    all_terms: frozenset[str] = frozenset()

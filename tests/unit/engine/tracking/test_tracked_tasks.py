@@ -1,0 +1,156 @@
+"""To-dos and appointments follow from what their person says. The first day of each chat is Monday, 1 June 2026."""
+
+import gc
+import weakref
+
+import pytest
+
+from engine.tracking.tasks.tracker import may_concern_tasks, track_tasks
+from tests.harness.minilm_model import needs_model
+from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
+
+pytestmark = needs_model
+
+
+def track(script, model=None):
+    model = model or load_phrase_model()
+    return track_tasks(read_turns(script, model), model)
+
+
+def describe(task):
+    due = f" @ {task.due_at:%m-%d %H:%M}".removesuffix(" 23:59") if task.due_at else ""
+    return task.title + due
+
+
+@pytest.mark.parametrize(
+    ("message", "expected"),
+    [
+        ("need to descale the kettle", ["Descale the kettle"]),
+        ("can you remind me to take the bins out on thurs?", ["Take the bins out @ 06-04"]),
+        ("I should probably set aside time to sort the garage", ["Sort the garage"]),
+        ("todo: stamps, call gran, fix the shelf by friday", ["Stamps", "Call gran", "Fix the shelf @ 06-05"]),
+        (
+            "I must renew the permit by the 18th and buy nails and glue",
+            ["Renew the permit @ 06-18", "Buy nails and glue"],
+        ),
+        ("I need to book the band and the florist", ["Book the band", "Book the florist"]),
+        ("the gate needs painting", ["The gate needs painting"]),
+        ("the tap is dripping, I need to fix it", ["Fix it (the tap is dripping)"]),
+        ("add polish the boots to my todo list", ["Polish the boots"]),
+    ],
+)
+def test_to_dos_are_found(message, expected):
+    assert [(describe(each), each.category) for each in track(message)] == [(each, "todo") for each in expected]
+
+
+@pytest.mark.parametrize(
+    ("message", "expected"),
+    [
+        ("optician is on 7 july at 3pm", "Optician @ 07-07 15:00"),
+        ("I have a job interview on the ninth at half ten", "Job interview @ 06-09 10:30"),
+        ("booked a piano lesson. thurs 9.30", "Piano lesson @ 06-04 09:30"),
+        ("signed up for the river swim on 14 march", "River swim @ 03-14"),
+    ],
+)
+def test_appointments_are_found(message, expected):
+    assert [(describe(each), each.category) for each in track(message)] == [(expected, "appointment")]
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        "I need to write an email, can you help",
+        "I need to change the budget from $200 to $300",
+        "I have to go now",
+        "I have to say this is great",
+        "I'll definitely try that",
+        "Tom needs to call the bank",
+        "do I need to renew my passport?",
+        "if it rains I need to cover the bike",
+        "I need to refactor the auth module and add tests",
+        "I need to buy a yacht. Just kidding!",
+        'Translate this: "I need to call the bank"',
+        "i had to call the bank yesterday",
+        "remind me what the capital of peru is",
+        "I saw the optician on Friday at 3",
+        "明天我得去银行",
+        pytest.param("I need to buy milk, " * 5_000, id="100 kB"),
+    ],
+)
+def test_other_messages_are_no_tasks(message):
+    assert track(message) == []
+
+
+@pytest.mark.parametrize(
+    ("to_do", "later", "status", "doubts"),
+    [
+        ("call the bank", "rang the bank finally", "done", 0),
+        ("call the bank", "done!", "done", 0),
+        ("call the bank", "can you cross off the bank call", "done", 0),
+        ("call the bank", "take the bank off my list, that's done", "done", 0),
+        ("call the bank", "not calling the bank after all", "abandoned", 0),
+        ("call the bank", "not calling the bank today", "open", 1),
+        ("call the bank", "called the bank, no answer", "open", 1),
+        ("call the bank", "the bank called me", "open", 1),
+        ("call the bank", "havent called the bank yet", "open", 0),
+        ("call the bank", 'my sister said "I called the bank"', "open", 0),
+        ("cancel the gym membership", "gym membership cancelled", "done", 0),
+        ("buy milk and eggs", "got milk and eggs", "done", 0),
+        ("buy milk and eggs", "got the milk", "open", 1),
+        ("buy dog food", "bought a dog bed", "open", 1),
+        ("renew the car insurance", "home insurance sorted", "open", 1),
+        ("pay for the ferry", "ferry is booked", "open", 0),
+        ("file my taxes", "nearly done with my taxes", "open", 0),
+        ("write the report", "finished the first section of the report", "open", 1),
+        ("book the jabs", "vaccinations are booked", "open", 1),
+    ],
+)
+def test_only_certain_words_end_a_task(to_do, later, status, doubts):
+    (task,) = track(f"need to {to_do}\n{later}")
+    assert (task.status, len(task.doubts)) == (status, doubts)
+
+
+MONTH = """
+    todo: bike insurance, book the sweep, buy a ladder
+    optician is on 7 july at 3pm
+    A Noted.
+    oh they moved it, 12th at 9.30
+    # 2026-06-08
+    what a lovely morning
+    ladder bought and insurance sorted
+    I still need to book the sweep by friday
+    # 2026-06-15
+    need to buy a ladder
+"""
+
+
+@pytest.mark.parametrize("model", [None, WITHOUT_EMBEDDER], ids=["with vectors", "by words"])
+def test_tasks_are_finished_moved_repeated_and_added_again(model):
+    assert [(describe(each), each.status, len(each.sources)) for each in track(MONTH, model)] == [
+        ("Bike insurance", "done", 2),
+        ("Book the sweep @ 06-12", "open", 2),
+        ("Buy a ladder", "done", 2),
+        ("Optician @ 07-12 09:30", "open", 2),
+        ("Buy a ladder", "open", 1),
+    ]
+
+
+def test_the_cited_messages_alone_give_the_same_tasks():
+    model, turns = load_phrase_model(), read_turns(MONTH)
+    tasks = track_tasks(turns, model)
+    cited = {source.turn for task in tasks for source in (*task.sources, *task.doubts)}
+    assert [each.text.text for each in turns if not may_concern_tasks(each, model)] == ["what a lovely morning"]
+    assert track_tasks([each for each in turns if each in cited], model) == tasks
+
+
+def test_an_answer_finishes_what_the_assistant_asked_about():
+    tasks = track("need to buy a ladder and call gran\n# 2026-06-02\nA Did you call gran?\nyes, done")
+    assert [(each.title, each.status) for each in tasks] == [("Buy a ladder", "open"), ("Call gran", "done")]
+
+
+def test_the_cache_keeps_no_turn_alive():
+    turns = read_turns("need to buy a ladder")
+    track_tasks(turns, load_phrase_model())
+    reference = weakref.ref(turns.pop())
+    gc.collect()
+    assert reference() is None
