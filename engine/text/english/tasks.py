@@ -173,7 +173,7 @@ BARE_SUBJECT = re.compile(rf"\b{_WE} {_ADVERBS}\Z")
 INTRODUCTION = re.compile(r"\b(?:an?|to|for the) \Z")
 """The end of a head that brings up a new matter."""
 FRAGMENT = re.compile(
-    rf"(?:{'|'.join(sorted(PREPOSITIONS))}|it|its|they|theyre|he|hes|she|shes|u|that|thats|there|is|be|needs?|try|want"
+    rf"(?:{'|'.join(sorted(PREPOSITIONS))}|it|its|they|theyre|he|hes|she|shes|u|that|thats|there|is|be|needs?|try(?:ing)?|want"
     r"|spend|getting)\b"
 )
 ORDER = re.compile(rf"\w+ (?:me|to|{DETERMINER.pattern})\b")
