@@ -12,8 +12,8 @@ Period: TypeAlias = Literal["day", "week", "month", "year"]
 
 @dataclass(frozen=True, slots=True)
 class TrackedAmount:
-    """`unit` is the ISO code of a currency, or the name of a unit. `purpose` is what it was for, in a few of the
-    speaker's words, and `kinds` are the general words for that, the narrowest first.
+    """`unit` is the ISO code of a currency, "MONEY" if none was named, or the name of a unit. `purpose` is what it was
+    for, in a few of the speaker's words, and `kinds` are the general words for that, the narrowest first.
 
     `sources` has the words that first told it, and then those that repeated or corrected it, in order. No two amounts
     begin at the same character of a message."""

@@ -1,14 +1,299 @@
-"""Follow the goals of a person through their messages."""
+"""Follow a person's goals through their messages: a sentence sets one, revises its target, or ends it."""
 
-from collections.abc import Sequence
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+from datetime import datetime, timedelta
+from typing import cast
+from weakref import WeakKeyDictionary
 
-from engine.tracking.amounts.amount import TrackedGoal
-from engine.tracking.turns import PhraseModel, Turn
+from engine.text.annotated_text import AnnotatedSentence
+from engine.text.english import amounts as english
+from engine.text.labels.labels import Act, Ask, Subject
+from engine.text.time_expressions import find_time_expressions, to_datetime
+from engine.tracking.amounts.amount import Period, Target, TrackedGoal
+from engine.tracking.amounts.kinds import find_content_words, find_kinds, find_topic, find_unit_kinds, keep_distinct
+from engine.tracking.amounts.mentions import MAX_MESSAGE_LENGTH, iterate_earlier_turns
+from engine.tracking.amounts.quantities import (
+    MAX_SENTENCE_LENGTH,
+    READINGS,
+    UNKNOWN_CURRENCY,
+    Quantity,
+    find_quantities,
+    find_units,
+    fold,
+    is_currency,
+    may_have_number,
+)
+from engine.tracking.turns import PhraseModel, Source, Turn
+
+_LIKELY, _SURE = 0.5, 0.8
+_WORK_LABELS = Ask.DRAFT, Subject.CODE, Subject.INFRASTRUCTURE
+_MAX_TITLE_WORDS = 16
+_NUMBER = re.compile(r"\d[\d.,]*(?:k\b)?")
+_MIN_DURATION = timedelta(days=14)
+"""What is due sooner is a chore."""
+
+_Aim = tuple[str, datetime | None, Target | None, tuple[int, int]]
+"""The title, due time and target of a goal, and the characters that set it."""
+_aims: WeakKeyDictionary[Turn, Sequence[_Aim]] = WeakKeyDictionary()
 
 
 def may_concern_goals(turn: Turn, model: PhraseModel) -> bool:
-    return False
+    """Return whether `track_goals` could make anything of a message."""
+    return bool(_read_aims(turn)) or any(
+        _read_ending(*each) or _read_revision(*each) for each in _iterate_statements(turn)
+    )
 
 
 def track_goals(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedGoal]:
-    return []
+    """Return the goals of one person's turns, which are in order of time."""
+    goals: list[TrackedGoal] = []
+    for turn in turns:
+        aims = _read_aims(turn)
+        for sentence, text in _iterate_statements(turn):
+            own = [aim for aim in aims if sentence.start <= aim[3][0] < sentence.end]
+            if not any(target for _, _, target, _ in own) and _revise(turn, sentence, text, goals):
+                continue
+            if not own:
+                _end(turn, sentence, text, goals)
+            for title, due_at, target, span in own:
+                _set(TrackedGoal(title, "open", due_at, target, [Source(turn, *span)]), goals)
+    return goals
+
+
+def _iterate_statements(turn: Turn) -> Iterator[tuple[AnnotatedSentence, str]]:
+    """Iterate over the sentences that may be about a goal, with their sincere words, folded."""
+    for sentence in turn.text.sentences if len(turn.text.text) <= MAX_MESSAGE_LENGTH else ():
+        if len(sentence.text) <= MAX_SENTENCE_LENGTH and (
+            sentence.labels.find_max((Act.GOAL, Act.CHANGE, Act.DONE)) >= 0.1 or may_have_number(sentence.text)
+        ):
+            yield sentence, fold(sentence.sincere_words)
+
+
+# Setting a goal
+
+
+def _read_aims(turn: Turn) -> Sequence[_Aim]:
+    if turn not in _aims:
+        _aims[turn] = [aim for each in _iterate_statements(turn) for aim in _read_sentence(turn, *each)]
+    return _aims[turn]
+
+
+def _read_sentence(turn: Turn, sentence: AnnotatedSentence, text: str) -> Iterator[_Aim]:
+    likelihood = sentence.labels[Act.GOAL]
+    if (likelihood < _LIKELY and not may_have_number(text)) or not sentence.is_prose or _is_about_work(sentence, text):
+        return
+    start = 0
+    for quantity in find_quantities(text):
+        if quantity.start >= start and (target := _read_target(sentence, text, quantity, start)):
+            following = english.CLAUSE_BREAK.search(text, quantity.end)
+            end = following.start() if following else len(text)
+            if (joint := english.JOINT.search(text, quantity.end, end)) and any(
+                find_quantities(text[joint.end() : end])
+            ):
+                end = joint.start()
+            title = _write_title(sentence, text, start, quantity.start, end)
+            span = sentence.start + start, sentence.start + end
+            yield title, None if target.period else _find_due_time(turn, text), target, span
+            start = end
+    if start or likelihood < _LIKELY or sentence.is_question or english.ABANDONING.search(text):
+        return
+    due_at = _find_due_time(turn, text)
+    cue = english.AIM.search(text) or (due_at and likelihood >= _SURE and english.INTENTION.search(text))
+    if not cue or _is_unmeant(text[: cue.end()]) or (due_at and due_at - turn.time < _MIN_DURATION):
+        return
+    if cue[0].startswith("the ") and not english.SPEAKER.search(text):
+        return  # "The goal is to cut costs" is that of a project.
+    following = english.CLAUSE_BREAK.search(text, min(len(text), cue.end() + 12))
+    title = _write_title(sentence, text, 0, cue.end(), following.start() if following else len(text))
+    if find_topic(fold(title)):
+        yield title, due_at, None, (sentence.start, sentence.end)
+
+
+def _is_about_work(sentence: AnnotatedSentence, text: str) -> bool:
+    """Return whether the sentence belongs to a draft or a project."""
+    return sentence.labels.find_max(_WORK_LABELS) >= _LIKELY or bool(english.PROJECT.search(text))
+
+
+def _is_unmeant(lead: str) -> bool:
+    """Return whether the last clause of these words is a wish, is past, or is about somebody else."""
+    clause = english.CLAUSE_BREAK.split(lead)[-1]
+    return bool(english.WISH.search(clause) or english.OTHERS_GOAL.search(clause))
+
+
+def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, start: int) -> Target | None:
+    """Return the target that a quantity sets. The words before `start` belong to an earlier one."""
+    lead, tail = text[: quantity.start], english.CLAUSE_BREAK.split(text[quantity.end :])[0]
+    if (joint := english.JOINT.search(tail)) and any(find_quantities(tail[joint.end() :])):
+        tail = tail[: joint.start()]
+    own = text[start : quantity.start] + " " + tail
+    unit, period = quantity.unit, _find_period(tail) or _find_period(text[start : quantity.start])
+    if not unit and (noun := english.COUNTED_NOUN.match(tail)) and period:
+        unit = noun[1]
+    elif not unit and english.AFTER_PRICE.match(tail) and not quantity.is_spelled:
+        unit = UNKNOWN_CURRENCY
+    is_maximum = bool(english.MAXIMUM.search(text[start:])) and not english.MINIMUM.search(own)
+    if not unit or english.FORMER_VALUE.search(lead) or _is_unmeant(lead) or not _is_aimed_at(sentence, text, lead):
+        return None
+    earlier = sentence.message.sentences[max(0, sentence.number - 1) : sentence.number]
+    clause = english.CLAUSE_BREAK.split(text[start : quantity.start])[-1] + " " + tail
+    texts = [clause, text[start:], *(fold(each.sincere_words) for each in earlier)]
+    kinds = keep_distinct(find_unit_kinds(unit) or next(filter(None, map(_find_aimed_kinds, texts)), []))
+    if not is_currency(unit):
+        return Target(quantity.value, unit, period, is_maximum, kinds) if period or unit in READINGS else None
+    if not is_maximum and english.SAVING.search(own):
+        return Target(quantity.value, unit, period, is_maximum=False, kinds=["savings"])
+    if english.MINIMUM.search(own) or not (is_maximum or english.SPENDING.search(own)):
+        return None
+    is_lasting = period or (kinds and sentence.labels[Act.GOAL] >= _SURE and english.SPEAKER.search(text))
+    kinds = kinds or [word[0] for word in find_content_words(clause) if find_topic(word[0])]
+    return Target(quantity.value, unit, period, is_maximum=True, kinds=kinds) if is_lasting else None
+
+
+def _find_aimed_kinds(text: str) -> list[str]:
+    """Return the kinds of a target. Saving is why there is a budget, not what it is for."""
+    return [kind for kind in find_kinds(text) if kind != "savings"]
+
+
+def _is_aimed_at(sentence: AnnotatedSentence, text: str, lead: str) -> bool:
+    """Return whether a figure is what the speaker aims at, rather than a habit, a fact or a result."""
+    clause = english.CLAUSE_BREAK.split(lead)[-1]
+    if english.RESULT.search(clause) or (sentence.is_question and not english.SPEAKER.search(clause)):
+        return False
+    likelihood = sentence.labels[Act.GOAL]
+    earlier = sentence.message.sentences[max(0, sentence.number - 1) : sentence.number]
+    if english.JOINT.match(text):
+        likelihood = max([likelihood, *(each.labels[Act.GOAL] for each in earlier)])
+    has_cue = english.AIM.search(text) or english.LIMIT.search(text)
+    is_intended, is_bounded = english.INTENTION.search(clause), english.MAXIMUM.search(lead)
+    is_resolved = (is_intended and english.SPEAKER.search(clause)) or (is_bounded and english.INTENTION.search(text))
+    if _find_period(text) and (is_resolved or english.AIM.search(lead)):
+        return likelihood >= 0.01
+    return likelihood >= (0.1 if has_cue else 0.3 if is_intended or is_bounded else _SURE)
+
+
+def _find_period(text: str) -> Period | None:
+    match = english.RATE.search(text) or english.THIS_PERIOD.search(text)
+    return match and cast(Period, english.PERIOD_NAMES.get(match[match.lastindex or 0], "month"))
+
+
+def _find_due_time(turn: Turn, text: str) -> datetime | None:
+    times = find_time_expressions(english.FUTURE_TENSE + english.WITHIN.sub("in", text), turn.time)
+    ends = (to_datetime(each.time_span.end) - timedelta(seconds=1) for each in times if each.relation != "from")
+    return next((end for end in ends if end > turn.time), None)
+
+
+def _write_title(sentence: AnnotatedSentence, text: str, start: int, middle: int, end: int) -> str:
+    """Return the speaker's words of the clause that has the character `middle`, without those that announce a goal."""
+    start = max([start, *(each.end() for each in english.CLAUSE_BREAK.finditer(text, start, middle))])
+    start = max([start, *(each.end() for each in english.TITLE_START.finditer(text, start, middle + 7))])
+    if reason := english.TITLE_END.search(text, middle + 7, end):
+        end = reason.start()
+    words = sentence.message.excerpt(sentence.start + start, sentence.start + end).strip(" .!,:").split()
+    title = " ".join(words[:_MAX_TITLE_WORDS])
+    return title[:1].upper() + title[1:]
+
+
+def _set(goal: TrackedGoal, goals: list[TrackedGoal]) -> None:
+    """Add a goal, or revise the open one for the same thing."""
+    for number, known in enumerate(goals):
+        if known.status == "open" and _is_same(goal, known):
+            newer = goal if goal.target and goal.target != known.target else known
+            due_at, sources = goal.due_at or known.due_at, [*known.sources, *goal.sources]
+            goals[number] = replace(known, title=newer.title, target=newer.target, due_at=due_at, sources=sources)
+            return
+    goals.append(goal)
+
+
+def _is_same(goal: TrackedGoal, known: TrackedGoal) -> bool:
+    if goal.target and known.target:
+        new, old = goal.target, known.target
+        is_same_unit = new.unit == old.unit or (is_currency(new.unit) and is_currency(old.unit))
+        is_same_kind = new.kinds[:1] == old.kinds[:1] or not (is_currency(new.unit) or (new.kinds and old.kinds))
+        return is_same_unit and is_same_kind
+    topic, known_topic = find_topic(fold(goal.title)), find_topic(fold(known.title))
+    return len(topic & known_topic) > min(len(topic), len(known_topic)) / 2
+
+
+# Revising and ending a goal
+
+
+def _read_revision(sentence: AnnotatedSentence, text: str) -> Quantity | None:
+    """Return the new figure of a sentence such as "make that 80 a week"."""
+    if sentence.is_question or not may_have_number(text) or not english.REVISING.search(text):
+        return None
+    quantities = [each for each in find_quantities(text) if not english.FORMER_VALUE.search(text[: each.start])]
+    return quantities[-1] if quantities and not english.PROJECT.search(text) else None
+
+
+def _revise(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[TrackedGoal]) -> bool:
+    """Give a new figure to the goal that the sentence names or directly follows. Return whether there was one."""
+    quantity = _read_revision(sentence, text)
+    if quantity is None:
+        return False
+    recent = {each.id for each in iterate_earlier_turns(turn, 2)}
+    kinds = [
+        *find_kinds(text),
+        *(each for unit in find_units(text) if not is_currency(unit) for each in (unit, *find_unit_kinds(unit))),
+    ]
+    for number, known in reversed(list(enumerate(goals))):
+        target = known.target
+        if known.status != "open" or not target or (quantity.unit and quantity.unit != target.unit):
+            continue
+        is_named = english.GOALS.search(text) and not set(kinds).isdisjoint(target.kinds or [target.unit])
+        if is_named or (not kinds and known.sources[-1].turn.id in recent):
+            title = _replace_figure(known.title, target.value, quantity, sentence)
+            target = replace(target, value=quantity.value, period=_find_period(text) or target.period)
+            goals[number] = replace(known, title=title, target=target, sources=[*known.sources, turn.cite(sentence)])
+            return True
+    return False
+
+
+def _replace_figure(title: str, old_value: float, quantity: Quantity, sentence: AnnotatedSentence) -> str:
+    """Return a title with the words of a new quantity. A bare number keeps the old one's unit."""
+    old = next((each for each in find_quantities(fold(title)) if each.value == old_value), None)
+    if old is None:
+        return title
+    words = sentence.sincere_words[quantity.start : quantity.end]
+    words = words if quantity.unit else _NUMBER.sub(lambda _: words, title[old.start : old.end])
+    return title[: old.start] + words + title[old.end :]
+
+
+def _read_ending(sentence: AnnotatedSentence, text: str) -> str | None:
+    """Return the status with which a sentence may end a goal."""
+    if sentence.is_question:
+        return None
+    if english.ABANDONING.search(text):
+        return "abandoned"
+    return "done" if sentence.labels[Act.DONE] >= _LIKELY and english.ACHIEVING.search(text) else None
+
+
+def _end(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[TrackedGoal]) -> None:
+    """End the goal that the sentence names. If that is uncertain, the sentence is a doubt of each that it may mean."""
+    status = _read_ending(sentence, text)
+    if status is None:
+        return
+    named = " ".join(each for each in english.CLAUSE_BREAK.split(text) if english.ABANDONING.search(each))
+    named = named if find_topic(english.ABANDONING.sub("", named)) else text
+    topic, kinds = find_topic(english.ABANDONING.sub("", named)), set(find_kinds(named))
+    matches = {}
+    for number, known in enumerate(goals):
+        is_recurring = known.target and known.target.period
+        if known.status != "open" or (status == "done" and is_recurring):
+            continue
+        shared = len(topic & find_topic(fold(known.title)))
+        is_same_kind = known.target and kinds.intersection(known.target.kinds)
+        if shared or is_same_kind:
+            matches[number] = max(shared, 1) + bool(english.GOALS.search(text))
+    best = [number for number, shared in matches.items() if shared == max(matches.values())]
+    for number in best:
+        known = goals[number]
+        title = find_topic(fold(known.title))
+        is_named = matches[number] >= min(2, len(title)) or (status == "abandoned" and topic <= title)
+        is_partial = status == "done" and english.PROGRESS.search(text)
+        if len(best) > 1 or not is_named or is_partial or english.UNDECIDED.search(text):
+            goals[number] = replace(known, doubts=[*known.doubts, turn.cite(sentence)])
+        else:
+            sources = [*known.sources, turn.cite(sentence)]
+            goals[number] = replace(known, status="done" if status == "done" else "abandoned", sources=sources)

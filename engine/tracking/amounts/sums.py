@@ -1,32 +1,34 @@
-"""Answer a request with the sums of stored amounts."""
+"""Choose the sums that a request asks for, and the days that they cover."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import date
+from datetime import UTC, date, datetime, time, timedelta
 
-from engine.text.labels.labels import Labels
-from engine.tracking.amounts.amount import Target
+from engine.text.english import amounts as english
+from engine.text.labels.labels import Ask, Labels
+from engine.text.time_expressions import find_time_expressions, to_datetime
+from engine.tracking.amounts.quantities import (
+    MAX_SENTENCE_LENGTH,
+    fold,
+    format_amount,
+    is_currency,
+)
+from engine.tracking.amounts.stored import StoredAmount, StoredGoal, count_towards, find_target_unit
+from engine.tracking.amounts.sum_text import Days, write_sum
+from engine.tracking.amounts.topics import Topic, find_related_topics, find_topics
 
+__all__ = ["StoredAmount", "StoredGoal", "Sum", "count_towards", "format_amount", "summarize_amounts"]
 
-@dataclass(frozen=True, slots=True)
-class StoredAmount:
-    id: str
-    value: float
-    unit: str
-    purpose: str
-    kinds: Sequence[str]
-    day: date
-
-
-@dataclass(frozen=True, slots=True)
-class StoredGoal:
-    id: str
-    title: str
-    target: Target
+MAX_SUMS = 6
+_MAX_PERIODS = 2
+_DAY = timedelta(days=1)
 
 
 @dataclass(frozen=True, slots=True)
 class Sum:
+    """`amounts` are exactly those of `unit` from `first_day` to `last_day` that have one of `kinds` or of `purposes`,
+    if either is given. The first line of `text` can stand alone; the others are parts, the most important first."""
+
     text: str
     amounts: Sequence[StoredAmount]
     goals: Sequence[StoredGoal]
@@ -40,12 +42,71 @@ class Sum:
 def summarize_amounts(
     request: str, labels: Labels, today: date | None, amounts: Sequence[StoredAmount], goals: Sequence[StoredGoal]
 ) -> list[Sum]:
-    return []
+    """Return the sums that answer a request, the best first; none if it isn't about any. Without `today`, times in the
+    request are relative to the latest amount."""
+    text = fold(request[-MAX_SENTENCE_LENGTH:])
+    is_impersonal = labels[Ask.GENERAL] > max(0.5, labels[Ask.AMOUNT]) and not english.SPEAKER.search(text)
+    if not amounts or is_impersonal or not (Ask.AMOUNT in labels or english.SUMMING.search(text)):
+        return []
+    amounts = sorted(amounts, key=lambda each: each.day)
+    today = today or amounts[-1].day
+    periods = _find_periods(text, today, amounts[0].day) or [Days(amounts[0].day, max(today, amounts[-1].day))]
+    topics = find_topics(text, amounts, goals)
+    sums: list[Sum] = []
+    for topic in dict.fromkeys(
+        [*topics, *(other for each in topics[:1] for other in find_related_topics(each, amounts))]
+    ):
+        for days in periods:
+            each = _create_sum(topic, days, amounts, goals, topics)
+            if not sums or (each.amounts and all(each.amounts != other.amounts for other in sums)):
+                sums.append(each)
+    return sums[:MAX_SUMS]
 
 
-def format_amount(value: float, unit: str) -> str:
-    return f"{value:,g} {unit}"
+def _find_periods(text: str, today: date, earliest: date) -> list[Days]:
+    """Return the days that the request names. "This week" may also mean the last seven days."""
+    if (days := english.DAYS_OF_MONTH.search(text)) and (named := _resolve_days(days[1], days[2], today)):
+        return [named]
+    periods = []
+    noon = datetime.combine(today, time(12), UTC)
+    for each in find_time_expressions(english.PAST_TENSE + english.spell_out_days(text), noon):
+        first, last = to_datetime(each.time_span.start).date(), to_datetime(each.time_span.end - 1).date()
+        if each.relation == "from":
+            last = today
+        elif each.relation != "during":
+            first, last = earliest, first - _DAY if each.relation == "before" else last
+        if first <= min(last, today):
+            periods.append(Days(first, min(last, today)))
+        if each.precision == "week" and first <= today <= last and last - first == 6 * _DAY:
+            periods.append(Days(today - 6 * _DAY, today))
+    return list(dict.fromkeys(periods))[:_MAX_PERIODS]
 
 
-def count_towards(target: Target, amounts: Sequence[StoredAmount]) -> list[StoredAmount]:
-    return [each for each in amounts if each.unit == target.unit]
+def _resolve_days(first: str, last: str | None, today: date) -> Days | None:
+    """Return the latest days from one day of a month to another, or to today."""
+    recent = [today - count * _DAY for count in range(62)]
+    start = next((day for day in recent if day.day == int(first)), None)
+    ends = (day for day in reversed(recent) if start and last and day >= start and day.day == int(last))
+    return Days(start, next(ends, today)) if start else None
+
+
+def _create_sum(
+    topic: Topic, days: Days, amounts: Sequence[StoredAmount], goals: Sequence[StoredGoal], topics: Sequence[Topic]
+) -> Sum:
+    selected, within = topic.select(amounts), days.select(amounts)
+    own_goals = [
+        goal
+        for goal in goals
+        if find_target_unit(goal.target, amounts) == topic.unit
+        and count_towards(goal.target, amounts) == selected
+        and (selected or set(goal.target.kinds) == set(topic.kinds))
+    ]
+    unknown_count = sum(each.unit == topic.unit and not each.kinds and not topic.includes(each) for each in within)
+    units = dict.fromkeys(each.unit for each in within if each.unit != topic.unit and topic.includes(each))
+    if is_currency(topic.unit):
+        other_units = list(filter(is_currency, units))
+    else:
+        other_units = [unit for unit in units if not is_currency(unit) and any(each.unit == unit for each in topics)]
+    summed = days.select(selected)
+    text = write_sum(topic.name, topic.unit, summed, days, own_goals, unknown_count, other_units)
+    return Sum(text, summed, own_goals, topic.unit, topic.kinds, sorted(topic.purposes), days.first, days.last)

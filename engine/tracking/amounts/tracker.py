@@ -1,14 +1,110 @@
-"""Follow what a person spent or measured through their messages."""
+"""Follow what a person spent or measured through their messages: each mention is a new amount, or repeats or corrects
+a recent one."""
 
+from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
+from datetime import timedelta
 
+from engine.text.english.amount_words import RECURRING_KINDS
 from engine.tracking.amounts.amount import TrackedAmount
+from engine.tracking.amounts.kinds import find_topic
+from engine.tracking.amounts.mentions import Mention, cite_mention, iterate_earlier_turns, read_mentions
+from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, is_currency
 from engine.tracking.turns import PhraseModel, Turn
+
+WINDOW = timedelta(days=14)
+"""An older amount is final: no message repeats or corrects it."""
+CURRENCY_VOTES = 5
+"""A bare price has the commonest currency of so many amounts before it, so one purchase abroad changes nothing."""
 
 
 def may_concern_amounts(turn: Turn, model: PhraseModel) -> bool:
-    return False
+    """Return whether `track_amounts` could make anything of a message."""
+    return bool(read_mentions(turn, model))
 
 
-def track_amounts(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedAmount]:
-    return []
+def track_amounts(turns: Sequence[Turn], model: PhraseModel, earlier_units: Sequence[str] = ()) -> list[TrackedAmount]:
+    """Return the amounts of one person's turns, which are in order of time.
+
+    A price without a currency has that of the amounts before it. If there are none, it has `UNKNOWN_CURRENCY` until an
+    amount within `WINDOW` names one. If the turns are only the end of a history, `earlier_units` are the units of the
+    amounts before them, in order: the message that named the currency may be long past."""
+    amounts: list[TrackedAmount] = []
+    for turn in turns:
+        for mention in read_mentions(turn, model):
+            _apply(mention, turn, amounts, earlier_units)
+    return amounts
+
+
+def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], earlier_units: Sequence[str]) -> None:
+    recent = [number for number in reversed(range(len(amounts))) if turn.time.date() - amounts[number].day < WINDOW]
+    comparable = [number for number in recent if _has_same_unit(mention, amounts[number])]
+    for relates in (_corrects, _repeats):
+        for number in comparable:
+            if relates(mention, turn, known := amounts[number]):
+                unit = known.unit if mention.unit == UNKNOWN_CURRENCY else mention.unit
+                sources = [*known.sources, *cite_mention(turn, mention)[:1]]
+                amounts[number] = replace(known, value=mention.value, unit=unit, sources=sources)
+                return
+    if not mention.is_new:
+        return
+    unit = mention.unit
+    if unit == UNKNOWN_CURRENCY:
+        unit = _infer_currency([*earlier_units, *(each.unit for each in amounts)])
+    for number in recent if is_currency(unit) else ():
+        if amounts[number].unit == UNKNOWN_CURRENCY:
+            amounts[number] = replace(amounts[number], unit=unit)
+    day = mention.day or turn.time.date()
+    amounts.append(TrackedAmount(mention.value, unit, mention.purpose, mention.kinds, day, cite_mention(turn, mention)))
+
+
+def _infer_currency(units: Sequence[str]) -> str:
+    currencies = [unit for unit in units if is_currency(unit) and unit != UNKNOWN_CURRENCY]
+    return Counter(currencies[-CURRENCY_VOTES:] or [UNKNOWN_CURRENCY]).most_common(1)[0][0]
+
+
+def _has_same_unit(mention: Mention, known: TrackedAmount) -> bool:
+    """Return whether both may have one unit. A bare number may correct any: "sorry, 44"."""
+    if mention.unit == UNKNOWN_CURRENCY:
+        return is_currency(known.unit) or mention.is_correction
+    return mention.unit == known.unit or (is_currency(mention.unit) and known.unit == UNKNOWN_CURRENCY)
+
+
+def _shares_words(mention: Mention, known: TrackedAmount) -> bool:
+    return not find_topic(mention.purpose).isdisjoint(find_topic(known.purpose))
+
+
+def _shares_topic(mention: Mention, known: TrackedAmount) -> bool:
+    return _shares_words(mention, known) or any(kind in known.kinds for kind in mention.kinds[:1])
+
+
+def _corrects(mention: Mention, turn: Turn, known: TrackedAmount) -> bool:
+    if not mention.is_correction:
+        # A step counter shows the whole day so far.
+        is_later_count = mention.unit == "steps" and mention.is_new and mention.value > known.value
+        return is_later_count and not mention.is_another and (mention.day or turn.time.date()) == known.day
+    is_same_day = mention.day is None or abs(mention.day - known.day).days <= (6 if mention.old_value else 0)
+    if mention.old_value is not None:
+        is_other_thing = mention.kinds and known.kinds and set(mention.kinds).isdisjoint(known.kinds)
+        return (
+            mention.old_value == known.value and is_same_day and (not is_other_thing or _shares_words(mention, known))
+        )
+    if mention.purpose and _shares_topic(mention, known):
+        return is_same_day
+    told_in = known.sources[-1].turn.id
+    return not mention.kinds and any(each.id == told_in for each in (turn, *iterate_earlier_turns(turn, 2)))
+
+
+def _repeats(mention: Mention, turn: Turn, known: TrackedAmount) -> bool:
+    is_same_day = (mention.day or turn.time.date()) == known.day
+    if mention.value != known.value or mention.is_another:
+        return False
+    if mention.is_reference:
+        return mention.day is None or is_same_day
+    if known.sources[-1].turn is turn:
+        return False
+    if is_same_day:
+        return _shares_topic(mention, known) or not mention.purpose or not is_currency(known.unit)
+    is_lasting = is_currency(known.unit) and RECURRING_KINDS.isdisjoint(known.kinds)
+    return is_lasting and mention.day is None and _shares_words(mention, known)

@@ -1,0 +1,242 @@
+"""How people tell of amounts and goals, and ask for sums. The patterns are for texts in lower case."""
+
+import re
+
+from engine.text.english.cues import any_of
+from engine.text.english.times import IRREGULAR_PASTS, MONTHS, WEEKDAYS
+
+# Numbers
+
+NUMBER_WORDS = dict(
+    zip(
+        """one two three four five six seven eight nine ten eleven twelve thirteen fourteen fifteen sixteen seventeen
+        eighteen nineteen twenty thirty forty fifty sixty seventy eighty ninety""".split(),
+        [*range(1, 20), *range(20, 100, 10)],
+        strict=True,
+    )
+)
+SCALES = {"hundred": 1e2, "k": 1e3, "thousand": 1e3, "grand": 1e3, "lakh": 1e5, "million": 1e6, "billion": 1e9}
+_SMALL = "|".join(sorted(NUMBER_WORDS, key=len, reverse=True))
+SPELLED_NUMBER = (
+    rf"(?:{_SMALL}|an?(?= (?:hundred|thousand|grand|hour)\b))"
+    rf"(?:(?:[ -]|(?<=[dD]) and )(?:{_SMALL}|hundred|thousand)\b){{0,6}}"
+)
+IDIOMS = {"fiver": (5.0, "GBP"), "tenner": (10.0, "GBP"), "half an hour": (30.0, "minutes")}
+SMALL_COINS = {"p": ("GBP", 0.01), "pence": ("GBP", 0.01)}
+AMBIGUOUS_CODES = frozenset(["try", "cop", "ron", "php", "rub", "sar"])
+"""Codes of currencies that are also words. They count only after a number."""
+MORE = " more "
+"""May stand between a number and its unit."""
+BEFORE_MINUTES = r"(?<=\dh)(?=\d\d)"
+MINUTES_AFTER_HOURS = re.compile(r" ?(?:and )?([0-5]?\d)(?: ?m(?:in(?:ute)?s?)?\b|(?<=h\d\d)\b)")
+EACH = re.compile(r" (?:each|apiece)\b")
+COUNT_OF_THINGS = re.compile(rf"\b(\d\d?|{_SMALL}) (?:\w+ )?\w+s,? (?:at |for |@ ?)?\Z")
+WEIGHING = any_of(r"weigh\w*, scales?, lose, lost, gained, heavier, lighter, bench\w*, squat\w*, deadlift\w*")
+_MONTH = rf"{'|'.join(MONTHS)}|jan|feb|mar|apr|jun|jul|aug|sept?|oct|nov|dec"
+BEFORE_OTHER_NUMBER = re.compile(
+    r"\b(?:at|by|till?|until|since|from|in|on|(?<!budget )(?<!total )of|before|after|than|aged?|turn\w*|number|no|x"
+    r"|page|chapter|day|week|level|room|size|gate|line|route|version|part|im|i'm|hes|shes"
+    rf"|{_MONTH})\.? \Z"
+)
+"""What makes a number without a unit a time, a date, an age or a name."""
+AFTER_PRICE = re.compile(
+    r"\s*(?:\Z|[^\w\s%°'\"/+×-]|- |(?:for|on|at|to(?! \d)|with|from|in|each|all|and|but|so|not|plus|including|incl"
+    "|total|today|tonight|yesterday|this|last|earlier|just|again|tho|though|as|i|we|it|which|was|is|per|an?|max|tops"
+    r"|instead|cash|lol|ugh|oops|btw|haha|\w{3,}ly)\b(?<!july))"
+)
+"""What may follow a price without a currency. A noun would be what the number counts."""
+COUNTED_NOUN = re.compile(r" ([a-z]{2,20}[^\Wsu]s)\b")
+UNCOUNTED_NOUNS = frozenset("seconds days nights weeks months years times things others cents degrees".split())
+
+# Clauses
+
+_SELF = r"(?:i|we)(?:'ve|ve|'d|'m)?|im"
+CLAUSE_BREAK = re.compile(
+    r"[;:](?!\d)|,(?!\d)|(?<!\d),|[()—–\n]| - |\b(?=(?:but|(?<!or )so(?! far)|because|cos|since(?= i)|while|although"
+    rf"|whereas|then|which|when)\b|(?<=to mention )|(?<=to say )|and (?:{_SELF}|it|s?he|they|that|now)\b)"
+)
+JOINT = re.compile(r"\b(?:and|plus)\b|[+&]")
+_PAST = rf"[a-z]{{2,}}[a-df-z]ed|{'|'.join(sorted(IRREGULAR_PASTS))}"
+PAST = re.compile(rf"\b(?:{_PAST}|done|swum|walked|written|ridden)\b")
+SPEAKER = any_of(f"{_SELF}, my, me, our, us, myself")
+FINITE = re.compile(
+    rf"\b(?:{_SELF}|s?he|they|you|is|are|has|have|its|it's|there's|theres|does|do|thats|that's|{_PAST})\b"
+)
+"""Without one of these, a clause is a fragment, which goes on from the clause before."""
+PAYING = any_of(
+    "spent, paid, payed, bought, blew, splurged, splashed, (?:forked|shelled) out, dropped, tipped, donated, "
+    "purchased, handed over, cost(?! of), came (?:out )?to, charged, billed, totall?ed, (?:set|ran) (?:me|us), "
+    "ran to, ended up (?:pay|spend)ing"
+)
+BUYING = any_of(
+    "got, grabbed, ordered, picked up, booked, renewed, had, topped, filled, treated, took, sent, was, were"
+)
+AGENT = re.compile(
+    r"([\w']+) (?:(?:has|have|had|just|also|already|only|alone|even|then|both|\w+ly) ){0,3}"
+    r"(?:spent|paid|bought|blew|dropped|put|got|did|ordered|walked|ran(?! to| me| us)|swam|rode|cycled|read|wrote|slept"
+    r"|weigh(?:ed|s)|covered|raised|lost|gave|sent|managed)\b"
+)
+"""The word before a verb of spending or doing, which is its subject if it is a noun."""
+OTHER_PEOPLE = frozenset(["he", "she", "they", "you", "who"])
+FOR_OTHERS = any_of("(?:cost|charged|set) (?:him|her|them|you), (?:his|her|their) (?:treat|card|share), on the house")
+UNREAL = any_of(
+    r"will, \w+'ll, would, \w+'d(?! (?:\w+ )?(?:spent|paid)), could, should, might, can, must, gonna, going to, "
+    r"about to, if, wants?, wanted, wanna, needs?, needed, (?:have|has|got) to, gotta, plan\w*, hop(?:e|ing), "
+    r"think(?:ing)?(?! i| it), considering, tempted, try(?:ing)?, aim\w*, let'?s, please, remind, expect\w*, "
+    r"suppos\w+, not, never, \w+n't, didnt, dont, wont, cant, (?:almost|nearly) (?:bought|paid|spent), used to, "
+    r"(?<!scale )(?<!scales )(?<!watch )(?:says?|said), told, looking, looked, saw, quot\w+, ask\w+, offer\w*, "
+    r"estimat\w+, priced?, worth, listed, budget\w*, target, goal, limit, cap, allocat\w+, under, max, up to, "
+    r"at (?:least|most), (?:more|less) than, usually, normally, typically, always, averag\w+, owe[sd]?, owing, debt, "
+    r"borrow\w*, lent, balance, refund\w*, reimburs\w+, sold, sell\w*, earn\w*, salary, income, wages?, bonus, "
+    r"received, won, made(?= (?:\w+ )?\Z), saved?, saving, (?:paid|paying|gave|given|sent|brought|tipped|left|got) (?:me|us), "
+    "came in(?! at), pension, got paid, payday, invoiced, revenue, profit, raised?, (?:took|brought) in, make it, "
+    "(?:in )?total(?= (?:is|of|for|so))"
+)
+"""Before a number in its clause: it is planned, denied, quoted, usual, owed or received."""
+UNREAL_AFTER = re.compile(
+    r"\W{0,2}(?:\w+ )?(?:back\b(?! (?:then|in))|off\b|left\b|to (?:go|spend)|short\b|over\b(?! the)|under\b|away\b"
+    r"|late\b|early\b|ago\b|before\b(?= \w+line)|long\b|wide\b|tall\b|deep\b|square|refund|budget|bonus|raise|cheaper"
+    r"|discount|profit|goal|target|limit|max\b|tops\b|in (?:the|my) (?:bank|account)|(?:in|into|to) (?:my )?savings"
+    r"|came in|owed|(?:s?he|they|i) owes?|is\b|would|will|per (?:head|person|night)|a (?:head|night)|(?:an"
+    "|per) (?:hour|second)|apparently|from here)"
+)
+DECLINED = any_of(
+    r"(?:didn'?t|did not|haven'?t|won'?t) (?:buy|bought|get|pay|paid|take|book), put (?:it|them) back, no thanks"
+)
+OWN_SHARE = any_of("my (?:share|half|part|bit)")
+TOTAL = any_of(
+    "so far, to date, all told, altogether, overall, (?:this|last|that|the|all) (?:year|semester|term|season), "
+    "(?:this|all) (?:week|wk|month), over the (?:last|past), that makes, brings, since, "
+    r"years? ago, on average, tomorrow, tmrw?, tomoz, next \w+"
+)
+"""A figure for a long time is made of amounts that may have been told one by one. One for a later time is a plan."""
+PRESENT = any_of(
+    r"is, are, costs, its(?= a| \d), \w+'s(?= an? | \d), has(?! cost), have(?! (?:\w+ )?(?:spent|paid|\w+ed|done)), "
+    "do, does"
+)
+QUESTION = re.compile(
+    r"\W*(?:what'?s?|how|why|where|who|which|is|are|can|could|should|would|does|do (?:i|you|u))\b(?! an? )"
+)
+"""The start of a question that may lack its mark."""
+SUBJECT_START = re.compile(r"\W*(?:the|an?|my|our|his|her|their|some|most|all) (?:\w+ ){2}")
+"""Notes leave articles out, so this begins a whole sentence."""
+BEFORE_NO_LOG = re.compile(
+    r"\b(?:an?|or|about|around|like|after|(?<!came )(?<!down )to|(?<!in )(?<!s )at|every|vs) \Z|[→=<>]"
+)
+OWN_RELATIVE_CLAUSE = re.compile(r" (?:\w+ ){0,2}?(?:i|we) ")
+OWN_DEED = re.compile(rf"(?<!if )(?<!wish )(?<!like )\b(?:i|we) (?:(?:just|also|only|\w+ly) ){{0,2}}(?:{_PAST})\b")
+"""It begins a clause even without a mark: "funny how I spent 40"."""
+BODY_OF_OTHERS = any_of(r"s?he, s?he's, him, her, his, mine, weighed (?:my|the|an?)(?= ), (?<!weight )its?, it's")
+WEIGHT_CHANGE = re.compile(r"\b(?:lost|lose|gained|put on|dropped|shed|down|up) (?:(?!to )\w+ )?\Z")
+RATE = re.compile(
+    r"\b(?:(?:an?|per|every|each) |(?<=/))(day|night|week|wk|month|mo|year|yr)\b(?! ago)|/(day|week|wk|month|mo|year"
+    r"|yr)\b|\b(dai|night|week|month|year)ly\b(?= (?:\w+ )?(?:goal|target|budget|limit|cap)|\W*\Z)"
+)
+THIS_PERIOD = re.compile(rf"\b(?:this|for the) (week|month|year)\b|\bfor ({_MONTH})\b(?! \w)")
+PERIOD_NAMES = {"dai": "day", "night": "day", "wk": "week", "mo": "month", "yr": "year", "day": "day", "week": "week"}
+PERIOD_NAMES |= {"year": "year"}
+"""Any other word of the two patterns above means a month."""
+RECENT_DAY = any_of("today, tonight, yesterday, this (?:morning|afternoon|evening), last night, just")
+OBJECT = re.compile(r"\s*(?:\w+ )?(?:on|for|at|of) ")
+"""Between an amount and what it was for."""
+PHRASE_END = any_of("i, we, it, that, to, so, as, is, was, today, yesterday, this, earlier, on, because")
+DEFINITE = re.compile(r"\b(?:the|that|those|this|my) (?:\w+est |best |worst )?\Z")
+ANOTHER = any_of("another, again, second, more, too, also, back, as well")
+DENIED = re.compile(r"\b(?:not|wasn'?t|instead of|rather than|said|wrote|put) \Z")
+_CORRECTING = any_of(
+    "(?:was|were|cost|came to|it's|its) (?:actually|really|in fact), "
+    r"actually\W+(?:it|that|they) (?:was|were|cost|came), actually (?:was|cost|came), (?:i )?meant(?! to), "
+    "correction, typo, make that, my bad, turn(?:s|ed) out, "
+    r"(?:sorry|oops|wait|no)\W+(?:it was |that was )?(?=\W?\d)\W?\d+"
+)
+CORRECTING = re.compile(rf"{_CORRECTING.pattern}|\A\*\W?\d|\A\W?[\d.,]+\*")
+PRICE_QUESTION = any_of("how much, cost, pay, spend, damage, set you back")
+PAST_TENSE = "I paid "
+"""Put before a fragment, it makes "on Friday" the last one."""
+_DAY_POSSESSIVE = re.compile(r"(?<=day)'?s\b|(?<=last week)'?s\b|(?<=night)'?s\b")
+_SHORT_WEEKDAY = re.compile(r"\b(on|last) (sat|sun|mon|wed)\b")
+"""These are also other words, so time expressions pass them over."""
+PLANNED_FOR = re.compile(r"(?:for|by|until|till|from|before)\b")
+
+
+def spell_out_days(text: str) -> str:
+    """Return a text whose days are written as time expressions expect them: "sat" in full, "friday's" without s."""
+    names = {name[:3]: name for name in WEEKDAYS}
+    return _SHORT_WEEKDAY.sub(lambda day: f"{day[1]} {names[day[2]]}", _DAY_POSSESSIVE.sub("", text))
+
+
+# Goals
+
+AIM = any_of(
+    r"(?:my|our|new|the|a) (?:\w+ ){0,2}(?:goal|aim|target|ambition|resolution), (?:goal|target|aim)(?= is|:), "
+    "aim(?:ing)?, (?:training|saving|saving up|studying|shooting|going) for, working towards?, "
+    "(?:work|build)ing up to, resolved, determined to, set (?:myself|ourselves|on), signed up for, challenge myself, "
+    "committed to"
+)
+INTENTION = any_of(
+    "want(?:ed)? to, wanna, (?:like|love) to, try(?:ing)? (?:to|and), hop(?:e|ing) to, intend to, "
+    "plan(?:ning)? (?:to|on), (?:plan|intention) is to, intention to, going to, gonna, mean to, decided to, "
+    "motivated to, let'?s, should, agreed, from now on, sticking to, rule"
+)
+MAXIMUM = any_of(
+    r"budget\w*, cap(?:ped|ping)?, limit\w*, under, below, max(?:imum)?, tops, at most, (?:no|not) (?:\w+ )?more than, "
+    "less than, within, cut(?:ting)? (?:down|back)"
+)
+MINIMUM = any_of("at least, minimum, earn\\w*, profit, income")
+WISH = any_of("wish, some ?day, one day, maybe, dream\\w*, if, used to, was, were, had, might")
+PROJECT = any_of(
+    "project(?:'s)?, proposal, objectives?, campaign, initiative, e-?mail, draft, document, post, slides?, company, "
+    "team, clients?, customers?, users, stakeholders, revenue, quarter, q[1-4], meeting, app, api, system, code"
+)
+"""Goals with these words are those of a piece of work, and belong to its thread."""
+OTHERS_GOAL = re.compile(
+    r"\b(?:s?he|they|his|her|their|your?|\w+(?<!\bit)(?<!\blet)'s (?:goal|budget|target))\b|\bwants\b"
+)
+TITLE_START = re.compile(
+    rf"(?:{INTENTION.pattern}|\b(?:goal|aim|target|ambition|resolution|plan)(?: \w+){{0,3}}? (?:is to|is|to|of)"
+    r"|\b(?:excited to|aim(?:ing)? (?:to|for|at))|\b(?:i'm|im|i am|we're|we are)|\A\W*(?:and|so|also))[ :]+(?:start "
+    "|really |also )?"
+)
+"""Words that announce a goal and are no part of its title."""
+LIMIT = any_of(r"budget\w*, cap(?:ped|ping)?, limit\w*, max(?:imum)?")
+SAVING = any_of(r"sav(?:e|ing), (?:put|putting|set|setting) (?:\S+ )?(?:away|aside)")
+FORMER_VALUE = re.compile(r"\b(?:from|not|instead of|than the|was) \Z")
+RESULT = any_of(
+    "spent, paid, did, walked, ran, managed, got, stayed, kept, went, came, cost, costs, usually, currently, already, "
+    "(?:i|we) (?:\\w+ly )?(?:hit|spend|pay|earn|make|work|get|have(?! a| set))"
+)
+"""Before a figure, these words tell what is or was the case."""
+WITHIN = re.compile(r"\bwithin\b")
+FUTURE_TENSE = "I will "
+TITLE_END = re.compile(r" (?:to (?:save|stay|improve|help|get|feel|keep|be)|in order to|as i|and i)\b")
+REVISING = any_of(
+    r"make (?:it|that), rais\w+, lower\w*, bump\w*, chang\w+, drop\w*, (?:up|down) to, now, instead, upp\w+"
+)
+ABANDONING = any_of(
+    r"g[ai]v(?:e|en|ing) up, (?:pull|dropp?|back)(?:ed|ing) out, scrap\w*, abandon\w*, ditch\w*, shelv\w+, "
+    r"withdr[ae]wn?, quit(?:ting)?, no longer, not \w+ing (?:\w+ ){0,5}any ?more, call(?:ed|ing) off, cancel\w*, "
+    "dropp(?:ed|ing) (?:the|my), forget (?:about )?(?:the|my), binn(?:ed|ing)"
+)
+ACHIEVING = any_of("reached, achieved, hit, finished, completed, passed, ran, did, got, made it, nailed, smashed")
+UNDECIDED = any_of(
+    r"might, maybe, may, if, thinking, considering, tempted, almost, nearly, never, won'?t, (?:not|\w+n't|dont|didnt) "
+    r"(?:\w+ ){0,2}(?:giv|quit|pull|drop|scrap|cancel|finish|reach|hit|pass|get)\w*, should, feel like"
+)
+PROGRESS = any_of(
+    "training, practice, first, week, session, chapter, towards?, for (?:the|my), of (?:the|my), half ?way"
+)
+
+# Requests
+
+SUMMING = any_of(
+    r"how (?:much|many|far|long), total\w*, sum, add up, average, spen[dt]\w*, expenses?, budgets?, goals?, targets?, "
+    "limit, cap, afford, on track, (?:stay\\w*|went|go|gone) (?:under|over), paid, cost me, progress, trend, tally"
+)
+DAYS_OF_MONTH = re.compile(
+    rf"\b(?:from|since|between) (?:the )?(\d\d?)(?:st|nd|rd|th)\b(?! (?:of )?(?:{_MONTH})\b)"
+    rf"(?: (?:to|till|until|and) (?:the )?(\d\d?)(?:st|nd|rd|th)\b)?"
+)
+SPENDING = any_of(r"spen[dt]\w*, expenses?, costs?, paid, pay, money, budgets?, afford, (?:went|gone|go) on")
+MEASURING = any_of("how (?:many|far|long|much time)")
+DISTANCE = any_of("how far, distance, mileage")
+GOALS = any_of("goals?, targets?, budgets?")

@@ -1,0 +1,201 @@
+"""Read the amounts that one message tells, repeats or corrects, each with its purpose, kinds and day."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass
+from datetime import date, timedelta
+from weakref import WeakKeyDictionary
+
+from engine.text.annotated_text import AnnotatedSentence
+from engine.text.english import amounts as english
+from engine.text.english.amount_words import MEASURED_KINDS
+from engine.text.time_expressions import find_time_expressions, to_datetime
+from engine.tracking.amounts.figures import (
+    MAX_LOG_WORDS,
+    Figure,
+    answers_price_question,
+    find_figures,
+    has_evidence,
+    is_log_entry,
+    is_real,
+)
+from engine.tracking.amounts.kinds import (
+    EXPENSE_KINDS,
+    add_parents,
+    find_content_words,
+    find_kinds,
+    find_unit_kinds,
+    guess_kinds,
+)
+from engine.tracking.amounts.quantities import (
+    MAX_SENTENCE_LENGTH,
+    READINGS,
+    find_quantities,
+    fold,
+    is_currency,
+    may_have_number,
+)
+from engine.tracking.turns import PhraseModel, Source, Turn
+
+MAX_MESSAGE_LENGTH = 5_000
+"""A longer message is a document, and its figures are not its sender's."""
+_MAX_PURPOSE_WORDS = 6
+_MAX_AGE = timedelta(days=62)
+
+
+@dataclass(frozen=True, slots=True)
+class Mention:
+    """An amount as one message has it. `spans` are its characters, and then those of its purpose if they are apart.
+
+    `is_new`: it can be an amount by itself. `is_reference`: it points to a known one ("that 40"). `is_another`: it says
+    that it is no repetition. `is_correction`: it replaces one, whose value is `old_value` if it says so."""
+
+    value: float
+    unit: str
+    purpose: str
+    kinds: Sequence[str]
+    day: date | None
+    spans: Sequence[tuple[int, int]]
+    is_new: bool
+    is_reference: bool
+    is_another: bool
+    is_correction: bool
+    old_value: float | None
+
+
+_mentions: WeakKeyDictionary[Turn, Sequence[Mention]] = WeakKeyDictionary()
+
+
+def read_mentions(turn: Turn, model: PhraseModel) -> Sequence[Mention]:
+    """Return the mentions of amounts in a message, in order. The unit of a bare price is `UNKNOWN_CURRENCY`."""
+    if len(turn.text.text) > MAX_MESSAGE_LENGTH or not may_have_number(turn.text.text):
+        return ()
+    if turn not in _mentions:
+        _mentions[turn] = [each for sentence in turn.text.sentences for each in _read_sentence(turn, sentence, model)]
+    return _mentions[turn]
+
+
+def cite_mention(turn: Turn, mention: Mention) -> list[Source]:
+    return [Source(turn, *span) for span in mention.spans]
+
+
+def iterate_earlier_turns(turn: Turn, steps: int) -> Iterator[Turn]:
+    """Iterate backwards over the messages before one, whoever wrote them."""
+    for _ in range(steps):
+        if (previous := turn.previous) is None:
+            return
+        yield (turn := previous)
+
+
+def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) -> Iterator[Mention]:
+    if len(sentence.text) > MAX_SENTENCE_LENGTH or not may_have_number(sentence.text) or not sentence.is_prose:
+        return
+    figures, old = find_figures(sentence)
+    for figure in figures:
+        quantity, text, start = figure.quantity, figure.text, figure.start
+        may_correct = bool(old or english.CORRECTING.search(text)) and not sentence.is_question
+        is_correction = may_correct and not english.UNDECIDED.search(figure.lead)
+        may_be_new = (
+            not old and is_real(figure) and (figure.is_told or figure.is_off_receipt or is_log_entry(turn, figure))
+        )
+        if not (may_be_new or is_correction or figure.is_reference):
+            continue
+        purpose, spans = _find_purpose(figure)
+        kinds = _choose_kinds(turn, figure, purpose, model)
+        day = _find_day(turn, figure)
+        is_new = may_be_new and has_evidence(turn, figure, kinds) and (not day or turn.time.date() - day <= _MAX_AGE)
+        if is_new or is_correction or figure.is_reference:
+            is_another = bool(english.ANOTHER.search(text[start : quantity.end] + figure.tail))
+            yield Mention(
+                quantity.value, quantity.unit, purpose, kinds, day, spans,
+                is_new, figure.is_reference, is_another, is_correction, old.value if old else None,
+            )  # fmt: skip
+
+
+def _find_purpose(figure: Figure) -> tuple[str, list[tuple[int, int]]]:
+    """Return a few words for what the figure is about, and the characters of the message that have both."""
+    sentence, start = figure.sentence, figure.sentence.start
+    spans = [(start + figure.end - len(figure.text[figure.start : figure.end].lstrip()), start + figure.end)]
+    before, after = figure.share[: figure.quantity.start - figure.start], figure.text[figure.quantity.end : figure.end]
+    candidates = [*reversed(english.CLAUSE_BREAK.split(before)), *english.CLAUSE_BREAK.split(after)]
+    if not english.FINITE.search(figure.leads[-1]) or not figure.is_paid:
+        own = len(english.CLAUSE_BREAK.split(before))
+        candidates.insert(1, candidates.pop(own))
+    if joint := english.OBJECT.match(figure.tail):
+        named = english.PHRASE_END.split(figure.tail[joint.end() :])[0]
+        candidates.insert(0 if figure.is_paid or not find_kinds(candidates[0]) else 1, named)
+    purposes = [each for clause in candidates if (each := _shorten(clause, sentence))]
+    if not is_currency(figure.quantity.unit):
+        return _name_activity(figure, purposes), spans
+    if purposes:
+        return next(filter(_find_expense_kinds, purposes[:3]), purposes[0]), spans
+    for earlier in sentence.message.sentences[max(0, sentence.number - 1) : sentence.number]:
+        text = fold(earlier.sincere_words)
+        if not may_have_number(text) and (purpose := _shorten(english.CLAUSE_BREAK.split(text)[0], earlier)):
+            return purpose, [*spans, (earlier.start, earlier.end)]
+    return "", spans
+
+
+def _name_activity(figure: Figure, purposes: Sequence[str]) -> str:
+    """Return the word for what was measured, unless the unit tells it. Other words tell only where and how it was."""
+    wanted = MEASURED_KINDS.get(figure.quantity.unit, set())
+    words = (word for purpose in purposes for word in purpose.split())
+    return next((word for word in words if wanted.intersection(add_parents(find_kinds(word)))), "")
+
+
+def _shorten(clause: str, sentence: AnnotatedSentence) -> str:
+    """Return the words from the first that has content to the last, or as many as a purpose may have."""
+    words = find_content_words(clause)
+    if not words:
+        return ""
+    if len(clause.split()) > _MAX_PURPOSE_WORDS:
+        named = next((number for number, word in enumerate(words) if _find_expense_kinds(word[0])), 0)
+        words = words[named:] if named > 1 else words
+    kept = [word for word in words if len(clause[words[0].start() : word.end()].split()) <= _MAX_PURPOSE_WORDS]
+    purpose = " ".join(clause[words[0].start() : kept[-1].end()].split())
+    return purpose if purpose in " ".join(fold(sentence.text).split()) else ""  # Only `text` is without secrets.
+
+
+def _choose_kinds(turn: Turn, figure: Figure, purpose: str, model: PhraseModel) -> Sequence[str]:
+    """Return the kinds by the nearest words that name any."""
+    unit = figure.quantity.unit
+    if implied := find_unit_kinds(unit):
+        return add_parents(implied)
+    clause = figure.leads[-1] + " " + figure.tail
+    message = fold(turn.text.sincere_words)
+    if not is_currency(unit):
+        wanted = MEASURED_KINDS.get(unit)
+        for text in (clause, figure.lead) if unit == "minutes" else (clause, figure.text, message):
+            if kinds := [each for each in find_kinds(text) if not wanted or wanted.intersection(add_parents([each]))]:
+                return add_parents(kinds[:1])
+        return ("weight",) if unit in READINGS and not find_content_words(figure.share) else ()
+    # Further from the purpose, a long message has words on other things.
+    is_brief = len(message.split()) <= MAX_LOG_WORDS and not (
+        purpose and figure.is_paid and english.OBJECT.match(figure.tail)
+    )
+    for text in (purpose, clause, figure.share if is_brief and not figure.is_paid else ""):
+        if kinds := _find_expense_kinds(text):
+            return add_parents(kinds)
+    kinds = [kind for each in find_quantities(message) for kind in find_unit_kinds(each.unit) if kind in EXPENSE_KINDS]
+    kinds = (
+        kinds or (guess_kinds(purpose, model) if purpose else []) or _find_expense_kinds(message if is_brief else "")
+    )
+    if not kinds and not purpose and answers_price_question(turn):
+        earlier = (each.text.sincere_words[:MAX_SENTENCE_LENGTH] for each in iterate_earlier_turns(turn, 2))
+        kinds = next(filter(None, (_find_expense_kinds(fold(text)) for text in earlier)), [])
+    return add_parents(kinds[:1])
+
+
+def _find_expense_kinds(text: str) -> list[str]:
+    return [kind for kind in find_kinds(text) if kind in EXPENSE_KINDS]
+
+
+def _find_day(turn: Turn, figure: Figure) -> date | None:
+    """Return the past day that the figure's words name, or else those before them, or the rest of its clause."""
+    rest = english.CLAUSE_BREAK.split(figure.text[figure.quantity.end :])[0]
+    for words in (figure.share, figure.text[: figure.start], rest):
+        text = english.PAST_TENSE + english.spell_out_days(words)
+        for time in find_time_expressions(text, turn.time):
+            day = to_datetime(time.time_span.start).astimezone(turn.time.tzinfo).date()
+            if day <= turn.time.date() and not english.PLANNED_FOR.match(text, time.start):
+                return day
+    return None

@@ -1,0 +1,175 @@
+"""Amounts and goals, as they follow from a person's messages."""
+
+from datetime import date
+
+import pytest
+
+from engine.tracking.amounts.amount import Target
+from engine.tracking.amounts.goals import may_concern_goals, track_goals
+from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
+from tests.harness.minilm_model import needs_model
+from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
+
+pytestmark = needs_model
+WEDNESDAY = "# 2026-06-10\n"
+
+
+def read_amounts(script, model=None):
+    model = model or load_phrase_model()
+    return track_amounts(
+        [each for each in read_turns(WEDNESDAY + script, model) if may_concern_amounts(each, model)], model
+    )
+
+
+def read_goals(script):
+    model = load_phrase_model()
+    return track_goals([each for each in read_turns(WEDNESDAY + script) if may_concern_goals(each, model)], model)
+
+
+@pytest.mark.parametrize(
+    ("message", "expected"),
+    [
+        ("lunch was 12,50 € and the bus 2,80", [(12.5, "EUR", "lunch"), (2.8, "EUR", "bus")]),
+        ("I paid CHF 1,250.50 for a sofa.", [(1250.5, "CHF", "sofa")]),
+        ("spent a fiver on stamps", [(5, "GBP", "stamps")]),
+        ("The barber charged me twenty-five pounds.", [(25, "GBP", "barber")]),
+        ("2k on a laptop, ouch", [(2000, "MONEY", "laptop")]),
+        ("3 coffees at $4.50 each", [(13.5, "USD", "coffees")]),
+        ("ran 5k before work", [(5, "km", "ran")]),
+        ("swam 800m", [(0.8, "km", "swam")]),
+        ("8.2k steps today", [(8200, "steps", "")]),
+        ("studied 1h30 today", [(90, "minutes", "studied")]),
+        ("weighed in at 82.4 kg", [(82.4, "kg", "weighed")]),
+    ],
+)
+def test_an_amount_has_a_value_a_unit_and_a_purpose(message, expected):
+    assert [(each.value, each.unit, each.purpose) for each in read_amounts(message)] == expected
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        "my lunch budget is $70 a week",
+        "is $40 too much for a haircut",
+        "the garage quoted me £300 for the clutch",
+        "gonna spend €50 on dinner tonight",
+        "got a refund of £30 for the shoes",
+        "lent my brother $200",
+        "my sister paid $40 for the tickets",
+        "I usually spend about $5 on coffee",
+        "I've spent $300 on taxis so far",
+        "found a jacket for £80 but didnt buy it",
+        "I spent $900 on a telescope. Just kidding!",
+        'The note said "I paid $60 for the taxi".',
+        "dentist on the 9th at 3.30",
+        "the shelf is 2m wide",
+        "I weighed the cat and she is 5 kg",
+        "Я купил билет в 2026 году",
+        "paid 1," * 15_000,
+    ],
+    ids=lambda message: message[:40],
+)
+def test_other_figures_are_no_amounts(message):
+    assert read_amounts(message) == []
+
+
+def test_kinds_come_from_words_or_else_from_meaning():
+    script = "latte $4\nspent $45 on a hoodie\npaid $9 for a whatsit"
+    assert [each.kinds for each in read_amounts(script)] == [("coffee", "eating out", "food"), ("clothes",), ()]
+    by_words = read_amounts(script, WITHOUT_EMBEDDER)
+    assert [each.kinds for each in by_words] == [("coffee", "eating out", "food"), (), ()]
+
+
+def test_an_amount_has_the_day_that_its_words_name():
+    amounts = read_amounts("groceries $54, haircut $25 yesterday\nspent $30 on petrol and $12 on parking on sat")
+    assert [each.day.day for each in amounts] == [10, 9, 6, 6]
+    assert len({(each.sources[0].turn.id, each.sources[0].start) for each in amounts}) == 4
+
+
+def test_a_price_may_answer_a_question():
+    [amount] = read_amounts("took a taxi home\nA How much was it?\n12 quid")
+    assert (amount.value, amount.unit, amount.purpose, amount.kinds) == (12, "GBP", "", ("taxi", "transport"))
+
+
+def test_a_bare_price_has_the_usual_currency():
+    script = "lunch was 450\ntaxi ₹200\npaid $6 for hosting\ndinner was 700"
+    assert [each.unit for each in read_amounts(script)] == ["INR", "INR", "USD", "INR"]
+    later = track_amounts(read_turns("dinner was 700"), load_phrase_model(), ["INR", "km", "INR", "USD"])
+    assert [each.unit for each in later] == ["INR"]
+
+
+@pytest.mark.parametrize(
+    "later",
+    ["A Noted.\noops, 14", "A Noted.\n*14", "# 2026-06-13\nit was 14 not 12", "# 2026-06-13\nthe taxi was actually 14"],
+)
+def test_a_correction_replaces(later):
+    [amount] = read_amounts(f"taxi was £12\n{later}")
+    assert (amount.value, amount.unit, amount.day, len(amount.sources)) == (14, "GBP", date(2026, 6, 10), 2)
+
+
+def test_a_repeated_mention_is_a_further_source():
+    [amount] = read_amounts("paid $80 for boots\n# 2026-06-12\ni paid $80 for the boots and they already leak")
+    assert [each.turn.time.day for each in amount.sources] == [10, 12]
+
+
+def test_the_same_price_can_be_paid_again():
+    amounts = read_amounts("coffee $4\n# 2026-06-11\ncoffee $4\nanother coffee, $4")
+    assert [each.day.day for each in amounts] == [10, 11, 11]
+
+
+@pytest.mark.parametrize(
+    ("message", "title", "target"),
+    [
+        (
+            "budget of £70 a week for lunch",
+            "Budget of £70 a week for lunch",
+            Target(70, "GBP", "week", True, ["lunch"]),
+        ),
+        ("i want to read 20 pages a day", "Read 20 pages a day", Target(20, "pages", "day", False, ["reading"])),
+        ("i want to save €200 a month", "Save €200 a month", Target(200, "EUR", "month", False, ["savings"])),
+        ("my goal is a half marathon under 2h10", "A half marathon under 2h10", None),
+    ],
+)
+def test_a_goal_may_have_a_target(message, title, target):
+    assert [(each.title, each.target) for each in read_goals(message)] == [(title, target)]
+
+
+@pytest.mark.parametrize(
+    "message",
+    [
+        "I wish I could run 10k a day",
+        "my wife wants to walk 10000 steps a day",
+        "i walk 8000 steps a day",
+        "The goal of the project is to halve costs by December.",
+        "need to post the parcel by friday",
+    ],
+)
+def test_wishes_habits_projects_and_chores_are_no_goals(message):
+    assert read_goals(message) == []
+
+
+@pytest.mark.parametrize(
+    "later",
+    [
+        "A Good luck.\nactually make it 9000",
+        "# 2026-06-20\nlowering my step goal to 9000",
+        "I want to walk 9000 steps a day",
+    ],
+)
+def test_a_new_target_revises_its_goal(later):
+    [goal] = read_goals(f"I want to walk 11,000 steps a day\n{later}")
+    assert (goal.title, goal.target.value, len(goal.sources)) == ("Walk 9000 steps a day", 9000, 2)
+
+
+@pytest.mark.parametrize(
+    ("later", "status", "doubts"),
+    [
+        ("pulled out of the half marathon", "abandoned", 0),
+        ("finished the half marathon!!", "done", 0),
+        ("thinking of giving up on the marathon", "open", 1),
+        ("giving up on sourdough", "open", 0),
+    ],
+)
+def test_later_words_end_a_goal_or_cast_doubt(later, status, doubts):
+    [goal] = read_goals(f"i'm training for a half marathon in october\n# 2026-10-20\n{later}")
+    assert (goal.status, len(goal.doubts), goal.due_at.date()) == (status, doubts, date(2026, 10, 31))
