@@ -88,7 +88,8 @@ UNREAL = any_of(
     r"estimat\w+, priced?, worth, listed, budget\w*, target, goal, limit, cap, allocat\w+, under, max, up to, "
     r"at (?:least|most), (?:more|less) than, usually, normally, typically, always, averag\w+, owe[sd]?, owing, debt, "
     r"borrow\w*, lent, balance, refund\w*, reimburs\w+, sold, sell\w*, earn\w*, salary, income, wages?, bonus, "
-    r"received, won, made(?= (?:\w+ )?\Z), saved?, saving, (?:paid|paying|gave|given|sent|brought|tipped|left|got) (?:me|us), "
+    r"received, won, made(?= (?:\w+ )?\Z), saved?, saving, "
+    "(?:paid|paying|gave|given|sent|brought|tipped|left|got) (?:me|us), "
     "came in(?! at), pension, got paid, payday, invoiced, revenue, profit, raised?, (?:took|brought) in, make it, "
     "(?:in )?total(?= (?:is|of|for|so))"
 )

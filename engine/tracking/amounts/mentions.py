@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from datetime import date, timedelta
+from itertools import islice
 from weakref import WeakKeyDictionary
 
 from engine.text.annotated_text import AnnotatedSentence
@@ -38,6 +39,8 @@ from engine.tracking.turns import PhraseModel, Source, Turn
 
 MAX_MESSAGE_LENGTH = 5_000
 """A longer message is a document, and its figures are not its sender's."""
+MAX_MENTIONS = 40
+"""Of one message. Each is read against the whole message, so their number bounds the work."""
 _MAX_PURPOSE_WORDS = 6
 _MAX_AGE = timedelta(days=62)
 
@@ -70,7 +73,8 @@ def read_mentions(turn: Turn, model: PhraseModel) -> Sequence[Mention]:
     if len(turn.text.text) > MAX_MESSAGE_LENGTH or not may_have_number(turn.text.text):
         return ()
     if turn not in _mentions:
-        _mentions[turn] = [each for sentence in turn.text.sentences for each in _read_sentence(turn, sentence, model)]
+        mentions = (each for sentence in turn.text.sentences for each in _read_sentence(turn, sentence, model))
+        _mentions[turn] = list(islice(mentions, MAX_MENTIONS))
     return _mentions[turn]
 
 

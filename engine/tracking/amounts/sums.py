@@ -21,6 +21,8 @@ __all__ = ["StoredAmount", "StoredGoal", "Sum", "count_towards", "format_amount"
 
 MAX_SUMS = 6
 _MAX_PERIODS = 2
+_MAX_UNKNOWN_WORDS = 2
+"""A request with more words that match no amount only mentions money, and doesn't want all spending."""
 _DAY = timedelta(days=1)
 
 
@@ -52,6 +54,8 @@ def summarize_amounts(
     today = today or amounts[-1].day
     periods = _find_periods(text, today, amounts[0].day) or [Days(amounts[0].day, max(today, amounts[-1].day))]
     topics = find_topics(text, amounts, goals)
+    if Ask.AMOUNT not in labels and len(find_topic(text)) > _MAX_UNKNOWN_WORDS:
+        topics = [each for each in topics if each.name or not is_currency(each.unit)]
     sums: list[Sum] = []
     for topic in dict.fromkeys(
         [*topics, *(other for each in topics[:1] for other in find_related_topics(each, amounts))]
