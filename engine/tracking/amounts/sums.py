@@ -7,6 +7,7 @@ from datetime import UTC, date, datetime, time, timedelta
 from engine.text.english import amounts as english
 from engine.text.labels.labels import Ask, Labels
 from engine.text.time_expressions import find_time_expressions, to_datetime
+from engine.tracking.amounts.kinds import find_topic
 from engine.tracking.amounts.quantities import (
     MAX_SENTENCE_LENGTH,
     fold,
