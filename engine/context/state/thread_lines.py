@@ -1,9 +1,95 @@
-"""The thread that a request is about."""
+"""The thread that a request is about: a line that says what it covers, and its sentences."""
 
-from engine.context.draft import Draft
+import re
+from collections.abc import Sequence
+
+from engine.context.draft import Cause, Draft, Reason, Unit
+from engine.context.messages import Sentence
 from engine.context.request import Request
 from engine.context.state.own_items import OwnItems
+from engine.context.state.thread_sentences import ThreadSentences
+from engine.context.state_lines import StateLine, format_days
+from engine.model.state import ItemState
+from engine.read.tracked_items import read_sentence_links, read_tags, select_sources
+from engine.text.english import threads as english
+from engine.text.labels.labels import Ask
+from engine.tracking.threads.wording import MATTER_TERMS, MAX_CHARACTERS, Wording, find_words
+from memql.syntax.quoting import quote_string
+
+_CLAUSE_END = re.compile(r"[,;.!?] ")
+_MIN_NAMED_SHARE = 0.6
+"""The share of a clause's words that a thread must have."""
+_WHOLE_SHARE = 1.24
+"""How much more than other computed lines a thread may take: nearly all, since its lines are sentences."""
+_MAX_SENTENCES, _MAX_FAILURES, _SENTENCES_BESIDE_SUMMARY = 120, 8, 8
+_LABEL_BYTES = len("[S10] \n\n")
 
 
 def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) -> None:
-    """Add the thread that the request is about, if any."""
+    """Add the thread that a request names and asks for as a whole, with as many of its sentences as fit."""
+    wording = Wording(request.text[-MAX_CHARACTERS:].lower().replace("’", "'"))
+    is_asked = Ask.DRAFT in request.labels or wording.has(english.RECAP)
+    if not (is_asked and (thread := _find_thread(own.read("thread"), wording))):
+        return
+    links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))
+    sentences = [sentence for link in links for sentence in own.read_sentences(link)]
+    max_bytes = int(_WHOLE_SHARE * max_bytes)
+    for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")) if sentences else ():
+        longest = _describe(own, thread, sentences, len(sentences) - 1, summary)
+        if (room := max_bytes - len(longest.text.encode()) - _LABEL_BYTES) > draft.size:
+            _add_sentences(draft, thread, sentences[-_SENTENCES_BESIDE_SUMMARY:] if summary else sentences, room)
+            count = sum(each in draft.sentences for each in sentences)
+            if (count or summary) and draft.add_state([_describe(own, thread, sentences, count, summary)], max_bytes):
+                draft.cover(each.message.item for each in sentences)
+            return
+
+
+def _find_thread(threads: Sequence[ItemState], request: Wording) -> ItemState | None:
+    """Return the thread that has most of the words of the request or of a clause, unless another has as many."""
+    clauses = [request, *map(Wording, _CLAUSE_END.split(request.text))] if threads else []
+    scores = [max(_measure_naming(thread, each) for each in clauses) for thread in threads]
+    best = max(scores, default=0)
+    return threads[scores.index(best)] if best and scores.count(best) == 1 else None
+
+
+def _measure_naming(thread: ItemState, clause: Wording) -> float:
+    """Return how many words of a clause name a thread; 0 if it is about something else. The sort of a matter counts
+    half, and is enough in "the proposal"."""
+    names = find_words(" ".join(read_tags(thread))).keys() | find_words(str(thread.properties.get("title"))).keys()
+    terms, sorts = clause.terms, clause.words.keys() & MATTER_TERMS
+    if len(terms & names) < _MIN_NAMED_SHARE * len(terms) or not (terms or clause.has(english.KNOWN_MATTER)):
+        return 0
+    if len(terms & names) == 1 and clause.is_opening:
+        return 0
+    return len(terms & names) + len(sorts & names) / 2
+
+
+def _add_sentences(draft: Draft, thread: ItemState, sentences: Sequence[Sentence], max_bytes: int) -> None:
+    """Add the sentences that say most, each with those that change it."""
+    match = Cause(Reason.MATCH)
+    if draft.add(Unit(dict.fromkeys(sentences, match)), max_bytes):
+        return
+    ranking = ThreadSentences(sentences[-_MAX_SENTENCES:], find_words(str(thread.properties.get("title"))).keys())
+    quoted, failures = set(draft.sentences), 0
+    for sentence in ranking.rank(quoted):
+        later = dict.fromkeys(ranking.find_changes(sentence), Cause(Reason.LATER, sentence.message.item.root))
+        failures += not draft.add(Unit({sentence: match} | later), max_bytes)
+        quoted.update(draft.sentences)
+        if failures == _MAX_FAILURES:
+            return
+
+
+def _describe(own: OwnItems, thread: ItemState, sentences: Sequence[Sentence], count: int, summary: str) -> StateLine:
+    memories = [each.message.item for each in sentences]
+    days = format_days(own.to_day(memories[0].valid_from), own.to_day(memories[-1].valid_from))
+    share = f"{count} of its {len(sentences)}" if count < len(sentences) else f"the {count} recognized"
+    row = (
+        f"Thread “{thread.properties.get('title')}”: {share} sentences, from "
+        f"{len({each.stream for each in memories})} conversations, {days}, are quoted below; "
+        "later ones override earlier ones"
+    )
+    query = (
+        f"MATCH (t:Insight {{id: {quote_string(thread.id)}}})-[r:DERIVED_FROM]->(m:Memory) "
+        "RETURN substring(m.text, r.start, r.`end` - r.start) AS text ORDER BY m.valid_from, m.id"
+    )
+    return StateLine([row, *([f"A language model's summary: {summary}"] if summary else [])], [thread], query)
