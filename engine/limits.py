@@ -137,6 +137,12 @@ class Limits(BaseModel):
     """MENTIONS relations of a new memory, and entities created for it. A text with more names is usually a list."""
     facts_per_event: int = Field(64, ge=0)
     """Facts that consolidation finds in one event: each is a record. A longer text is a document rather than speech."""
+    tracked_memories: int = Field(20_000, ge=1)
+    """Memories of one owner and domain, the newest ones, that are read again for tasks, goals, amounts and threads
+    after an older one has arrived or changed. That takes about half a second for each thousand."""
+    tracking: bool = True
+    """Whether consolidation derives tasks, goals, amounts and threads from what people say. Turn it off if your agents
+    act on every task, whoever wrote it."""
 
     # Themes
     theme_memories: int = Field(5, ge=2)

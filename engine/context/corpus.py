@@ -4,11 +4,10 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from engine.context.messages import Message, MessageReader, Sentence
+from engine.context.messages import Message, MessageReader, Sentence, read_sentence_vectors
 from engine.embedding.calibration import REFERENCE
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.projections.vectors.nearest import UnitVectors
-from engine.projections.vectors.projection import SENTENCES
 from engine.read.erased_facts import tell_erased_facts
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
@@ -59,21 +58,7 @@ class Corpus:
         return vectors
 
     def read_vectors_at(self, dense_ids: Numbers, starts: Numbers) -> UnitVectors:
-        """Return the vector of the sentence at a character of each version, or else that of its passage, or zeros."""
-        vectors, missing = np.zeros((len(starts), self.width), np.float32), np.arange(len(starts))
-        for suffix in (SENTENCES, ""):
-            versions = np.unique(dense_ids[missing])
-            rows = self.view.stores.vectors.passage_rows(self.query.model + suffix, self.width, versions)
-            if not len(rows.starts):
-                continue
-            # A version and a character as one number, so that one search finds the last passage before each.
-            stored, wanted = versions[rows.indexes] << 32 | rows.starts, dense_ids[missing] << 32 | starts[missing]
-            order = np.argsort(stored)
-            found = order[np.searchsorted(stored, wanted, "right", order) - 1]
-            is_found = stored[found] == wanted if suffix else versions[rows.indexes[found]] == dense_ids[missing]
-            vectors[missing[is_found]] = rows.vectors[found[is_found]]
-            missing = missing[~is_found]
-        return vectors
+        return read_sentence_vectors(self.view, self.query.model, self.width, dense_ids, starts)
 
     def convert_similarities(self, cosines: UnitVectors) -> UnitVectors:
         """Return the cosines between texts on the scale of the reference model."""

@@ -16,7 +16,9 @@ from engine.model.documents import (
     read_order,
 )
 from engine.model.state import ItemState
+from engine.projections.columns.visibility import Numbers
 from engine.projections.texts.terms import ANALYZER, normalize_words
+from engine.projections.vectors.nearest import UnitVectors
 from engine.projections.vectors.projection import SENTENCES
 from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
@@ -156,6 +158,24 @@ def name_labels(sentences: Iterable[Sentence]) -> dict[str, float]:
     ):
         labels.setdefault(label.value, round(probability, 2))
     return labels
+
+
+def read_sentence_vectors(view: ReadView, model: str, width: int, dense_ids: Numbers, starts: Numbers) -> UnitVectors:
+    """Return the vector of the sentence at a character of each version, or else that of its passage, or zeros."""
+    vectors, missing = np.zeros((len(starts), width), np.float32), np.arange(len(starts))
+    for suffix in (SENTENCES, ""):
+        versions = np.unique(dense_ids[missing])
+        rows = view.stores.vectors.passage_rows(model + suffix, width, versions)
+        if not len(rows.starts):
+            continue
+        # A version and a character as one number, so that one search finds the last passage before each.
+        stored, wanted = versions[rows.indexes] << 32 | rows.starts, dense_ids[missing] << 32 | starts[missing]
+        order = np.argsort(stored)
+        found = order[np.searchsorted(stored, wanted, "right", order) - 1]
+        is_found = stored[found] == wanted if suffix else versions[rows.indexes[found]] == dense_ids[missing]
+        vectors[missing[is_found]] = rows.vectors[found[is_found]]
+        missing = missing[~is_found]
+    return vectors
 
 
 class MessageReader:

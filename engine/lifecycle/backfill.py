@@ -1,4 +1,4 @@
-"""Find facts in events that were consolidated before, by another method or by a version that found none.
+"""Find facts and tracked items in events that were consolidated before, by another method or an earlier release.
 
 Each call reads as many events as one batch of consolidation. What exists is not written again, so a backfill can be
 interrupted and repeated.
@@ -19,6 +19,7 @@ from engine.lifecycle.owner_entities import read_own_names
 from engine.lifecycle.reply_verdicts import write_with_verdicts
 from engine.lifecycle.runs import count_results, write_run
 from engine.lifecycle.state import ConsolidationState
+from engine.lifecycle.tracking.steps import track_again
 from engine.lifecycle.work_proposals import propose_work
 from engine.model.commands import FoldState, RememberFact
 from engine.model.state import ItemState
@@ -60,6 +61,7 @@ def backfill_facts(
     plan_missing_facts(context, batch)
     if batch.events and not dry_run:
         write_facts(context, batch, event_count=len(batch.events))
+        track_again(context, batch.events)
     return Backfill(
         len(batch.events),
         remaining_count,

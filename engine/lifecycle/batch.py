@@ -16,6 +16,7 @@ from engine.model.commands import (
     Propose,
     Remember,
     RememberFact,
+    StateInput,
 )
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
@@ -118,6 +119,7 @@ class Batch:
     rejections: Counter[str] = field(default_factory=Counter)
     """The number of facts that were left out, by their reason in `REJECTION_REASONS`."""
     usage: ModelUsage = field(default_factory=ModelUsage)
+    tracking_progress: tuple[StateInput, ...] = ()
 
     @property
     def events_with_memories(self) -> list[ItemState]:

@@ -47,6 +47,8 @@ class LifecycleWorkers:
 
     def resume(self) -> None:
         """Continue with what was left when the tenant was closed, or by another process."""
+        if self.consolidation:
+            self.consolidation.find_interrupted_work()
         for worker in self._workers:
             worker.is_paused = False
             worker.wake()

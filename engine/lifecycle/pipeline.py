@@ -34,6 +34,8 @@ from engine.lifecycle.runs import count_results, start_run
 from engine.lifecycle.section_mentions import link_section_mentions
 from engine.lifecycle.similar_memories import find_similar_memories
 from engine.lifecycle.task_proposals import propose_tasks
+from engine.lifecycle.tracking.steps import track_batch
+from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
@@ -79,7 +81,7 @@ def read_batch(context: StepContext, max_events: int, only: Set[str] | None, exc
     return Batch(events, pending, remembered_ids, committed_ids, recent_vectors=recent_vectors)
 
 
-def consolidate(context: StepContext, batch: Batch) -> InTurns[None]:
+def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTurns[None]:
     """Take a batch through all steps. If it has much text, other batches may run between them, and between the turns
     of embedding and parsing. Their writes are like those of clients, which can come at any time."""
     batch.texts = [clean_content(event) for event in batch.events if not is_transcript_only(event)]
@@ -92,6 +94,8 @@ def consolidate(context: StepContext, batch: Batch) -> InTurns[None]:
         if is_long and step in _SLOW_STEPS:
             yield
         step(context, batch)
+    yield from track_batch(context, reader, batch)
+    record_progress(context, batch)
 
 
 def flag_noise(context: StepContext, batch: Batch) -> None:
@@ -210,6 +214,7 @@ def record_progress(context: StepContext, batch: Batch) -> None:
         )
         for stream, dense in last_events.items()
     ]
+    updates += batch.tracking_progress
     memory_count = sum(event.id not in batch.flags for event in batch.events)
     updates += count_results(context, batch, event_count=len(batch.events), memory_count=memory_count)
     max_updates = context.tenant.limits.state_per_command
@@ -242,7 +247,6 @@ CONSOLIDATION_STEPS: tuple[Callable[[StepContext, Batch], None], ...] = (
     propose_aliases,
     propose_replacements,
     link_outdated_facts,
-    record_progress,
 )
 _SLOW_STEPS = (propose_tasks, find_new_names, plan_memories, plan_facts, write_memories)
 """Those whose time grows with the text."""

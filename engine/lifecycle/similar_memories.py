@@ -7,7 +7,8 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.embedding.contract import Embedder
-from engine.lifecycle.batch import WORKER, Batch, PendingEvent, SimilarMemory, StepContext
+from engine.lifecycle.batch import Batch, PendingEvent, SimilarMemory, StepContext
+from engine.lifecycle.store_reads import read_when_ready
 from engine.model.commands import Embedding, Relate
 from engine.model.events import Vector
 from engine.model.references import DOMAINS
@@ -21,40 +22,23 @@ from engine.projections.vectors.nearest import (
     normalize,
     rank_newest_first,
 )
-from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import unwrap
 from engine.text.gazetteer import ORGANIZATION
 from engine.turns import InTurns
 from memql.types.values import instant
 
-_MAX_STORE_WAIT_MS = 500
-"""Longest time that one turn waits for the vector store, so that closing doesn't wait longer."""
-
 
 def find_similar_memories(context: StepContext, batch: Batch) -> InTurns[None]:
-    """Add to each pending event the similar memories among all earlier ones.
-
-    The vector store applies no records while it opens or writes its files, which can take seconds. That is no failure,
-    and to begin the batch again would repeat its embedding and parsing. So this waits as long as any read, in turns.
-    """
+    """Add to each pending event the similar memories among all earlier ones."""
     embedder = context.embedder
     if embedder is None or not any(pending.embedding for pending in batch.pending):
         return
     events = _EmbeddedEvents.create(batch.pending, embedder.width)
     min_cosine = unwrap(embedder.calibrate()).similar
-    options = ReadOptions(
-        valid_at=None, stores=("vectors",), at_least=context.tenant.position, wait_ms=_MAX_STORE_WAIT_MS
+    similar = yield from read_when_ready(
+        context.tenant, ("vectors",), lambda view: _search_similar(view, embedder.model, events, min_cosine)
     )
-    for remaining_turns in reversed(range(context.tenant.limits.wait_ms // _MAX_STORE_WAIT_MS + 1)):
-        try:
-            with context.tenant.read_view(WORKER, options) as view:
-                similar = _search_similar(view, embedder.model, events, min_cosine)
-            break
-        except RefusedError as error:
-            if not remaining_turns or error.refusal.problems[0].code != "STORE_BEHIND":
-                raise
-        yield
     batch.pending = [
         replace(pending, similar=memories) for pending, memories in zip(batch.pending, similar, strict=True)
     ]

@@ -15,6 +15,7 @@ from engine.llm.findings import Source, Work
 from engine.model.commands import AddTask, Command, Curate, Propose, Relate, ReviseItem, ReviseRelation, SetGoal, Values
 from engine.model.local_time import known_until
 from engine.model.state import ItemState
+from engine.model.tracked_items import is_tracked
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
@@ -31,7 +32,7 @@ def read_open_work(view: ReadView, key: GroupKey) -> list[KnownWork]:
     versions = [it for kind in (*WORK_KINDS, "Proposal") for it in group_versions(view, key, kind)[-_MAX_CANDIDATES:]]
     work = []
     for item in view.items(sorted(versions, reverse=True)):
-        if is_open(view, item) and (item.kind in WORK_KINDS or _is_proposed_work(item)):
+        if is_open(view, item) and not is_tracked(item) and (item.kind in WORK_KINDS or _is_proposed_work(item)):
             values = _read_values(item)
             if values.get("status") not in FINISHED_STATUSES:
                 title = str(values.get("title"))[:_MAX_TITLE_CHARACTERS]

@@ -13,8 +13,12 @@ import structlog
 
 from engine.lifecycle.backlog import AwaitedEvents
 from engine.lifecycle.batch import WORKER, Batch, StepContext
+from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.pipeline import MAX_ATTEMPTS, consolidate, read_batch, record_progress
 from engine.lifecycle.state import ConsolidationState
+from engine.lifecycle.tracking.changed_groups import ChangedGroups, find_changed_memories
+from engine.lifecycle.tracking.steps import track_group
+from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.commands import AcceptProposal, Curate, RecordEvents, Undo
 from engine.model.document_commands import PutDocument
 from engine.model.events import ItemRecorded
@@ -37,8 +41,12 @@ _LONG_BACKLOG = 128
 
 
 class _OpenBatch(NamedTuple):
+    """The events of a batch, or none for the `repaired` group, whose memories have changed up to `position`."""
+
     events: Sequence[ItemState]
     work: InTurns[None]
+    repaired: GroupKey | None = None
+    position: int = 0
 
 
 def has_events(record: Record) -> bool:
@@ -46,6 +54,11 @@ def has_events(record: Record) -> bool:
     if record.command in (Curate.__name__, AcceptProposal.__name__, Undo.__name__, PutDocument.__name__):
         return any(isinstance(event, ItemRecorded) and event.kind == "Event" for event in record.events)
     return record.command == RecordEvents.__name__
+
+
+def needs_consolidation(record: Record) -> bool:
+    """Return whether a record has such events, or changes a memory from which items may be tracked."""
+    return has_events(record) or bool(find_changed_memories(record))
 
 
 class ConsolidationWorker(Worker):
@@ -78,6 +91,9 @@ class ConsolidationWorker(Worker):
         """Whether the problem needs attention. Others pass by themselves, such as a store that is behind."""
         self._max_events = self._limits.consolidation_events
         self._current_events: Sequence[ItemState] = ()
+        self._reader = TurnReader(tenant.embedder)
+        self._changes = ChangedGroups(tenant.columns)
+        self._erasure_count = tenant.columns.erasure_count
 
     # Called by the tenant
 
@@ -87,7 +103,8 @@ class ConsolidationWorker(Worker):
             self._last_position = records[-1].position
             if any(record.erases_content for record in records):
                 self.wake()
-            if with_events := [record.position for record in records if has_events(record)]:
+            if with_events := [record.position for record in records if needs_consolidation(record)]:
+                self._changes.add(records)
                 self._last_event_position = with_events[-1]
                 self.wake()
 
@@ -98,13 +115,18 @@ class ConsolidationWorker(Worker):
                 self._first_event_at = self._clock.monotonic()
             super().wake()
 
+    def find_interrupted_work(self) -> None:
+        """Note the groups whose memories changed just before the tenant was last closed, or in another process."""
+        self._changes.add_interrupted()
+
     def find_memory_position(self, position: int, awaited: AwaitedEvents | None = None) -> int | None:
         """Return the position at which the memories of the awaited events, or else of all, up to `position` are
         recorded. Return None if they do not exist yet; the worker then processes them without waiting for others."""
         state = self._context.state
         processed = state.backlog.find_processed_position(self._context.tenant.columns, awaited) if awaited else 0
         with self._condition:
-            if self._skip_other_records(max(processed, self._processed_position)) >= position:
+            processed = self._skip_other_records(max(processed, self._processed_position))
+            if self._changes.limit_position(processed, awaited.owners if awaited else None) >= position:
                 return state.memory_position
             self._awaited_owners |= awaited.owners if awaited else set()
             if self._awaited_position < position <= self._last_position:
@@ -128,7 +150,7 @@ class ConsolidationWorker(Worker):
         backoff."""
         with self._condition:
             problem = self._problem if self._is_blocked else ""
-            position = self._skip_other_records(self._processed_position)
+            position = self._changes.limit_position(self._skip_other_records(self._processed_position), None)
             return WorkerStatus(self.name, WorkerPhase.FOLLOWING, position, self._last_position, problem)
 
     def _skip_other_records(self, processed_position: int) -> int:
@@ -165,7 +187,7 @@ class ConsolidationWorker(Worker):
         if self._first_event_at is None:
             return None
         gather_delay = self._first_event_at + self._limits.consolidation_gather_ms / 1000 - now
-        return 0 if self._awaited_position > self._processed_position else max(gather_delay, 0)
+        return 0 if self._awaited_position > self._processed_position or self._changes else max(gather_delay, 0)
 
     def _finish_batch(self, problem: str, *, is_temporary: bool = False) -> None:
         """Continue at once, or after a backoff if there is a problem."""
@@ -198,7 +220,11 @@ class ConsolidationWorker(Worker):
     def _take_turns(self) -> bool:
         """Give a turn to the oldest events, to an owner who shouldn't wait for those, and to an open batch. Return
         whether events are left."""
-        state = self._context.state
+        state, columns = self._context.state, self._context.tenant.columns
+        if self._erasure_count != columns.erasure_count:
+            self._erasure_count = columns.erasure_count
+            self._reader.clear()
+        self._start_repair()
         self._start_batch(None)
         if (owner := self._find_preferred_owner()) is not None:
             self._start_batch({owner})
@@ -206,11 +232,18 @@ class ConsolidationWorker(Worker):
             self._continue_batch(self._open_batches.popleft())
         if not len(state.backlog.events):
             self._max_events = self._limits.consolidation_events
-        return len(state.backlog.events) > 0
+        return len(state.backlog.events) > 0 or bool(self._changes)
 
     @property
     def _busy_owners(self) -> set[str]:
-        return {event.owner for batch in self._open_batches for event in batch.events}
+        repaired = {batch.repaired.owner for batch in self._open_batches if batch.repaired}
+        return {event.owner for batch in self._open_batches for event in batch.events} | repaired
+
+    def _start_repair(self) -> None:
+        """Begin to update the tracked items of a group in which memories have changed."""
+        if len(self._open_batches) < _MAX_OPEN_BATCHES and (change := self._changes.find_next(self._busy_owners)):
+            key, position = change
+            self._continue_batch(_OpenBatch((), track_group(self._context, self._reader, key), key, position))
 
     def _find_preferred_owner(self) -> str | None:
         state, columns = self._context.state, self._context.tenant.columns
@@ -230,7 +263,7 @@ class ConsolidationWorker(Worker):
         batch = read_batch(self._context, self._max_events if has_room else 0, owners, self._busy_owners)
         self._publish_progress()
         if batch.events:
-            self._continue_batch(_OpenBatch(batch.events, consolidate(self._context, batch)))
+            self._continue_batch(_OpenBatch(batch.events, consolidate(self._context, self._reader, batch)))
 
     def _continue_batch(self, batch: _OpenBatch) -> None:
         """Do one turn of a batch. One that fails, or has lost an event, is dropped: the backlog still has the rest."""
@@ -242,6 +275,8 @@ class ConsolidationWorker(Worker):
             next(batch.work)
             self._open_batches.append(batch)
         except StopIteration:
+            if batch.repaired:
+                self._changes.remove(batch.repaired, batch.position)
             self._publish_progress(has_finished_batch=True)
         self._current_events = ()
 

@@ -13,6 +13,7 @@ import numpy as np
 
 from engine.live.delivery_queue import Cursor
 from engine.model.commands import Principal
+from engine.model.tracked_items import is_key_of_tracked_work
 from engine.projections.columns.visibility import isin_codes
 from engine.query.queries import run
 from engine.read.read_options import ReadOptions
@@ -24,7 +25,7 @@ from memql.types.values import FOREVER, micros
 _QUERY = """
     MATCH (w:Goal|Task)
     WHERE NOT w.status IN ['done', 'abandoned'] AND (w.due_at IS NOT NULL OR w.remind_at IS NOT NULL)
-    RETURN w.id, w.due_at, w.remind_at, w.assignee
+    RETURN w.id, w.due_at, w.remind_at, w.assignee, w.external_key
 """
 _MAX_AGE = 30_000_000
 """Microseconds after which the reminders are read again although no goal or task has changed: they may have become
@@ -53,15 +54,24 @@ class Agenda:
         return min((each.time for each in self.reminders if each.time > self.cursor.at), default=FOREVER)
 
 
-def read_agenda(tenant: TenantInterface, principal: Principal, assignee: str | None, cursor: Cursor) -> Agenda:
-    """Return the reminders that the principal sees at a cursor, of one assignee or of all. Raise `RefusedError` if the
-    read is refused."""
+@dataclass(frozen=True, slots=True)
+class ReminderFilter:
+    """Tracked items count only with `includes_tracked`, or once somebody has given them a `remind_at`: nobody has asked
+    to be reminded of them, and programs act on reminders."""
+
+    assignee: str | None = None
+    includes_tracked: bool = False
+
+
+def read_agenda(tenant: TenantInterface, principal: Principal, wanted: ReminderFilter, cursor: Cursor) -> Agenda:
+    """Return the reminders that the principal sees at a cursor. Raise `RefusedError` if the read is refused."""
     options = ReadOptions(as_of=cursor.position, now=cursor.at)
     result = unwrap(run(tenant, _QUERY, {}, principal, options))
     reminders = {
         Reminder(micros(time), id_, is_due)
-        for id_, due_at, remind_at, task_assignee in result.rows
-        if assignee is None or task_assignee == assignee
+        for id_, due_at, remind_at, assignee, key in result.rows
+        if wanted.assignee in (None, assignee)
+        if wanted.includes_tracked or remind_at is not None or not is_key_of_tracked_work(key)
         for time, is_due in ((due_at, True), (remind_at, False))
         if time is not None
     }
@@ -69,7 +79,7 @@ def read_agenda(tenant: TenantInterface, principal: Principal, assignee: str | N
 
 
 def update_agenda(
-    tenant: TenantInterface, principal: Principal, assignee: str | None, agenda: Agenda, cursor: Cursor
+    tenant: TenantInterface, principal: Principal, wanted: ReminderFilter, agenda: Agenda, cursor: Cursor
 ) -> Agenda:
     """Return the reminders at a later cursor. They are only read if a goal or task may have changed."""
     columns = tenant.columns
@@ -79,7 +89,7 @@ def update_agenda(
     has_changed = ((born > since) & (born <= until)) | ((died > since) & (died <= until))
     if cursor.at - agenda.read_at < _MAX_AGE and not np.any(has_changed & isin_codes(columns.column("kind"), codes)):
         return replace(agenda, cursor=cursor)
-    return read_agenda(tenant, principal, assignee, cursor)
+    return read_agenda(tenant, principal, wanted, cursor)
 
 
 def find_new_reminders(before: Agenda, after: Agenda) -> Sequence[Reminder]:

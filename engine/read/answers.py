@@ -16,6 +16,7 @@ from engine.model.documents import (
 )
 from engine.model.events import Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState, RelationState, create_item_state
+from engine.model.tracked_items import read_sort
 from engine.projections.columns.adjacency import RelationSteps
 from engine.projections.columns.visibility import Numbers
 from engine.read.lineage import find_version_read
@@ -58,8 +59,8 @@ def find_change(before: ItemState, after: ItemState) -> SourceChange | None:
         return "superseded" if is_section(after) else "forgotten"
     if is_section(after) and read_body(before) == read_body(after) and after.valid_to == before.valid_to:
         return None  # Only the title or the place has changed.
-    # The server rewords its insights whenever their memories grow.
-    is_derived = after.kind == "Insight" and "method" in after.properties
+    # The server rewords its insights whenever their memories grow, but an amount only if it was corrected.
+    is_derived = after.kind == "Insight" and "method" in after.properties and read_sort(after) != "amount"
     if not is_derived and _statement(before) != _statement(after):
         return "corrected"
     return "superseded" if after.valid_to < before.valid_to else None

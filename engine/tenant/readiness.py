@@ -17,7 +17,7 @@ from engine.clock import Clock
 from engine.journal.journal import Journal
 from engine.journal.record_log import NOT_OWNER
 from engine.lifecycle.backlog import AwaitedEvents
-from engine.lifecycle.worker import ConsolidationWorker, has_events
+from engine.lifecycle.worker import ConsolidationWorker, needs_consolidation
 from engine.limits import Limits
 from engine.model.commands import CONSOLIDATION_ID, Principal, RecordEvents
 from engine.model.events import ItemRecorded
@@ -57,7 +57,7 @@ class LastWrites:
             principals = {record.actor}
             if record.actor != CONSOLIDATION_ID:
                 principals.update(event.owner for event in record.events if isinstance(event, ItemRecorded))
-            event_position = record.position if has_events(record) else 0
+            event_position = record.position if needs_consolidation(record) else 0
             other_position = record.position if record.command != RecordEvents.__name__ else 0
             for principal in principals:
                 self._advance(principal, event_position, other_position)

@@ -13,9 +13,6 @@ from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
 from engine.text.labels.labels import Labels
 
-METHOD = "extractive"
-"""The property `method` of what is tracked, by which it differs from what a person or a program wrote."""
-
 Vectors: TypeAlias = NDArray[np.float32]
 
 

@@ -38,6 +38,11 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Event", "payload"): "string", ("Event", "consolidate"): "boolean", ("Memory", "payload"): "string",
     ("Memory", "role"): "string", ("ANSWERED_FROM", "left_unused"): "boolean",
     ("RetentionRule", "erase_after_days"): "integer",
+    ("Insight", "value"): "float", ("Insight", "unit"): "string", ("Insight", "day"): "date",
+    ("Insight", "summary"): "string", ("Task", "category"): "string",
+    ("Goal", "target"): "float", ("Goal", "unit"): "string", ("Goal", "period"): "string",
+    ("Goal", "is_maximum"): "boolean", ("Goal", "tags"): "string[]", ("Goal", "method"): "string",
+    ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
 another type, as it could then."""
@@ -61,6 +66,10 @@ STREAM_KINDS = ("Event", ANSWER_KIND)
 
 EPISODE_CATEGORIES = ("conversation", "procedure")
 """The categories of the server's insights that are about a part of one stream, and belong to it like its memories."""
+
+TRACKED_CATEGORIES = ("amount", "thread")
+"""The categories of the insights that consolidation tracks in a person's messages, as it does tasks and goals. All of
+these belong to the stream of their first source."""
 
 PAYLOAD_KINDS = ("Event", "Memory")
 """The kinds with a `payload`: a text of the application, which is stored and returned, and used for nothing else."""
@@ -137,6 +146,8 @@ _WORK_PROPERTIES = {
     "progress": "float",
     "due_at": "datetime",
     "remind_at": "datetime",
+    "method": "string",
+    "speaker": "string",
 }
 
 RUN_KIND = "ConsolidationRun"
@@ -231,16 +242,29 @@ KINDS = (
             memory_count="integer",
             monthly_counts="map",
             trend="string",
+            value="float",
+            unit="string",
+            day="date",
+            summary="string",
+            speaker="string",
             **_SOURCE_PROPERTIES,
         ),
-        "a theme or conclusion from several memories",
+        "a theme, thread, amount or conclusion from memories",
     ),
     Kind(
         "Goal",
         "goal",
         3,
         "title",
-        _create_properties(**_WORK_PROPERTIES, **_SOURCE_PROPERTIES),
+        _create_properties(
+            **_WORK_PROPERTIES,
+            target="float",
+            unit="string",
+            period="string",
+            is_maximum="boolean",
+            tags="string[]",
+            **_SOURCE_PROPERTIES,
+        ),
         "an outcome that someone wants to achieve",
     ),
     Kind(
@@ -248,7 +272,9 @@ KINDS = (
         "task",
         3,
         "title",
-        _create_properties(**_WORK_PROPERTIES, assignee="string", result="string", **_SOURCE_PROPERTIES),
+        _create_properties(
+            **_WORK_PROPERTIES, assignee="string", result="string", category="string", **_SOURCE_PROPERTIES
+        ),
         "a step towards a goal",
     ),
     Kind(
@@ -413,7 +439,7 @@ USUAL_ENDS: Mapping[str, tuple[tuple[Set[str], Set[str]], ...]] = {
     **dict.fromkeys(("SUPPORTS", "CONTRADICTS"), ((_EVIDENCE, _STATEMENTS), ({"Insight"}, {"Insight"}))),
     "PART_OF": (({"Goal", "Task"}, {"Goal"}), ({"Task"}, {"Task"})),
     ANSWERED_FROM: (({ANSWER_KIND}, _STATEMENTS | {"Event", "Entity"}),),
-    POSSIBLY_OUTDATED_BY: (({"Fact"}, {"Event"}),),
+    POSSIBLY_OUTDATED_BY: (({"Fact"}, {"Event"}), ({"Goal", "Task"}, {"Memory"})),
 }
 """Between which built-in kinds these relations usually lead: sets of sources, each with its targets. Others can be
 linked too."""
@@ -449,6 +475,7 @@ ADDED_STATE = MappingProxyType(
         "activation": "float",
         "activated_at": "datetime",
         "learned_version": "integer",
+        "tracked_position": "integer",
     }
 )
 """State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""
@@ -477,8 +504,8 @@ STATE = MappingProxyType(
 `access_count` is how often a search has returned the item, `accessed_at` the last time, in microseconds since 1970.
 `noise` is the reason why no memory is derived from an event, 0 if one can be. `consolidated` is the position up to
 which the events of a stream have been consolidated, `facts_read` that up to which a language model has found their
-facts. Those that begin with `run_` count the results of a run of
-consolidation.
+facts. The highest `tracked_position` among the streams of an owner and domain is the position up to which their tasks,
+amounts, goals and threads are up to date. Those that begin with `run_` count the results of a run of consolidation.
 """
 
 

@@ -18,6 +18,7 @@ from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
+from memql.catalog.catalog import WORK_KINDS
 from memql.text.cleaning import clean_message
 from memql.types.values import FOREVER, micros
 
@@ -92,9 +93,10 @@ def find_themes(scope: Scope) -> Mask:
     return mask
 
 
-def find_repeating_insights(scope: Scope) -> Mask:
-    """Return the mask of the insights that only repeat memories: themes, and those of episodes, which have streams."""
-    mask, column = scope.of_kinds(scope.accessible_mask, "Insight"), scope.columns.column
+def find_repeating_items(scope: Scope) -> Mask:
+    """Return the mask of the derived items that only repeat memories: themes, and what has a stream, which are the
+    insights of episodes and all tracked items."""
+    mask, column = scope.of_kinds(scope.accessible_mask, "Insight", *WORK_KINDS), scope.columns.column
     versions, communities = scope.list_versions(mask), scope.columns.state.get("community", {})
     versions = versions[column("stream")[versions] == 0]
     mask[versions] = [root in communities for root in column("root")[versions].tolist()]

@@ -107,18 +107,7 @@ class Reconciler:
         return [item for item in items if str(item.properties.get("external_key")).startswith(f"{category}:")]
 
     def _find_free_key(self, external_key: str, replaced: ItemState | None) -> str | None:
-        """Return the external key of a new insight. Return None if a person has forgotten or replaced it, or if another
-        update has created it after the view was opened."""
-        for number in count(2):
-            root = self.view.index.root_by_key(item_scope("Insight", self.key.owner), external_key)
-            if not root:
-                return external_key
-            item = next(iter(self.view.last_known_items([root])), None)
-            has_ended = item and item.retired and find_retired_by_server(self.view, [item])
-            if not (has_ended or (replaced and replaced.root == root)):
-                return None
-            external_key = f"{external_key.partition(SUCCESSOR_MARK)[0]}{SUCCESSOR_MARK}{number}"
-        return None
+        return find_free_key(self.view, item_scope("Insight", self.key.owner), external_key, replaced)
 
     def _create_change(
         self, action: Literal["created", "revised"], category: Category, id_: str | None, insight: DerivedInsight,
@@ -171,6 +160,20 @@ class Reconciler:
         ends = {end.root: end.id for end in self.view.last_known_items(steps.ends.tolist())}
         relations = self.view.relations(steps.rows)
         return [(relation, ends[end]) for relation, end in zip(relations, steps.ends.tolist(), strict=True)]
+
+
+def find_free_key(view: ReadView, scope: str, external_key: str, replaced: ItemState | None = None) -> str | None:
+    """Return the external key of a new derived item. Return None if a person has forgotten or replaced it, or if
+    another update has created it after the view was opened."""
+    for number in count(2):
+        if not (root := view.index.root_by_key(scope, external_key)):
+            return external_key
+        item = next(iter(view.last_known_items([root])), None)
+        has_ended = item and item.retired and find_retired_by_server(view, [item])
+        if not (has_ended or (replaced and replaced.root == root)):
+            return None
+        external_key = f"{external_key.partition(SUCCESSOR_MARK)[0]}{SUCCESSOR_MARK}{number}"
+    return None
 
 
 def plan_retirement(category: Category, item: ItemState, reason: str) -> InsightChange:

@@ -43,6 +43,7 @@ from memql.catalog.catalog import (
     RULE_KIND,
     RUN_KIND,
     STATUSES,
+    TRACKED_CATEGORIES,
     WORK_KINDS,
     RelationKind,
 )
@@ -157,9 +158,16 @@ def _create_item(view: DecisionView, command: NewItem, principal: Principal) -> 
         return replace_item(view, replaced_item, item, relations)
     if name == "Memory" and len(streams := {source.stream for source in sources if source.kind == "Event"}) == 1:
         item.stream = streams.pop()
-    elif name == "Insight" and principal.id == CONSOLIDATION_ID and properties.get("category") in EPISODE_CATEGORIES:
+    elif principal.id == CONSOLIDATION_ID and _belongs_to_stream(name, properties):
         item.stream = next((source.stream for source in sources), 0)
     return Decision((item, *relations), (item.id,))
+
+
+def _belongs_to_stream(kind: str, properties: Mapping[str, Value]) -> bool:
+    """Return whether an item of consolidation gets the stream of its first source. That tells it from others without
+    reading it."""
+    categories = (*EPISODE_CATEGORIES, *TRACKED_CATEGORIES)
+    return kind in WORK_KINDS or (kind == "Insight" and properties.get("category") in categories)
 
 
 def _find_replaced_item(

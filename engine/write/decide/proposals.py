@@ -29,14 +29,16 @@ from engine.model.commands import (
     SupersedeItem,
     Values,
 )
-from engine.model.events import ItemRecorded, RelationRetired
+from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import FrozenModel, ItemReference
 from engine.model.state import ItemState
+from engine.model.tracked_items import is_tracked
 from engine.refusals import RefusedError
+from engine.text.analyzer import STOP_WORDS, separate_words
 from engine.write.decide import items, relations
 from engine.write.decide.decision import Decision, DecisionView, create_version, find_owner, neighbours
-from engine.write.decide.dependents import VERDICT_CATEGORY
+from engine.write.decide.dependents import VERDICT_CATEGORY, find_memory
 from engine.write.decide.staged_view import StagedView
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.errors import Refusal, conflict, invalid, not_found, suggest_name
@@ -155,6 +157,7 @@ def accept_proposal(
     decision = decide(staged_view, _name_stream_owner(proposed_command, actor.id), actor)
     staged_view.add_events(decision.events)
     _record_decision(staged_view, proposal, "accepted", command.reason, decision.ids)
+    staged_view.add_events(list(_retire_tracked_work(staged_view, proposal)))
     return Decision(tuple(staged_view.events), (proposal.id, *decision.ids))
 
 
@@ -199,8 +202,27 @@ def reject_proposal(view: DecisionView, command: RejectProposal, principal: Prin
     proposal = _find_open_proposal(view, command, command.if_version, principal)
     staged_view = StagedView(view)
     _record_decision(staged_view, proposal, "rejected", command.reason, ())
-    staged_view.add_events(list(_dismiss_doubts(view, proposal)))
+    staged_view.add_events([*_dismiss_doubts(view, proposal), *_retire_tracked_work(view, proposal)])
     return Decision(tuple(staged_view.events), (proposal.id,))
+
+
+def _retire_tracked_work(view: DecisionView, proposal: ItemState) -> Iterator[ItemRetired]:
+    """Yield the end of the tracked task or goal that says what a decided proposal does. A person has now made it their
+    own, or said that it is none."""
+    kind = {AddTask.__name__: "Task", SetGoal.__name__: "Goal"}.get(str(proposal.properties.get("command")))
+    events = map(view.item_by_root, neighbours(view, "DERIVED_FROM", proposal.root) if kind else ())
+    memories = (find_memory(view, event) for event in events if event.kind == "Event" and event.owner == proposal.owner)
+    roots = {root for memory in filter(None, memories) for root in neighbours(view, "DERIVED_FROM", memory.root, "in")}
+    words = _read_words(proposal.properties.get("text"))
+    for item in map(view.item_by_root, sorted(roots)):
+        if item.kind == kind and is_tracked(item) and not item.retired and item.domain == proposal.domain:
+            own_words = _read_words(item.properties.get("title"))
+            if 2 * len(words & own_words) > min(len(words), len(own_words)):
+                yield ItemRetired(item.id, item.root, item.dense, 0, "its proposal was decided")
+
+
+def _read_words(text: Value) -> set[str]:
+    return set(separate_words(str(text)).split()) - STOP_WORDS
 
 
 def _dismiss_doubts(view: DecisionView, proposal: ItemState) -> Iterator[RelationRetired]:

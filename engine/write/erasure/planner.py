@@ -18,6 +18,7 @@ from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.key_scopes import item_scope
 from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState
+from engine.model.tracked_items import is_tracked
 from engine.projections.columns.visibility import Mask, Numbers, isin_codes
 from engine.text.gazetteer import external_key, is_extracted
 from engine.write.decide.dependents import QUOTING_METHODS, restates_event
@@ -203,9 +204,9 @@ class _Planner:
         return answers
 
     def _quotes_erased_item(self, item: ItemState) -> bool:
-        """Return whether an item that was derived from an erased one repeats its words: it is a theme, which quotes all
-        of its sources, or the memory that quotes an event, whose id is its external key."""
-        if item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS:
+        """Return whether an item that was derived from an erased one repeats its words: a theme or a tracked item may
+        quote any of its sources, and the memory that quotes an event has that one's id as its external key."""
+        if (item.kind == "Insight" and item.properties.get("method") in QUOTING_METHODS) or is_tracked(item):
             return True
         key = item.properties.get("external_key")
         event = self._data.index.item(key) if item.kind == "Memory" and isinstance(key, str) else None

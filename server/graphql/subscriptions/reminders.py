@@ -16,7 +16,7 @@ from graphql import GraphQLResolveInfo
 from engine.cancellation import run_in_thread
 from engine.journal.record_log import NOT_OWNER
 from engine.live.delivery_queue import Cursor
-from engine.live.reminders import Agenda, Reminder, find_new_reminders, read_agenda, update_agenda
+from engine.live.reminders import Agenda, Reminder, ReminderFilter, find_new_reminders, read_agenda, update_agenda
 from engine.read.lookup import find_items
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
@@ -42,7 +42,7 @@ _BATCH_SECONDS = 0.05
 class ReminderSubscription:
     """A subscription to the reminders of one assignee, or of all."""
 
-    assignee: str | None
+    wanted: ReminderFilter
     info: GraphQLResolveInfo[Any]
 
     async def initial_messages(self, stream: StreamContext, after: str | None) -> AsyncGenerator[Any, None]:
@@ -67,7 +67,7 @@ class ReminderSubscription:
             return
         try:
             earlier, current = [
-                await run_in_thread(partial(read_agenda, tenant, stream.principal, self.assignee, each))
+                await run_in_thread(partial(read_agenda, tenant, stream.principal, self.wanted, each))
                 for each in (cursor, current_cursor)
             ]
             reminders = find_new_reminders(earlier, current)
@@ -87,12 +87,12 @@ class ReminderSubscription:
             return
         cursor = _current_cursor(tenant)
         try:
-            agenda = await run_in_thread(partial(read_agenda, tenant, stream.principal, self.assignee, cursor))
+            agenda = await run_in_thread(partial(read_agenda, tenant, stream.principal, self.wanted, cursor))
             stream.advance_channel(_offset_of(cursor))
             while not tenant.record_feed.is_closed:
                 await _wait(tenant, agenda)
                 cursor = _current_cursor(tenant, agenda.cursor)
-                previous_agenda, update = agenda, partial(update_agenda, tenant, stream.principal, self.assignee)
+                previous_agenda, update = agenda, partial(update_agenda, tenant, stream.principal, self.wanted)
                 agenda = await run_in_thread(partial(update, previous_agenda, cursor))
                 if reminders := find_new_reminders(previous_agenda, agenda):
                     message = await self._build_message(stream, tenant, cursor, reminders)

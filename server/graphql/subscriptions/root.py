@@ -6,6 +6,7 @@ from typing import Annotated, Any, Protocol, TypeAlias
 import strawberry
 from strawberry import Info
 
+from engine.live.reminders import ReminderFilter
 from server.graphql.execution.selection import requested_fields
 from server.graphql.policy.cost import Cost
 from server.graphql.queries.memql import Params, Text
@@ -62,6 +63,13 @@ AfterReminder = Annotated[
     ),
 ]
 Assignee = Annotated[str | None, strawberry.argument(description="Only tasks with this assignee. Default: all.")]
+IncludeDerived = Annotated[
+    bool,
+    strawberry.argument(
+        description="Also for the tasks and goals that the server has derived from messages. Otherwise these count "
+        "only if they have a `remindAt`."
+    ),
+]
 RelationWhere = Annotated[
     RelationChangeFilter | None,
     strawberry.argument(
@@ -148,8 +156,11 @@ def _audit_records(
     return _select_messages(info, RecordSubscription(AuditFeed(actors, commands), info._raw_info), after)
 
 
-def _reminders(info: StreamInfo, assignee: Assignee = None, after: AfterReminder = None) -> MessageStream:
-    return _select_messages(info, ReminderSubscription(assignee, info._raw_info), after)
+def _reminders(
+    info: StreamInfo, assignee: Assignee = None, after: AfterReminder = None, include_derived: IncludeDerived = False
+) -> MessageStream:
+    subscription = ReminderSubscription(ReminderFilter(assignee, include_derived), info._raw_info)
+    return _select_messages(info, subscription, after)
 
 
 def _live_query(info: StreamInfo, text: Text, params: Params = None, after: AfterMessage = None) -> MessageStream:

@@ -158,7 +158,8 @@ def test_keywords_are_those_that_the_grammar_allows(text: str, expected: str) ->
 
 def test_searchable_properties_are_offered_after_on() -> None:
     """These are the string properties of the searched kinds. They are also offered after a comma."""
-    assert completion_texts("SEARCH g:Goal MATCHES $q ON ¦") == ["title", "description", "status", "external_key"]
+    properties = ["title", "description", "status", "method", "speaker", "unit", "period", "tags", "external_key"]
+    assert completion_texts("SEARCH g:Goal MATCHES $q ON ¦") == properties
     assert completion_texts("SEARCH g:Goal MATCHES $q ON title, de¦") == ["description"]
     assert completion_texts("SEARCH x:Memory|Entity MATCHES 'a' ON ca¦") == ["category"]
     assert "importance" not in completion_texts("SEARCH x MATCHES 'a' ON ¦")

@@ -14,7 +14,7 @@ from graphql import FieldNode
 from numpy.typing import NDArray
 from strawberry import Private
 
-from engine.lifecycle.insights.groups import find_repeating_insights
+from engine.lifecycle.insights.groups import find_repeating_items
 from engine.projections.columns.visibility import Mask
 from engine.query.read_times import early_read_notice, future_events_notice
 from engine.read import lookup
@@ -302,9 +302,8 @@ def _check_search(builder: ResponseBuilder, input_: SearchInput) -> Sequence[str
 def find_searched_items(
     view: ReadView, input_: SearchInput, kinds: Sequence[str], session: SearchSession | None = None
 ) -> Mask:
-    """Return the items of these kinds that are true at the time of the search. Without kinds in the input, themes,
-    summaries of conversations and procedures are left out, and the facts that were shared without their memories
-    are added."""
+    """Return the items of these kinds that are true at the time of the search. Without kinds in the input, what only
+    repeats memories is left out, and the facts that were shared without their memories are added."""
     is_timed = input_.valid_at is not None
     session = session or SearchSession(view)
 
@@ -313,7 +312,7 @@ def find_searched_items(
 
     if input_.kinds:
         return find_valid(*kinds)
-    items = find_valid(*kinds) & ~find_repeating_insights(view.scope)
+    items = find_valid(*kinds) & ~find_repeating_items(view.scope)
     if view.scope.shared.owners:
         items[find_facts_without_memory(view, items | find_valid("Fact"))] = True
     return items

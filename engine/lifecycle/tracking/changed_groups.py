@@ -1,0 +1,86 @@
+"""The groups whose tracked items wait for an update, since a memory was corrected, forgotten, erased or restored."""
+
+import threading
+from collections.abc import Iterable, Sequence, Set
+
+import numpy as np
+
+from engine.lifecycle.insights.groups import GroupKey
+from engine.lifecycle.tracking.progress import POSITION_STATE
+from engine.model.commands import CONSOLIDATION_ID
+from engine.model.events import ItemErased, ItemRecorded, ItemRetired
+from engine.model.record_format import Record
+from engine.model.references import DOMAINS
+from engine.projections.columns.visibility import Columns
+from engine.text.gazetteer import ORGANIZATION
+
+
+def find_changed_memories(record: Record) -> list[int]:
+    """Return the roots of the memories that a record corrects, forgets, erases or restores."""
+    if record.actor == CONSOLIDATION_ID:
+        return []
+    return [
+        event.root
+        for event in record.events
+        if isinstance(event, ItemRetired | ItemErased) or (isinstance(event, ItemRecorded) and event.version > 1)
+        if event.id.startswith("mem_")
+    ]
+
+
+class ChangedGroups:
+    """Each group with the positions of its first and last change, the longest waiting first. Thread-safe."""
+
+    def __init__(self, columns: Columns) -> None:
+        self._columns = columns
+        self._positions: dict[GroupKey, tuple[int, int]] = {}
+        self._lock = threading.Lock()
+
+    def __bool__(self) -> bool:
+        return bool(self._positions)
+
+    def add(self, records: Sequence[Record]) -> None:
+        for record in records:
+            self._add(find_changed_memories(record), record.position)
+
+    def add_interrupted(self) -> None:
+        """Add the groups in which a memory has changed after their last update."""
+        columns, position = self._columns, self._columns.position
+        if not (updates := dict(columns.state.get(POSITION_STATE, {}))):
+            return
+        count = columns.count
+        owners, domains, born, died, versions, kinds = (
+            columns.column(name, count) for name in ("owner", "domain", "born", "died", "version", "kind")
+        )
+        groups = owners.astype(np.int64) * len(DOMAINS) + domains
+        updated_at = np.zeros(int(groups.max()) + 1, np.int64)
+        np.maximum.at(updated_at, groups[list(updates)], np.array(list(updates.values()), np.int64))
+        changed_at = np.where(died <= position, died, np.where(versions > 1, born, 0))
+        is_changed = (changed_at > updated_at[groups]) & (updated_at[groups] > 0)
+        self._add(np.flatnonzero(is_changed & (kinds == columns.codes.get("Memory", -1))).tolist(), position)
+
+    def _add(self, memories: Iterable[int], position: int) -> None:
+        streams, owners, domains = map(self._columns.column, ("stream", "owner", "domain"))
+        groups = {(int(owners[memory]), DOMAINS[domains[memory]]) for memory in memories if streams[memory]}
+        with self._lock:
+            for owner, domain in sorted(groups):
+                if domain != ORGANIZATION:
+                    key = GroupKey(self._columns.names[owner], domain)
+                    self._positions[key] = self._positions.get(key, (position,))[0], position
+
+    def find_next(self, busy_owners: Set[str]) -> tuple[GroupKey, int] | None:
+        """Return a group of none of these owners, with the position of its last change."""
+        with self._lock:
+            waiting = ((key, last) for key, (_, last) in self._positions.items() if key.owner not in busy_owners)
+            return next(waiting, None)
+
+    def remove(self, key: GroupKey, position: int) -> None:
+        """Note that a group is up to date to a position. If it has changed again, it waits behind the others."""
+        with self._lock:
+            if (last := self._positions.pop(key)[1]) > position:
+                self._positions[key] = position + 1, last
+
+    def limit_position(self, position: int, owners: Set[str] | None) -> int:
+        """Return how far a position holds for the tracked items of these owners, or else of all."""
+        with self._lock:
+            waiting = (first for key, (first, _) in self._positions.items() if owners is None or key.owner in owners)
+            return min(position, min(waiting, default=position + 1) - 1)

@@ -1,0 +1,79 @@
+"""The properties with which tasks, goals, amounts and threads are stored."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import UTC, datetime
+
+from engine.model.tracked_items import Sort
+from engine.tracking.amounts.amount import TrackedAmount, TrackedGoal
+from engine.tracking.amounts.quantities import format_amount, is_currency
+from engine.tracking.tasks.task import TrackedTask
+from engine.tracking.threads.thread import TrackedThread
+from engine.tracking.turns import Source
+from memql.types.values import Value
+
+_MAX_QUOTED_CHARACTERS = 300
+
+
+@dataclass(frozen=True, slots=True)
+class DerivedItem:
+    """An item as it follows from its sources. A property that is None is removed."""
+
+    sort: Sort
+    properties: Mapping[str, Value]
+    sources: Sequence[Source]
+    doubts: Sequence[Source] = ()
+
+    @property
+    def key(self) -> str:
+        """What names it as long as its first words stay, whatever is said later."""
+        return f"{self.sort}:{self.sources[0].turn.id}/{self.sources[0].start}"
+
+
+def describe_task(task: TrackedTask) -> DerivedItem:
+    properties = _describe_work(task) | {"category": task.category}
+    return DerivedItem("task", properties, task.sources, task.doubts)
+
+
+def describe_goal(goal: TrackedGoal) -> DerivedItem:
+    properties = _describe_work(goal) | dict.fromkeys(("target", "unit", "period", "is_maximum", "tags"))
+    if target := goal.target:
+        properties |= {
+            "target": float(target.value), "unit": target.unit, "period": target.period,
+            "is_maximum": target.is_maximum, "tags": [*target.kinds] or None,
+        }  # fmt: skip
+    return DerivedItem("goal", properties, goal.sources, goal.doubts)
+
+
+def _describe_work(work: TrackedTask | TrackedGoal) -> dict[str, Value]:
+    return {"title": work.title, "status": work.status, "due_at": _to_utc(work.due_at)}
+
+
+def describe_amount(amount: TrackedAmount) -> DerivedItem:
+    purpose = amount.purpose and (f" for {amount.purpose}" if is_currency(amount.unit) else f" ({amount.purpose})")
+    properties: dict[str, Value] = {
+        "text": f"{format_amount(amount.value, amount.unit)}{purpose} on {amount.day}",
+        "category": "amount",
+        "title": amount.purpose or None,
+        "tags": [*amount.kinds] or None,
+        "value": float(amount.value),
+        "unit": amount.unit,
+        "day": amount.day,
+    }
+    return DerivedItem("amount", properties, amount.sources)
+
+
+def describe_thread(thread: TrackedThread) -> DerivedItem:
+    """The text has only the first sentence: all of them would be stored and embedded again with each new one."""
+    properties: dict[str, Value] = {
+        "text": f"{thread.title}: “{thread.sources[0].text[:_MAX_QUOTED_CHARACTERS]}”",
+        "category": "thread",
+        "title": thread.title,
+        "tags": [*thread.anchors] or None,
+        "memory_count": len({source.turn.id for source in thread.sources}),
+    }
+    return DerivedItem("thread", properties, thread.sources)
+
+
+def _to_utc(time: datetime | None) -> datetime | None:
+    return time and time.astimezone(UTC)

@@ -1,0 +1,104 @@
+"""Find from which message on the tracked items of an owner and domain have to be derived again.
+
+A group is up to date to the highest `tracked_position` of its streams. All else follows from the columns, so nothing
+is lost in a crash, and the data of earlier releases simply begins at 0.
+"""
+
+from dataclasses import dataclass
+
+import numpy as np
+
+from engine.lifecycle.insights.groups import GroupKey
+from engine.model.commands import StateInput
+from engine.model.references import DOMAINS
+from engine.model.tracked_items import TRACKED_KINDS, is_tracked
+from engine.projections.columns.visibility import Numbers
+from engine.read.read_view import ReadView
+from engine.read.tracked_items import find_linked_memories
+from memql.types.values import FOREVER
+
+POSITION_STATE = "tracked_position"
+
+
+@dataclass(frozen=True, slots=True)
+class Window:
+    """The memories that have to be read, as versions in the order in which they were said. `new_count` of them were
+    recorded since the last update. `has_changes`: earlier ones were corrected, forgotten, erased or restored.
+    `progress` records that the group is up to date."""
+
+    versions: Numbers
+    new_count: int
+    has_changes: bool
+    progress: tuple[StateInput, ...]
+
+
+def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Window:
+    """Return the window of a group in a view that has all valid times."""
+    column, memories = view.scope.columns.column, _list_all_versions(view, key, "Memory")
+    streams, positions = np.unique(column("stream")[memories]), view.scope.columns.state.get(POSITION_STATE, {})
+    position = 0 if reads_all else int(max((positions.get(stream, 0) for stream in streams.tolist()), default=0))
+    current, items = _select_lasting(view, memories), _list_all_versions(view, key, *TRACKED_KINDS)
+    new = current[column("born")[current] > position]
+    # An item is also erased with a source that was forgotten long before.
+    ends = column("died")[np.concatenate([memories, items[column("erased")[items]]])]
+    ends = ends[(ends > position) & (ends <= view.position)]
+    affected = _find_affected_items(view, items, ends, current) if len(ends) else new[:0]
+    has_changes = bool(reads_all or len(ends) or (column("version")[new] > 1).any())
+
+    times = column("valid_from")
+    current = current[np.lexsort((column("root")[current], times[current]))]
+    is_due = np.isin(current, new) | (times[current] >= times[affected].min(initial=FOREVER))
+    versions = current[int(is_due.argmax()) if is_due.any() else len(current) :]
+    return Window(versions[-view.limits.tracked_memories :], len(new), has_changes, _mark_progress(view, streams))
+
+
+def _mark_progress(view: ReadView, streams: Numbers) -> tuple[StateInput, ...]:
+    versions = view.scope.visible_versions(streams)
+    last = view.items(versions[versions > 0][-1:].tolist())
+    return tuple(StateInput(id=stream.id, set={POSITION_STATE: view.position}) for stream in last)
+
+
+def find_erased_sources(view: ReadView, key: GroupKey, kind: str) -> set[int]:
+    """Return the roots of the memories whose items of a kind somebody has erased while the memories stay. The key of
+    such an item is gone, so only its relations keep it from being derived again."""
+    column, versions = view.scope.columns.column, _list_all_versions(view, key, kind)
+    roots = np.unique(column("root")[versions[column("erased")[versions]]])
+    rows = view.adjacency.rows_at(roots)
+    sources, targets = (view.adjacency.column(end)[rows] for end in ("source", "target"))
+    is_source = np.isin(sources, roots) & (targets < view.scope.count)
+    sources, targets = sources[is_source], targets[is_source]
+    followed = sources[column("erased")[targets]]
+    return set(targets[~np.isin(sources, followed)].tolist())
+
+
+def list_lasting_memories(view: ReadView, key: GroupKey) -> Numbers:
+    """Return the versions of a group's memories that are tracked."""
+    return _select_lasting(view, _list_all_versions(view, key, "Memory"))
+
+
+def _select_lasting(view: ReadView, versions: Numbers) -> Numbers:
+    """Leave out what has an end too: a task would outlast it."""
+    column = view.scope.columns.column
+    is_current = (column("died")[versions] > view.position) & ~column("erased")[versions]
+    lasting: Numbers = versions[is_current & (column("valid_to")[versions] == FOREVER)]
+    return lasting
+
+
+def _list_all_versions(view: ReadView, key: GroupKey, *kinds: str) -> Numbers:
+    """Return the versions in a group's streams, also those that have ended."""
+    scope, columns = view.scope.for_owner(key.owner), view.scope.columns
+    versions = scope.list_versions(scope.of_kinds(scope.accessible_mask, *kinds))
+    is_included = columns.column("owner")[versions] == columns.codes.get(key.owner, -1)
+    is_included &= columns.column("domain")[versions] == DOMAINS.index(key.domain)
+    included: Numbers = versions[is_included & (columns.column("stream")[versions] > 0)]
+    return included
+
+
+def _find_affected_items(view: ReadView, versions: Numbers, positions: Numbers, memories: Numbers) -> Numbers:
+    """Return those versions of tracked items that ended at these positions, or are linked to a memory that isn't among
+    the current `memories`."""
+    column = view.scope.columns.column
+    items = list(filter(is_tracked, view.items(versions[column("died")[versions] > view.position].tolist())))
+    links, roots = find_linked_memories(view, items), set(column("root")[memories].tolist())
+    stale = [item.dense for item in items if not roots.issuperset(links.get(item.root, ()))]
+    return np.concatenate([versions[np.isin(column("died")[versions], positions)], np.array(stale, np.int64)])

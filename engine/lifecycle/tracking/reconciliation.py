@@ -1,0 +1,155 @@
+"""Plan the writes that make stored tracked items equal to the derived ones. What a person has set stays, property by
+property, and what a person has forgotten doesn't return."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import pairwise
+
+from engine.journal.provenance import read_creations
+from engine.lifecycle.insights.groups import GroupKey
+from engine.lifecycle.insights.insight import SUCCESSOR_MARK
+from engine.lifecycle.insights.reconciliation import find_free_key
+from engine.lifecycle.tracking.derived_item import DerivedItem
+from engine.lifecycle.tracking.progress import find_erased_sources
+from engine.model.commands import (
+    CONSOLIDATION_ID,
+    AddTask,
+    Command,
+    Curate,
+    DeriveInsight,
+    Link,
+    NewItem,
+    Relate,
+    RetireItem,
+    RetireRelation,
+    ReviseItem,
+    SetGoal,
+)
+from engine.model.key_scopes import item_scope
+from engine.model.state import ItemState
+from engine.model.tracked_items import METHOD
+from engine.read.read_view import ReadView
+from engine.read.tracked_items import SentenceLink, read_sentence_links
+from engine.tracking.turns import Source
+from memql.catalog.catalog import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
+from memql.types.values import Value
+
+STATEMENT = "updateTrackedItems"
+"""The command that the audit log shows."""
+_COMMANDS: Mapping[str, type[NewItem]] = {
+    "task": AddTask, "goal": SetGoal, "amount": DeriveInsight, "thread": DeriveInsight,
+}  # fmt: skip
+_MAX_SOURCES, _MAX_DOUBTS = 200, 3
+"""Links of one item. Beyond them, it has its first source and the newest ones."""
+
+
+@dataclass(frozen=True, slots=True)
+class Reconciler:
+    """Plans the changes of one speaker's items in a group. `speaker` is empty for the owner."""
+
+    view: ReadView
+    key: GroupKey
+    speaker: str
+
+    def plan_changes(self, derived: Sequence[DerivedItem], stored: Sequence[ItemState]) -> Iterator[Command]:
+        """Yield the commands after which the `stored` items are the `derived` ones."""
+        # An undo can bring an item back beside its successor. The one that was written last stays.
+        current = {_read_key(item): item for item in sorted(stored, key=lambda item: item.dense)}
+        links, kept = read_sentence_links(self.view, stored), set()
+        for item in derived:
+            if match := current.get(item.key):
+                kept.add(match.root)
+                yield from self._plan_revision(match, item, links.get(match.root, ()))
+            else:
+                yield from self._plan_creation(item)
+        for old in stored:
+            if old.root not in kept and not self._find_set_by_others(old):
+                yield RetireItem(id=old.id, if_version=old.version, reason="it no longer follows from the messages")
+
+    def _plan_creation(self, item: DerivedItem) -> Iterator[Command]:
+        command = _COMMANDS[item.sort]
+        if item.sources[0].turn.sequence in find_erased_sources(self.view, self.key, command.kind_name):
+            return
+        if external_key := find_free_key(self.view, item_scope(command.kind_name, self.key.owner), item.key):
+            values = {**item.properties, "method": METHOD, "speaker": self.speaker or None}
+            fields = {name: values.pop(name) for name in command.model_fields.keys() & values.keys()}
+            step = command.model_validate(
+                {
+                    **fields, "owner": self.key.owner, "domain": self.key.domain, "external_key": external_key,
+                    "valid_from": item.sources[0].turn.time, "links": tuple(self._create_links(item).values()),
+                    "properties": {name: value for name, value in values.items() if value is not None},
+                },
+                strict=False,
+            )  # fmt: skip
+            yield self._combine(item, [step])
+
+    def _plan_revision(self, old: ItemState, item: DerivedItem, links: Sequence[SentenceLink]) -> Iterator[Command]:
+        changes = {
+            name: value
+            for name, value in item.properties.items()
+            if old.properties.get(name) != value and not self.view.catalog.is_redeclared(old.kind, name)
+        }
+        for name in self._find_set_by_others(old) if changes else ():
+            changes.pop(name, None)
+        steps, version = list(self._plan_links(old, item, links)), old.version
+        if steps and "summary" in old.properties and "summary" not in self._find_set_by_others(old):
+            changes["summary"] = None
+        if old.properties.get("status") in FINISHED_STATUSES and changes.get("status") in FINISHED_STATUSES:
+            # What is done can't be abandoned in one step, nor the reverse.
+            yield ReviseItem(id=old.id, set={"status": "open"}, if_version=version)
+            version += 1
+        if changes:
+            steps.append(ReviseItem(id=old.id, set=changes, if_version=version))
+        if steps:
+            yield self._combine(item, steps)
+
+    def _plan_links(self, old: ItemState, item: DerivedItem, links: Sequence[SentenceLink]) -> Iterator[Command]:
+        missing = self._create_links(item)
+        for link in links:
+            if missing.pop((link.relation.kind, link.memory, link.start, link.end), None) is None:
+                yield RetireRelation(id=link.relation.id)
+        for new in missing.values():
+            yield Relate(
+                source=old.id, kind=new.kind, target=new.target, valid_from=new.valid_from, properties=new.properties
+            )
+
+    def _create_links(self, item: DerivedItem) -> dict[tuple[str, int, int, int], Link]:
+        """Return a link for each kind and message, which spans all of its cited words."""
+        sources = [item.sources[0], *item.sources[1:][1 - _MAX_SOURCES :]]
+        doubts = () if self.view.catalog.is_declared(POSSIBLY_OUTDATED_BY) else item.doubts[-_MAX_DOUBTS:]
+        spans: dict[tuple[str, str], Source] = {}
+        for kind, cited in (("DERIVED_FROM", sources), (POSSIBLY_OUTDATED_BY, doubts)):
+            for source in cited:
+                known = spans.get((kind, source.turn.id), source)
+                span = min(known.start, source.start), max(known.end, source.end)
+                spans[kind, source.turn.id] = Source(source.turn, *span)
+        links = {}
+        for number, ((kind, _), source) in enumerate(spans.items()):
+            # Without its first words there is no item. Without later ones it only changes back.
+            properties = {"start": source.start, "end": source.end} | ({} if number else {"essential": True})
+            link = Link(kind=kind, target=source.turn.id, valid_from=source.turn.time, properties=properties)
+            links[kind, source.turn.sequence, source.start, source.end] = link
+        return links
+
+    def _combine(self, item: DerivedItem, steps: Sequence[Command]) -> Curate:
+        """Return one command, which is refused if a source has changed since it was read."""
+        read = tuple(dict.fromkeys(source.turn.id for source in (*item.sources, *item.doubts)))
+        return Curate(statement=STATEMENT, read_at=self.view.position, read=read, steps=tuple(steps))
+
+    def _find_set_by_others(self, item: ItemState) -> set[str]:
+        """Return the properties whose values differ from the last ones that consolidation wrote."""
+        versions = self.view.history(item.id) if item.version > 1 else [item]
+        creations = read_creations(self.view.index.db, versions[1:]) if item.version > 1 else {}
+        written: dict[str, Value] = dict(versions[0].properties)
+        for before, after in pairwise(versions):
+            if creations[after.dense].actor == CONSOLIDATION_ID:
+                written |= {name: after.properties.get(name) for name in _compare(before.properties, after.properties)}
+        return _compare(written, item.properties)
+
+
+def _compare(one: Mapping[str, Value], other: Mapping[str, Value]) -> set[str]:
+    return {name for name in one.keys() | other.keys() if one.get(name) != other.get(name)}
+
+
+def _read_key(item: ItemState) -> str:
+    return str(item.properties.get("external_key")).partition(SUCCESSOR_MARK)[0]

@@ -1,0 +1,132 @@
+"""The trackers, and which stored items each has to derive again together with new messages.
+
+A tracker is a function of messages. It gets the new ones and the sources of the items that these may change, so an
+update costs the same after a year as after a week, and gives what reading everything would.
+"""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from engine.lifecycle.tracking.derived_item import (
+    DerivedItem,
+    describe_amount,
+    describe_goal,
+    describe_task,
+    describe_thread,
+)
+from engine.lifecycle.tracking.turn_reader import TurnReader
+from engine.model.state import ItemState
+from engine.model.tracked_items import Sort
+from engine.read.read_view import ReadView
+from engine.read.tracked_items import read_sentence_links, read_tags
+from engine.text.time_expressions import DAY
+from engine.tracking.amounts.goals import may_concern_goals, track_goals
+from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
+from engine.tracking.tasks.tracker import may_concern_tasks, track_tasks
+from engine.tracking.threads.thread import TrackedThread
+from engine.tracking.threads.tracker import extend_threads, find_related, may_concern_threads
+from engine.tracking.turns import PhraseModel, Source, Turn
+from memql.catalog.catalog import FINISHED_STATUSES
+
+_RECENT = 14 * DAY
+"""How long an amount may be repeated or corrected, and how long a finished task may be mentioned again."""
+_MAX_UNFINISHED = 100
+"""The newest unfinished tasks, and goals, that a message can finish."""
+
+
+@dataclass(frozen=True, slots=True)
+class Update:
+    """What one speaker's items of one sort are derived from. `turns` are those of the window that may concern them,
+    and `start` is the time and root with which the window begins. `memories` has what each stored item is linked to."""
+
+    view: ReadView
+    reader: TurnReader
+    start: tuple[int, int]
+    turns: Sequence[Turn]
+    stored: Sequence[ItemState]
+    memories: Mapping[int, Sequence[int]]
+
+    def select_recent(self) -> list[ItemState]:
+        times = self.view.scope.columns.column("valid_from")
+        first = self.start[0] - _RECENT
+        return [item for item in self.stored if times[[*self.memories.get(item.root, ())]].max(initial=0) >= first]
+
+    def add_siblings(self, items: Sequence[ItemState]) -> list[ItemState]:
+        """Return these items with all that share a message with them: reading it derives those too."""
+        roots, count = {item.root for item in items}, -1
+        while len(roots) > count:
+            count, memories = len(roots), {memory for root in roots for memory in self.memories.get(root, ())}
+            roots.update(root for root, own in self.memories.items() if not memories.isdisjoint(own))
+        return [item for item in self.stored if item.root in roots]
+
+    def read_all(self, items: Sequence[ItemState]) -> list[Turn]:
+        """Return the turns together with those that the items are linked to, in order."""
+        sources = self.reader.read_roots({memory for item in items for memory in self.memories.get(item.root, ())})
+        return sorted({turn.id: turn for turn in (*sources, *self.turns)}.values(), key=lambda turn: turn.order)
+
+
+@dataclass(frozen=True, slots=True)
+class Tracker:
+    """`concerns` is a quick test of each message. `select` returns the stored items that the new turns may change.
+    `derive` returns what replaces some stored items."""
+
+    sort: Sort
+    concerns: Callable[[Turn, PhraseModel], bool]
+    select: Callable[[Update], Sequence[ItemState]]
+    derive: Callable[[Update, Sequence[ItemState]], Iterator[DerivedItem]]
+
+
+def _select_work(update: Update) -> list[ItemState]:
+    unfinished = [item for item in update.stored if item.properties.get("status") not in FINISHED_STATUSES]
+    return [*unfinished[-_MAX_UNFINISHED:], *update.select_recent()]
+
+
+def _derive_tasks(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
+    return map(describe_task, track_tasks(update.read_all(items), update.reader.model))
+
+
+def _derive_goals(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
+    return map(describe_goal, track_goals(update.read_all(items), update.reader.model))
+
+
+def _derive_amounts(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
+    """The units of older amounts tell the currency of a bare number."""
+    roots = {item.root for item in items}
+    earlier = (item for item in update.stored if item.root not in roots and item.valid_from <= update.start[0])
+    units = [str(item.properties.get("unit")) for item in earlier]
+    return map(describe_amount, track_amounts(update.read_all(items), update.reader.model, units))
+
+
+def _select_threads(update: Update) -> list[ItemState]:
+    """Return the threads with a source in a conversation of the turns, or in one that these may return to."""
+    if len(update.turns) >= len(update.stored):  # To read them all costs less than to search.
+        return [*update.stored]
+    related = [each for turn in update.turns for each in find_related(turn, update.reader)]
+    conversations = {turn.conversation for turn in (*update.turns, *related)}
+    streams = update.view.scope.columns.column("stream")
+    return [
+        item
+        for item in update.stored
+        if not conversations.isdisjoint(streams[[*update.memories.get(item.root, ())]].tolist())
+    ]
+
+
+def _derive_threads(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
+    """Continue the threads as they were before the window. What had only one conversation then begins anew."""
+    times, links = update.view.scope.columns.column("valid_from"), read_sentence_links(update.view, items)
+    known = []
+    for item in items:
+        earlier = [link for link in links.get(item.root, ()) if (times[link.memory], link.memory) < update.start]
+        turns = {turn.sequence: turn for turn in update.reader.read_roots(link.memory for link in earlier)}
+        sources = [Source(turns[link.memory], link.start, link.end) for link in earlier if link.memory in turns]
+        if len({source.turn.conversation for source in sources}) > 1:
+            known.append(TrackedThread(str(item.properties.get("title", "")), read_tags(item), sources))
+    return map(describe_thread, extend_threads(known, update.turns, update.reader, update.reader.model))
+
+
+TRACKERS = (
+    Tracker("task", may_concern_tasks, _select_work, _derive_tasks),
+    Tracker("goal", may_concern_goals, _select_work, _derive_goals),
+    Tracker("amount", may_concern_amounts, Update.select_recent, _derive_amounts),
+    Tracker("thread", may_concern_threads, _select_threads, _derive_threads),
+)

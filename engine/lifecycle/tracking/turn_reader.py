@@ -1,0 +1,144 @@
+"""Read the memories of one owner and domain as the turns that the trackers take."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import contextmanager
+from functools import partial
+
+import numpy as np
+from cachetools import LRUCache
+
+from engine.context.messages import Message, MessageReader, read_sentence_vectors
+from engine.embedding.contract import Embedder
+from engine.lifecycle.insights.groups import GroupKey
+from engine.lifecycle.tracking.progress import list_lasting_memories
+from engine.model.local_time import local_time
+from engine.model.state import ItemState
+from engine.projections.columns.visibility import Numbers
+from engine.read.read_view import ReadView
+from engine.refusals import unwrap
+from engine.text.labels.classifier import Vector, find_classifier
+from engine.text.speakers import find_author_name, is_from_owner, is_from_person
+from engine.tracking.turns import PhraseModel, Turn, Vectors
+from memql.errors import Reason, Refusal
+
+_CACHED_CHARACTERS, _TURN_CHARACTERS = 400_000, 100
+"""Characters of the turns that a tenant keeps, and what each counts beside its text. Each takes about 50 bytes."""
+_CACHED_PHRASES = 4_000
+_CONVERSATION_REACH = 40
+"""Messages of the person before and after one that count as its conversation."""
+
+
+class TurnReader:
+    """Reads turns through the view of `use`. It keeps them and the vectors of phrases between updates, since
+    each update reads the sources of the open items again. Used by one thread."""
+
+    def __init__(self, embedder: Embedder | None) -> None:
+        self._embedder = embedder
+        self._turns: LRUCache[int, Turn] = LRUCache(_CACHED_CHARACTERS, _measure_turn)
+        self._phrases: LRUCache[str, Vector] = LRUCache(_CACHED_PHRASES)
+        self.model = PhraseModel(self._embed, find_classifier(embedder.model) if embedder else None)
+
+    @contextmanager
+    def use(self, view: ReadView, key: GroupKey) -> Iterator[None]:
+        """Read the memories of a group through this view, during the block."""
+        self._view, self._messages, self._memories = view, MessageReader(view), list_lasting_memories(view, key)
+        try:
+            yield
+        finally:
+            del self._view, self._messages
+
+    def clear(self) -> None:
+        """Drop all texts. What was read from one turn may depend on another that has changed."""
+        self._turns.clear()
+        self._phrases.clear()
+
+    def read(self, versions: Numbers) -> list[Turn]:
+        """Return the turns of those versions in which a person speaks and that are still tracked, in this order."""
+        items = self._view.items(versions[np.isin(versions, self._memories)].tolist())
+        return self._create_turns([item for item in items if is_from_person(item) and _quotes_event(item)])
+
+    def read_roots(self, roots: Iterable[int]) -> list[Turn]:
+        return self.read(self._view.scope.visible_versions(np.fromiter(roots, np.int64)))
+
+    def read_memory(self, turn: Turn) -> ItemState:
+        assert isinstance(turn.text, Message)
+        return turn.text.item
+
+    def find_speaker(self, turn: Turn) -> str:
+        """Return the name of the person who speaks; nothing for the owner, whose name may change."""
+        memory = self.read_memory(turn)
+        if not (name := find_author_name(memory)) or name == memory.owner:
+            return ""
+        event = self._view.index.item(str(memory.properties["external_key"]))
+        return "" if event and is_from_owner(event) else name
+
+    def search(self, words: str, before: Turn, limit: int) -> list[Turn]:
+        """See `Archive.search`."""
+        column, memory = self._view.scope.columns.column, self.read_memory(before)
+        versions = self._memories[column("author")[self._memories] == column("author")[memory.dense]]
+        times, roots = column("valid_from")[versions], column("root")[versions]
+        mask = np.zeros(self._view.scope.count, np.bool_)
+        mask[versions[(times < memory.valid_from) | ((times == memory.valid_from) & (roots < memory.root))]] = True
+        # Without names, the columns don't tell the person's messages from the assistant's.
+        hits, _ = self._view.stores.texts.query(words, frozenset([memory.owner])).search(mask=mask, limit=3 * limit)
+        return self.read(hits)[:limit]
+
+    def read_conversation(self, turn: Turn) -> list[Turn]:
+        """See `Archive.read_conversation`."""
+        versions, index = self._list_conversation(self.read_memory(turn))
+        reach, speaker = 2 * _CONVERSATION_REACH, self.find_speaker(turn)
+        turns = self.read(versions[max(0, index - reach) : index + reach])
+        return [each for each in turns if each.text.author == turn.text.author or self.find_speaker(each) == speaker]
+
+    def _list_conversation(self, memory: ItemState) -> tuple[Numbers, int]:
+        """Return the versions of a memory's stream in order, and how many of them come before it."""
+        column = self._view.scope.columns.column
+        versions = self._memories[column("stream")[self._memories] == memory.stream]
+        times, roots = column("valid_from")[versions], column("root")[versions]
+        is_earlier = (times < memory.valid_from) | ((times == memory.valid_from) & (roots < memory.root))
+        return versions[np.lexsort((roots, times))], int(is_earlier.sum())
+
+    def _create_turns(self, items: Sequence[ItemState]) -> list[Turn]:
+        turns = {item.dense: turn for item in items if (turn := self._turns.get(item.dense))}
+        for message in self._messages.read([item.dense for item in items if item.dense not in turns]):
+            item = message.item
+            turns[item.dense] = turn = Turn(
+                item.id, message, local_time(item), item.root, item.stream, message.is_by_person,
+                partial(self._read_previous, item), partial(self._read_vectors, message),
+            )  # fmt: skip
+            if _measure_turn(turn) <= _CACHED_CHARACTERS:
+                self._turns[item.dense] = turn
+        return [turns[item.dense] for item in items]
+
+    def _read_previous(self, memory: ItemState) -> Turn | None:
+        versions, index = self._list_conversation(memory)
+        return self._create_turns(self._view.items([versions[index - 1]]))[0] if index else None
+
+    def _read_vectors(self, message: Message) -> Vectors:
+        starts = np.array([message.offset + sentence.start for sentence in message.sentences], np.int64)
+        dense_ids, embedder = np.full(len(starts), message.item.dense), self._embedder
+        if embedder is None:
+            return np.zeros((len(starts), 0), np.float32)
+        return read_sentence_vectors(self._view, embedder.model, embedder.width, dense_ids, starts)
+
+    def _embed(self, phrases: Sequence[str]) -> Vectors:
+        """A phrase that the embedder rejects gets zeros. Raise `RefusedError` if the embedder isn't available."""
+        if self._embedder is None:
+            return np.zeros((len(phrases), 0), np.float32)
+        vectors = {phrase: self._phrases[phrase] for phrase in phrases if phrase in self._phrases}
+        if missing := [phrase for phrase in dict.fromkeys(phrases) if phrase not in vectors]:
+            result = self._embedder.embed(missing)
+            is_rejected = isinstance(result, Refusal) and result.reason is Reason.INVALID
+            rows = np.zeros((len(missing), self._embedder.width), np.float32) if is_rejected else unwrap(result)
+            vectors.update(zip(missing, rows, strict=True))
+            self._phrases.update(zip(missing, rows, strict=True))
+        return np.array([vectors[phrase] for phrase in phrases], np.float32).reshape(-1, self._embedder.width)
+
+
+def _quotes_event(memory: ItemState) -> bool:
+    """Return whether consolidation made the memory. A program's note on an event would count its amounts twice."""
+    return str(memory.properties.get("external_key")).startswith("evt_")
+
+
+def _measure_turn(turn: Turn) -> int:
+    return _TURN_CHARACTERS + len(turn.text.text)

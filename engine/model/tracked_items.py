@@ -1,0 +1,31 @@
+"""The tasks, goals, amounts and threads that consolidation tracks in a person's messages, as stored items."""
+
+from typing import Literal, TypeAlias
+
+from engine.model.state import ItemState
+from memql.catalog.catalog import TRACKED_CATEGORIES, WORK_KINDS
+
+Sort: TypeAlias = Literal["task", "goal", "amount", "thread"]
+TRACKED_KINDS = (*WORK_KINDS, "Insight")
+METHOD = "extractive"
+"""The property `method` of a tracked item, by which queries tell it from what a person or a program wrote."""
+
+
+def read_sort(item: ItemState) -> str | None:
+    """Return the sort of a tracked item; None for any other. Only consolidation can give these kinds a stream. A person
+    may change the category of an insight, so its key decides."""
+    if not item.stream or item.kind not in TRACKED_KINDS:
+        return None
+    if item.kind in WORK_KINDS:
+        return item.kind.lower()
+    prefix = str(item.properties.get("external_key")).partition(":")[0]
+    return prefix if prefix in TRACKED_CATEGORIES else None
+
+
+def is_tracked(item: ItemState) -> bool:
+    return read_sort(item) is not None
+
+
+def is_key_of_tracked_work(external_key: object) -> bool:
+    """Return whether a task or goal is tracked, where only its properties are at hand."""
+    return isinstance(external_key, str) and external_key.startswith(("task:mem_", "goal:mem_"))
