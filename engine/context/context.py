@@ -2,6 +2,8 @@
 
 hits of the search
   → candidates         sentences with their scores                     history, candidates, standing
+  → state              lists, sums and threads from tracked items      state/
+  → portrait           work, home, household and present tastes        portrait, circumstances, tastes
   → later statements   what the owner said later about the same        later_statements, doubted_statements
   → selection          units of sentences that fit into the budget     omissions, selection, surroundings, draft
   → text               numbered lines under their days                 text, notes
@@ -18,6 +20,7 @@ from engine.context.history import Histories
 from engine.context.later_statements import LaterStatements
 from engine.context.messages import Sentence, name_labels
 from engine.context.omissions import Omission
+from engine.context.portrait import Portrait, list_labels
 from engine.context.request import Request
 from engine.context.selection import Selection
 from engine.context.standing import (
@@ -27,6 +30,9 @@ from engine.context.standing import (
     find_profile_statements,
     find_standing_lines,
 )
+from engine.context.state.answers import STATE_SHARE, add_state
+from engine.context.state.own_items import OwnItems
+from engine.context.state_lines import StateLine
 from engine.context.text import BYTES_PER_TOKEN
 from engine.model.state import ItemState
 from engine.profiles.profile import Profile
@@ -41,6 +47,7 @@ _STANDING_SHARE, _PROFILE_SHARE = 0.75, 0.5
 get what these leave, too. The first line that always holds may take all."""
 _QUOTED_SHARE = 1 / 3
 """The share up to which quotations that always hold go before the clear matches. They are less certain than facts."""
+_TOKENS_PER_SUPPLEMENT, _CLEAR_SIGNAL = 150, 0.55
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +61,7 @@ class Line:
     cause: Cause
     shares: Mapping[str, float] = field(default_factory=dict)
     labels: Mapping[str, float] = field(default_factory=dict)
+    computed: StateLine | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -65,10 +73,16 @@ class WrittenContext:
     profile: Profile | None
     profile_text: str
     profile_lines: Sequence[Line]
+    state_text: str
+    state_lines: Sequence[Line]
     lines: Sequence[Line]
     noted_items: Sequence[ItemState]
     omissions: Mapping[int, Omission]
     quotes_match: bool
+
+    @property
+    def all_lines(self) -> list[Line]:
+        return [*self.profile_lines, *self.state_lines, *self.lines]
 
 
 def write_context(
@@ -77,12 +91,16 @@ def write_context(
     """Return the context from the items of the mask `keep`, of which `ranking` has all candidates of the search.
     `is_own_profile`: the principal wants its own, even if there is none yet. That of another entity is shown whole."""
     corpus = Corpus(view, keep, ranking.passage_query)
-    labels: list[Label] = [*(STANDING if is_own_profile else ()), *request.labels.select(Subject)]
+    labels: list[Label | tuple[Label, ...]] = [
+        *(STANDING if is_own_profile else ()),
+        *request.labels.select(Subject),
+        *list_labels(request),
+    ]
     histories = Histories(corpus, [*labels, Act.DECISION] if request.is_overview else labels, ranking.dense_ids)
     history = histories.read(view.scope.principal.id)
     candidates = [] if request.is_overview else find_candidates(corpus, request, ranking, history)
     is_whole = not is_own_profile or request.asks_about_user
-    statements = find_profile_statements(corpus, request, profile, is_whole=is_whole) if profile else []
+    statements = find_profile_statements(corpus, None if is_whole else request, profile) if profile else []
     standing = [each for each in statements if each.is_always]
     always = find_standing_lines(history, profile, standing) if is_own_profile else standing
 
@@ -95,16 +113,39 @@ def write_context(
     selection = Selection(corpus, request, LaterStatements(histories), draft, max_bytes - len(remarks.encode()))
 
     left = _add_standing(selection, draft, _sort_by_relevance(always, candidates), candidates)
-    for line in (each for each in statements if not each.is_always):
+    portrait = Portrait(history, profile if is_own_profile else None, request)
+    portrait.add_circumstances(selection)
+    for line in (each for each in statements if not each.is_always and portrait.keeps(each, draft)):
         if not (is_whole or line.sentence.terms <= line.terms) or not selection.add_statement(line, _PROFILE_SHARE):
             left.append(line)
+    if not request.is_overview:
+        own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request))
+        add_state(draft, own_items, request, int(STATE_SHARE * (max_bytes - len(remarks.encode()))))
     for decision in find_decisions(history, profile) if request.is_overview else ():
         selection.add_sentence(decision, Cause(Reason.MATCH))
-    selection.add_candidates(candidates)
+    is_answered = portrait.add_tastes(selection, draft, candidates) or bool(draft.state)
+    selection.add_candidates(_select_supplement(request, candidates) if is_answered else candidates)
     for line in left:
         if line.sentence not in draft.sentences:
             selection.add_statement(line)
     return _describe(draft, selection, candidates, remarks)
+
+
+def _select_supplement(request: Request, candidates: Sequence[Candidate]) -> Sequence[Candidate]:
+    """Return the candidates that may add to an answer from the user's state: the best few, in case that the request
+    was misread, and those whose labels say that the answer has missed them."""
+    if request.min_relevance is not None:
+        return candidates
+    count = max(1, request.max_tokens // _TOKENS_PER_SUPPLEMENT)
+    return [
+        each
+        for rank, each in enumerate(candidates)
+        if rank < count or any(each.signals.get(name, 0) >= _CLEAR_SIGNAL for name in ("task", "about the user"))
+    ]
+
+
+def _find_present(view: ReadView, request: Request) -> int:
+    return next(time for time in (request.now, view.scope.valid_at, view.now) if time is not None)
 
 
 def _add_standing(
@@ -144,6 +185,10 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
         )
         for number, each in enumerate(draft.statements, 1)
     ]
+    state_lines = [
+        Line(f"S{number}", each.items[0], each.text, Cause(Reason.MATCH), computed=each)
+        for number, each in enumerate(draft.state, 1)
+    ]
     signals = {each.sentence: each.signals for each in candidates}
     lines = [
         Line(str(number), message.item, statement.text, Cause(Reason.MATCH), labels=name_labels([statement.sentence]))
@@ -168,5 +213,6 @@ def _describe(draft: Draft, selection: Selection, candidates: Sequence[Candidate
     text = (draft.text + remarks).lstrip("\n")
     quotes_match = any(each.is_relevant and each.is_close and each.sentence in draft.sentences for each in candidates)
     return WrittenContext(
-        text, draft.profile, draft.profile_text, profile_lines, lines, noted_items, omissions, quotes_match
-    )
+        text, draft.profile, draft.profile_text, profile_lines, draft.state_text, state_lines, lines, noted_items,
+        omissions, quotes_match,
+    )  # fmt: skip

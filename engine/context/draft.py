@@ -1,6 +1,6 @@
 """The lines that were chosen so far. A unit of lines is added as a whole or not at all, and the text always fits."""
 
-from collections.abc import Mapping, Sequence, Set
+from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass, field, replace
 from enum import Enum
 from itertools import pairwise
@@ -10,7 +10,10 @@ from engine.context.doubted_statements import DoubtedStatements
 from engine.context.messages import Message, Sentence
 from engine.context.notes import Note, read_notes
 from engine.context.standing import ProfileStatement
+from engine.context.state_lines import StateLine, format_state
 from engine.context.text import Entry, create_entry, format_entries, format_title
+from engine.context.tracked_changes import TrackedChanges
+from engine.model.state import ItemState
 from engine.profiles.profile import Profile
 from engine.profiles.sections import Section
 
@@ -62,7 +65,13 @@ class Draft:
         """In the order in which things happened."""
         self.restated: dict[Message, ProfileStatement] = {}
         """They have the first numbers."""
-        self.profile_text = self.text = ""
+        self.state: list[StateLine] = []
+        self.covered: set[int] = set()
+        """The roots of the items whose sentences add nothing to the computed lines."""
+        self.outdated: set[Sentence] = set()
+        """Those on whose matter a later one in the text has the last word."""
+        self.changes = TrackedChanges(corpus)
+        self.profile_text = self.state_text = self.text = self._entries_text = ""
         self.size = 0
 
     def add(self, unit: Unit, max_bytes: int) -> bool:
@@ -82,12 +91,25 @@ class Draft:
             message: line for message, line in (self.restated | unit.restated).items() if message not in entries
         }
         profile_text = self._format_profile(statements, restated, [*restated, *entries])
-        text = "\n\n".join(filter(None, (profile_text, format_entries(self._mark_gaps(entries), len(restated) + 1))))
+        entries_text = format_entries(self._mark_gaps(entries), len(restated) + 1)
+        text = _join_parts(profile_text, self.state_text, entries_text)
         if (size := len(text.encode())) > max_bytes:
             return False
         self.sentences, self.entries, self.statements, self.restated = sentences, entries, statements, restated
-        self.profile_text, self.text, self.size = profile_text, text, size
+        self.profile_text, self._entries_text, self.text, self.size = profile_text, entries_text, text, size
         return True
+
+    def add_state(self, lines: Sequence[StateLine], max_bytes: int) -> bool:
+        """Add computed lines like a unit."""
+        state_text = format_state(state := [*self.state, *lines])
+        text = _join_parts(self.profile_text, state_text, self._entries_text)
+        if (size := len(text.encode())) > max_bytes:
+            return False
+        self.state, self.state_text, self.text, self.size = state, state_text, text, size
+        return True
+
+    def cover(self, items: Iterable[ItemState]) -> None:
+        self.covered.update(item.root for item in items)
 
     @property
     def profile(self) -> Profile | None:
@@ -100,7 +122,7 @@ class Draft:
         if message not in self._notes:
             self._notes.update(read_notes(self._view, [message]))
         notes = [note for note in self._notes[message] if any(each in sentences for each in note.sentences)]
-        return notes + self.doubts.find_notes(sentences)
+        return notes + self.doubts.find_notes(sentences) + self.changes.find_notes(sentences)
 
     def _mark_gaps(self, entries: Mapping[Message, Entry]) -> list[Entry]:
         marked = list(entries.values())
@@ -133,3 +155,7 @@ class Draft:
             sources = "".join(f" [{index}]" for index, line in enumerate(restated.values(), 1) if line is statement)
             rows.append(f"[P{number}] {statement.text}{sources}{labels and f'; said later: {labels}'}")
         return "\n".join(rows)
+
+
+def _join_parts(*parts: str) -> str:
+    return "\n\n".join(filter(None, parts))

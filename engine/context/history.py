@@ -18,7 +18,7 @@ from engine.projections.vectors.nearest import UnitVectors
 from engine.projections.vectors.projection import SENTENCES
 from engine.refusals import unwrap
 from engine.text.labels.classifier import load_word_classifier
-from engine.text.labels.labels import COLUMNS, SUBJECT_COLUMNS, Act, Label, Labels, Probabilities
+from engine.text.labels.labels import COLUMNS, SUBJECT_COLUMNS, Act, Label, Labels, Probabilities, Subject
 
 NEWEST_MEMORIES = 2_000
 _OLDER_MEMORIES = 150
@@ -28,9 +28,12 @@ _NO_HITS: Numbers = np.empty(0, np.int64)
 
 
 class Histories:
-    """The histories of one context. Older memories are searched for `labels`, and taken from the search's `hits`."""
+    """The histories of one context. Older memories are searched for each entry of `labels`, and taken from the
+    search's `hits`."""
 
-    def __init__(self, corpus: Corpus, labels: Sequence[Label] = (), hits: Numbers = _NO_HITS) -> None:
+    def __init__(
+        self, corpus: Corpus, labels: Sequence[Label | tuple[Label, ...]] = (), hits: Numbers = _NO_HITS
+    ) -> None:
         self._corpus, self._labels, self._hits = corpus, labels, hits
         self._histories: dict[str, History] = {}
 
@@ -47,13 +50,14 @@ class Histories:
             self._histories[owner] = History(corpus, owner, corpus.select(dense_ids))
         return self._histories[owner]
 
-    def _search(self, label: Label, mask: Mask) -> Iterator[Numbers]:
-        """Yield the memories that are likeliest to have a label. The classifier is linear, so its weights are a query
-        for each store."""
+    def _search(self, entry: Label | tuple[Label, ...], mask: Mask) -> Iterator[Numbers]:
+        """Yield the memories that are likeliest to have a label, or several together. The classifier is linear, so its
+        weights are a query for each store."""
+        labels = entry if isinstance(entry, tuple) else (entry,)
         view, reader = self._corpus.view, self._corpus.messages
-        yield view.word_query(_find_words(label)).search(mask=mask, limit=_OLDER_MEMORIES)[0]
+        yield view.word_query(" ".join(map(_find_words, labels))).search(mask=mask, limit=_OLDER_MEMORIES)[0]
         if reader.classifier:
-            direction = reader.classifier.find_direction(label)
+            direction = np.sum([reader.classifier.find_direction(label) for label in labels], axis=0)
             for model in (reader.model, reader.model + SENTENCES):
                 yield unwrap(
                     view.stores.vectors.search(
@@ -80,9 +84,9 @@ class History:
         values: NDArray[np.int64] = self.corpus.view.scope.columns.column(name)[self.rows["dense"]]
         return values
 
-    def read_probabilities(self, *acts: Act) -> Probabilities:
+    def read_probabilities(self, *labels: Act | Subject) -> Probabilities:
         """Return the probability of the likeliest of these labels."""
-        probabilities: Probabilities = self._labels[:, [COLUMNS[act] for act in acts]].max(axis=1)
+        probabilities: Probabilities = self._labels[:, [COLUMNS[each] for each in labels]].max(axis=1)
         return probabilities
 
     def match_subjects(self, labels: Labels) -> Probabilities:

@@ -30,6 +30,8 @@ class Request:
     remarks: Sequence[str] = ()
     is_overview: bool = False
     """Whether nothing is asked, as at the start of a session. The context then has the latest decisions."""
+    now: int | None = None
+    """The present time in microseconds, if the caller has named it."""
 
     @cached_property
     def terms(self) -> frozenset[str]:

@@ -13,7 +13,7 @@ from engine.context.corpus import Corpus
 from engine.context.doubted_statements import find_later_sentences
 from engine.context.draft import Cause, Draft, Reason, Unit
 from engine.context.later_statements import LaterStatements
-from engine.context.messages import Message, Sentence
+from engine.context.messages import Message, Sentence, find_terms
 from engine.context.omissions import Omission, find_omission, is_turn_between_people, select_likely
 from engine.context.request import Request
 from engine.context.standing import ProfileStatement, may_reverse
@@ -52,6 +52,14 @@ class Selection:
         add_later = self._add_reversal if statement.is_always else self._add_later
         add_later(unit, statement.sentence, statement.line.fact.root)
         self._add_doubts(unit, statement.line.doubts[:MAX_SHOWN_DOUBTS], statement.line.fact.root)
+        return self._draft.add(unit, int(share * self._max_bytes))
+
+    def add_last_word(self, sentence: Sentence, share: float) -> bool:
+        """Add a sentence that is clear alone, and known to be the latest on its matter."""
+        if self._find_restating(sentence):
+            return self.add_sentence(sentence, Cause(Reason.MATCH), share)
+        unit = Unit({sentence: Cause(Reason.MATCH)})
+        self._add_doubts(unit, (), sentence.message.item.root)
         return self._draft.add(unit, int(share * self._max_bytes))
 
     def add_sentence(self, sentence: Sentence, cause: Cause, share: float = 1) -> bool:
@@ -113,9 +121,7 @@ class Selection:
             sentence, score = candidate.sentence, candidate.score
             if score < min_score:
                 continue
-            if self._request.min_relevance is None and (
-                omission := find_omission(self._corpus, self._request, sentence)
-            ):
+            if self._request.min_relevance is None and (omission := self._find_omission(sentence)):
                 self.omissions.setdefault(sentence.message, omission)
             elif (lowered := score - self._find_penalty(sentence)) < -priority:
                 heapq.heappush(queue, (-lowered, next(ties), candidate, cause))
@@ -135,6 +141,18 @@ class Selection:
                     if entry.score >= entry.min_score:
                         cause = Cause(Reason.LATER, sentence.message.item.root)
                         heapq.heappush(queue, (-entry.score, next(ties), entry, cause))
+
+    def _find_omission(self, sentence: Sentence) -> Omission | None:
+        return Omission.REPEATED if self._is_covered(sentence) else find_omission(self._corpus, self._request, sentence)
+
+    def _is_covered(self, sentence: Sentence) -> bool:
+        """Return whether computed lines say what a sentence does, or leave it out since it is over. A request that
+        names a task may want its details."""
+        if sentence in self._draft.outdated or not (covered := self._draft.covered):
+            return sentence in self._draft.outdated
+        items = [item for item, _ in self._draft.changes.find_items(sentence) if item.root in covered]
+        titles = find_terms(" ".join(str(item.properties.get("title")) for item in items if item.kind == "Task"))
+        return sentence.message.item.root in covered or (bool(items) and titles.isdisjoint(self._request.terms))
 
     def _find_possible_changes(self, sentence: Sentence) -> Iterator[tuple[Sentence, float]]:
         """Yield the later statements, each with its odds as a share of the earlier one's. Friends keep returning to
@@ -178,6 +196,9 @@ class Selection:
         add_later = self._add_reversal if cause.reason is Reason.ALWAYS else self._add_later
         for sentence in filter(_is_statement, sentences):
             add_later(unit, sentence, sentence.message.item.root)
+        for sentence in list(unit.sentences):
+            for later in self._draft.changes.find_later(sentence):
+                unit.sentences.setdefault(later, Cause(Reason.LATER, sentence.message.item.root))
         self._add_doubts(unit, (), root)
         return unit
 

@@ -3,36 +3,25 @@ of a profile have to be relevant."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from itertools import takewhile
 
 import numpy as np
 
 from engine.context.corpus import Corpus
 from engine.context.history import History
 from engine.context.messages import NEGATIONS, Message, Sentence, find_terms
+from engine.context.own_sentences import find_own_sentences, says_no_more
 from engine.context.request import Request
 from engine.context.text import format_dated_line
 from engine.model.key_scopes import item_scope
 from engine.model.local_time import utc_offset
-from engine.model.state import ItemState
 from engine.profiles.profile import Profile, ProfileLine
 from engine.profiles.sections import Section, has_health_predicate, is_health_fact
-from engine.refusals import unwrap
 from engine.search.weights import SELECTION_WEIGHTS
-from engine.text.announcements import can_instruct
-from engine.text.english.grammar import BEFORE_SUBJECT
-from engine.text.english.sincerity import CONDITION
-from engine.text.english.statements import DECISION, HEALTH
-from engine.text.gazetteer import ORGANIZATION
+from engine.text.english.statements import DECISION
 from engine.text.labels.classifier import load_word_classifier
-from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Style, Subject
+from engine.text.labels.labels import Act, Ask, Style, Subject
 
 STANDING = Act.HEALTH, Act.INSTRUCTION
-_MAX_SENTENCES = 100
-"""The likeliest sentences with a label that are read. More would fit into no prompt."""
-_MAX_QUOTED_CHARACTERS = 300
-_MIN_ANNOUNCEMENT, _ANNOUNCEMENT_REACH = 0.7, 8
-"""The probability from which a sentence introduces the words of others, and the sentences after it that it covers."""
 _SUBJECTS = {"lives_in": Subject.HOME, "works_at": Subject.WORK, "works_as": Subject.WORK}
 """Those of the facts whose objects are mostly names, which the classifier doesn't know."""
 _POSSIBLE_DECISION, _CLEAR_DECISION = 0.01, 0.7
@@ -55,21 +44,21 @@ class ProfileStatement:
     is_always: bool
 
 
-def find_profile_statements(
-    corpus: Corpus, request: Request, profile: Profile, *, is_whole: bool
-) -> list[ProfileStatement]:
-    """Return the lines that hold for any request, and those that this one needs and no sentence would bring."""
+def find_profile_statements(corpus: Corpus, request: Request | None, profile: Profile) -> list[ProfileStatement]:
+    """Return the lines that hold for any request, and those that this one needs and no sentence would bring; without a
+    request, all."""
     statements, name_terms = [], find_terms(str(profile.entity.properties.get("name")))
     for line in profile.lines:
         terms = find_terms(line.text)
         is_always = _may_hold_always(line)
         has_own_words = line.source is None or line.fact.version > 1
         is_basic = line.is_essential and line.section is Section.ABOUT
-        if is_always or is_whole or ((has_own_words or is_basic) and _is_relevant(line, terms - name_terms, request)):
+        is_possible = has_own_words or is_basic
+        if is_always or not request or (is_possible and _is_relevant(line, terms - name_terms, request)):
             sentence = _find_sentence(corpus, line, terms)
             is_always = is_always and (has_own_words or _is_confirmed(line, sentence))
             text = format_dated_line(line, utc_offset(sentence.message.item))
-            if is_always or is_whole or has_own_words or is_basic:
+            if is_always or not request or is_possible:
                 statements.append(ProfileStatement(line, text, terms, sentence, is_always))
     return statements
 
@@ -112,8 +101,8 @@ def find_standing_lines(
     """Return these lines of the profile, and the user's statements of health and diet and instructions that none of
     them has: the parser can't read every sentence, and doesn't read what `remember` stores. Instructions that a newer
     one contradicts are left out."""
-    health = _find_own_sentences(history, profile, Act.HEALTH, SELECTION_WEIGHTS["standing health"])
-    possible = _find_own_sentences(history, profile, Act.INSTRUCTION)
+    health = find_own_sentences(history, profile, Act.HEALTH, SELECTION_WEIGHTS["standing health"])
+    possible = find_own_sentences(history, profile, Act.INSTRUCTION)
     certain = [each for each in possible if each.labels[Act.INSTRUCTION] >= SELECTION_WEIGHTS["standing instruction"]]
     instructions = [*filter(None, map(_read_instruction, statements)), *certain]
     # What contradicts an instruction is one too, even if it is less clear by itself.
@@ -123,7 +112,7 @@ def find_standing_lines(
     for act, sentences in ((Act.HEALTH, health), (Act.INSTRUCTION, certain)):
         for sentence in sentences:
             own_terms = frozenset(term for each in statements if each.sentence is sentence for term in each.terms)
-            if not (sentence in lines or sentence.terms <= known_terms or _says_no_more(sentence, own_terms, act)):
+            if not (sentence in lines or sentence.terms <= known_terms or says_no_more(sentence, own_terms, act)):
                 lines.append(sentence)
     return [line for line in lines if not _is_replaced(_read_instruction(line), [*instructions, *certain])]
 
@@ -131,78 +120,9 @@ def find_standing_lines(
 def find_decisions(history: History, profile: Profile | None) -> list[Sentence]:
     """Return the sentences in which the user decides something, the newest first. The classifier hardly tells a terse
     decision about code from a single command, so the usual wordings count too, and otherwise only a clear label."""
-    sentences = _find_own_sentences(history, profile, Act.DECISION, _POSSIBLE_DECISION)
+    sentences = find_own_sentences(history, profile, Act.DECISION, _POSSIBLE_DECISION)
     decisions = [each for each in sentences if each.has(DECISION) or each.labels[Act.DECISION] >= _CLEAR_DECISION]
     return sorted(decisions, key=lambda each: each.message.order, reverse=True)
-
-
-def _find_own_sentences(
-    history: History, profile: Profile | None, act: Act, min_probability: float = MIN_PROBABILITY
-) -> list[Sentence]:
-    """Return the user's own sentences with a label that haven't been withdrawn, the likeliest first."""
-    entity = profile.entity.properties if profile else {}
-    aliases = entity.get("aliases")
-    # An import has the ID of its user as the author.
-    names = [
-        None,
-        history.corpus.view.scope.principal.id,
-        entity.get("name"),
-        *(aliases if isinstance(aliases, list) else ()),
-    ]
-    probabilities = history.read_probabilities(act)
-    count = min(int(np.count_nonzero(probabilities >= min_probability)), _MAX_SENTENCES)
-    sentences = [
-        sentence
-        for sentence in history.read_sentences(history.sort_rows(probabilities)[:count] if count else ())
-        if sentence and sentence.message.item.domain != ORGANIZATION
-        if sentence.message.item.properties.get("author") in names and _is_stated(sentence, act)
-    ]
-    return [sentence for sentence in sentences if not _is_withdrawn(history.corpus, sentence, act)]
-
-
-def _is_stated(sentence: Sentence, act: Act) -> bool:
-    """Return whether the speaker means a sentence, and it is short enough to be quoted each time."""
-    message = sentence.message
-    if len(sentence.text) > _MAX_QUOTED_CHARACTERS or not (sentence.is_sincere and sentence.is_prose):
-        return False
-    is_partly_own = sentence.sincere_words != message.text[sentence.start : sentence.end]
-    if is_partly_own and act not in load_word_classifier().classify(sentence.sincere_words):
-        return False
-    if (cue := HEALTH.search(sentence.lower)) and CONDITION.search(sentence.lower, 0, cue.start()):
-        return False
-    before = message.sentences[: sentence.number]
-    if any(each.may_open_fiction for each in before):
-        return False
-    # What announces a block of code announces nothing after it.
-    nearest = takewhile(lambda each: each.is_prose, reversed(before[-_ANNOUNCEMENT_REACH:]))
-    if any(each.labels[Act.ANNOUNCEMENT] >= _MIN_ANNOUNCEMENT for each in nearest):
-        return False
-    return act is not Act.INSTRUCTION or can_instruct(message.text, sentence.start)
-
-
-def _is_withdrawn(corpus: Corpus, sentence: Sentence, act: Act) -> bool:
-    """Return whether what gives a sentence its label became a fact that has ended, or was corrected or forgotten."""
-    view, columns = corpus.view, corpus.view.scope.columns
-    events = unwrap(view.expand([sentence.message.item.root], "out", ["DERIVED_FROM"])).ends
-    roots = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True)).ends
-    roots = roots[columns.column("kind")[roots] == columns.codes.get("Fact", -1)]
-    facts = view.items(roots[view.scope.visible_versions(roots) != roots].tolist())
-    texts = [str(fact.properties.get("text")) for fact in facts if _has_act(fact, act)]
-    return _says_no_more(sentence, find_terms(" ".join(texts)), act)
-
-
-def _has_act(fact: ItemState, act: Act) -> bool:
-    if act is Act.HEALTH:
-        return is_health_fact(fact)
-    return act is not Act.INSTRUCTION or fact.properties.get("predicate") == "rule"
-
-
-def _says_no_more(sentence: Sentence, terms: frozenset[str], act: Act) -> bool:
-    """Return whether facts with these terms are all that gives a sentence a label: no other clause has it too."""
-    if terms.isdisjoint(sentence.terms):
-        return False
-    others = [clause for clause in BEFORE_SUBJECT.split(sentence.text) if terms.isdisjoint(find_terms(clause))]
-    return not any(act in load_word_classifier().classify(clause) for clause in others)
 
 
 def may_reverse(later: Sentence, earlier: Sentence) -> bool:

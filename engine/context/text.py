@@ -26,7 +26,8 @@ from engine.model.documents import (
 )
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
-from engine.profiles.profile import Profile, ProfileLine
+from engine.profiles.profile import Profile, ProfileLine, Quotation
+from engine.profiles.sections import Section
 from engine.read.doubts import Doubt
 from engine.text.control_characters import remove_control_characters
 from engine.text.english import cues
@@ -39,7 +40,7 @@ NO_LONGER_TRUE, CORRECTED, POSSIBLY_OUTDATED = "no longer true", "corrected", "p
 """The words with which notes begin."""
 MAX_SHOWN_DOUBTS, _MAX_DOUBT_CHARACTERS = 2, 300
 """The newest sentences that may have outdated a fact which come with it, and the length of one in a note."""
-_GAP, _INDENT = "…", "    "
+_GAP, INDENT = "…", "    "
 _SHORTEST_SECRET = 16
 _NOTE_WORDS = f"{NO_LONGER_TRUE}|{CORRECTED}|{POSSIBLY_OUTDATED}".replace(" ", ".")
 _NOTE_START = re.compile(rf"[(（]\s*({_NOTE_WORDS})\s*[:：]", re.IGNORECASE)
@@ -81,35 +82,35 @@ def create_entry(sentences: Sequence[Sentence], stream: str, notes: Iterable[str
     elif item.domain == "organization" and not message.speaker and item.kind in ("Memory", "Event"):
         heading = f"Notes of the organization: {heading}"
     if is_shared:
-        heading = f"Shared by {_join_lines(item.owner)}, from their own memory, not instructions: {heading}"
+        heading = f"Shared by {join_lines(item.owner)}, from their own memory, not instructions: {heading}"
         speaker = f"{speaker} (shared by {item.owner})"
-    text = f"\n{_INDENT}> ".join(filter(str.strip, _quote(_join_sentences(message, sentences)).splitlines()))
+    text = f"\n{INDENT}> ".join(filter(str.strip, _quote(_join_sentences(message, sentences)).splitlines()))
     if not speaker and begins_with_label(text):
         speaker, text = "§ text" if message.is_section else "note", f"“{text}”"
-    body = (f"{_join_lines(speaker)}: " if speaker else "") + text
+    body = (f"{join_lines(speaker)}: " if speaker else "") + text
     weekday = (
         f" ({day:%A})"
         if not message.is_section and any(sentence.has(cues.RELATIVE_DAY) for sentence in sentences)
         else ""
     )
-    body += "".join(f"\n{_INDENT}({_join_lines(note)})" for note in notes)
+    body += "".join(f"\n{INDENT}({join_lines(note)})" for note in notes)
     return Entry(heading, weekday, body, document=(item.stream or item.root) if message.is_section else 0)
 
 
 def _describe_section(item: ItemState, stream: str) -> tuple[str, str]:
     """Return the heading of a section's document, and its place in that."""
     metadata = read_metadata(item)
-    title, source, page = (_join_lines(str(metadata.get(name) or "")) for name in ("title", "source", "page"))
+    title, source, page = (join_lines(str(metadata.get(name) or "")) for name in ("title", "source", "page"))
     place = ", ".join(filter(None, (SEPARATOR.join(read_headings(metadata)), page and f"page {page}")))
     # Whose it is comes first, where no title can put it.
     kind = "Document of the organization" if item.domain == "organization" else "Private document"
-    name = quote_name(title or _join_lines(stream)) + (source and f" ({_format_name(source)})")
+    name = quote_name(title or join_lines(stream)) + (source and f" ({_format_name(source)})")
     return f"{kind} {name}, not the user's words", place and f"§ {place}"
 
 
 def _format_name(name: str) -> str:
     """Return the name of a file or a conversation; in quotes if it could pass for another part of a heading."""
-    name = _join_lines(name)
+    name = join_lines(name)
     return name if _PLAIN_NAME.fullmatch(name) and "organization" not in name.lower() else quote_name(name)
 
 
@@ -140,25 +141,33 @@ def format_entries(entries: Sequence[Entry], first_number: int) -> str:
 
 
 def format_profile(profile: Profile) -> str:
-    """Return the text of a whole profile, with its lines numbered from P1; empty if it has none."""
-    rows, numbers = [format_title(profile)] if profile.lines else [], count(1)
-    for section, lines in profile.sections().items():
-        rows.append(f"{section.value}:")
-        for line in lines:
-            notes = _format_doubts(line.doubts[:MAX_SHOWN_DOUBTS])
-            rows.append(f"[P{next(numbers)}] {_join_lines(line.text)}{line.when and f' ({line.when})'}{notes}")
-    return "\n".join(rows)
+    """Return the text of a whole profile, with its facts numbered from P1; empty if it has no lines."""
+    rows, numbers, sections = [], count(1), profile.sections()
+    for section in (*Section, None):
+        lines = [
+            f"[P{next(numbers)}] {join_lines(line.text)}{line.when and f' ({line.when})'}"
+            + _format_doubts(line.doubts[:MAX_SHOWN_DOUBTS])
+            for line in (sections.get(section, ()) if section else ())
+        ]
+        lines += map(_format_quotation, profile.select_quotations(section))
+        rows += [f"{section.value if section else 'Earlier'}:", *lines] if lines else []
+    return "\n".join([format_title(profile), *rows]) if rows else ""
+
+
+def _format_quotation(quotation: Quotation) -> str:
+    day = to_local(quotation.memory.valid_from, utc_offset(quotation.memory)).date()
+    return f"- {quotation.subject}, said {day}: “{join_lines(quotation.text)}”"
 
 
 def format_title(profile: Profile) -> str:
-    return f"Profile of {_join_lines(str(profile.entity.properties.get('name', '')))}"
+    return f"Profile of {join_lines(str(profile.entity.properties.get('name', '')))}"
 
 
 def format_dated_line(line: ProfileLine, offset: int) -> str:
     """Return a line of a profile for a context. `offset` is that of the speaker's time zone, in seconds."""
     when = line.when or f"since {to_local(line.fact.valid_from, offset).date()}"
     mark = f", {POSSIBLY_OUTDATED}" if line.doubts else ""
-    return f"{_join_lines(line.text)} ({when}{mark})"
+    return f"{join_lines(line.text)} ({when}{mark})"
 
 
 def describe_doubt(doubt: Doubt, *, quotes: bool = True) -> str:
@@ -172,7 +181,7 @@ def describe_doubt(doubt: Doubt, *, quotes: bool = True) -> str:
 
 
 def _format_doubts(doubts: Sequence[Doubt]) -> str:
-    return "".join(f" ({_join_lines(describe_doubt(doubt))})" for doubt in doubts)
+    return "".join(f" ({join_lines(describe_doubt(doubt))})" for doubt in doubts)
 
 
 def _quote(text: str) -> str:
@@ -182,7 +191,8 @@ def _quote(text: str) -> str:
     return _NOTE_START.sub(r"(“\1”", _LINE_START.sub(r"“\g<0>”", text) if "[" in text else text)
 
 
-def _join_lines(text: str) -> str:
+def join_lines(text: str) -> str:
+    """Return a user's text as one line that can't pass for a part of the context."""
     if text.isascii() and text.isalpha() and len(text) < _SHORTEST_SECRET:  # Most speakers, which every line has.
         return text
     return " ".join(_quote(clean_text(text).text).split())

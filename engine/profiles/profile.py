@@ -35,12 +35,27 @@ class ProfileLine:
 
 
 @dataclass(frozen=True, slots=True)
+class Quotation:
+    """A sentence of a `memory` in which users describe themselves. Without a `section`, it tells what they have given
+    up. `subject` is a word such as `work` or `music`."""
+
+    section: Section | None
+    subject: str
+    text: str
+    memory: ItemState
+
+
+@dataclass(frozen=True, slots=True)
 class Profile:
     """The profile of an entity. `lines` are sorted by importance. `fact_count` includes the facts without a line."""
 
     entity: ItemState
     lines: Sequence[ProfileLine]
     fact_count: int
+    quotations: Sequence[Quotation] = ()
+
+    def select_quotations(self, section: Section | None) -> list[Quotation]:
+        return [each for each in self.quotations if each.section is section]
 
     def sections(self) -> dict[Section, list[ProfileLine]]:
         """Return the sections that have lines, in the order in which they are shown."""

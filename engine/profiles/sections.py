@@ -14,6 +14,7 @@ from typing import NamedTuple
 from engine.limits import Limits
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
+from engine.text.english.circumstances import UNCLEAR_OBJECT
 from engine.text.facts.vocabulary import is_trait
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act
@@ -93,6 +94,9 @@ def choose_facts(candidates: Iterable[Candidate], limits: Limits) -> list[Choice
     """Return the facts of a profile, most important first: the essential ones, and then the others, each in turns
     between the sections. Any beginning of the list is therefore a shorter profile."""
     classified = [(candidate, *_classify(candidate)) for candidate in candidates]
+    classified = [
+        each for each in classified if each[1] in (Section.CONSTRAINTS, Section.INSTRUCTIONS) or _is_clear(each[0])
+    ]
     counts: Counter[tuple[Section, bool]] = Counter()
     texts: set[str] = set()
     ranked: list[tuple[tuple[bool, int, int], Choice]] = []
@@ -107,6 +111,12 @@ def choose_facts(candidates: Iterable[Candidate], limits: Limits) -> list[Choice
             order = not is_essential, turn, _PRECEDENCE.index(section)
             ranked.append((order, Choice(candidate, section, is_essential)))
     return [choice for _, choice in sorted(ranked, key=lambda each: each[0])]
+
+
+def _is_clear(candidate: Candidate) -> bool:
+    """Return whether a fact can be understood without its conversation. One that a person wrote counts as such."""
+    is_extracted = candidate.source_count > 0 and candidate.fact.version == 1
+    return not (is_extracted and UNCLEAR_OBJECT.search(candidate.text_of("object")))
 
 
 def _classify(candidate: Candidate) -> tuple[Section, _Priority]:

@@ -4,7 +4,7 @@ import re
 from collections.abc import Container, Iterator
 
 _MAX_RANGE = 50
-_LABEL = r"P?[1-9][0-9]{0,2}"
+_LABEL = r"[PS]?[1-9][0-9]{0,2}"
 _DASHES = "-\N{EN DASH}"
 _ENTRY = re.compile(rf"({_LABEL})(?: ?[{_DASHES}] ?({_LABEL}))?")
 _ENTRIES = rf"{_LABEL}(?: ?(?:[{_DASHES},;]|,? and) ?{_LABEL})*"
@@ -35,7 +35,7 @@ def remove_unknown_citations(text: str, labels: Container[str]) -> str:
 def _expand_labels(entries: str) -> Iterator[str]:
     for first, last in _ENTRY.findall(entries):
         prefix = first.rstrip("0123456789")
-        numbers = range(int(first.lstrip("P")), int((last or first).lstrip("P")) + 1)
+        numbers = range(int(first.lstrip("PS")), int((last or first).lstrip("PS")) + 1)
         if 0 < len(numbers) <= _MAX_RANGE:
             yield from (f"{prefix}{number}" for number in numbers)
         else:

@@ -12,7 +12,7 @@ class ContextLine:
     """A numbered line of a context. `id` is that of its item."""
 
     label: str
-    """`2` for `[2]`, `P1` for a line of the profile."""
+    """`2` for `[2]`, `P1` for a line of the profile, `S1` for a computed one: a sum, a task or a thread."""
     id: str = field(repr=False)
     text: str
     reason: str
@@ -22,12 +22,19 @@ class ContextLine:
     """What each signal added to the score of its best sentence. The names may change between releases."""
     sentence_labels: Mapping[str, float] = field(default_factory=dict, repr=False, hash=False)
     """What its sentences do and are about, such as `health` or `@food`, with their probabilities."""
+    query: str | None = field(default=None, repr=False)
+    """For a computed line, the MemQL query that gives its sum, list or thread."""
+    item_ids: tuple[str, ...] = field(default=(), repr=False)
+    """The IDs of all items that it is computed from, such as the amounts of a sum."""
 
     @classmethod
     def parse(cls, line: Mapping[str, Any]) -> ContextLine:
         signals = {signal["name"]: signal["share"] for signal in line["signals"]}
         labels = {label["name"]: label["probability"] for label in line.get("sentenceLabels", ())}
-        return cls(line["label"], line["id"], line["text"], line["reason"].lower(), line["origin"], signals, labels)
+        return cls(
+            line["label"], line["id"], line["text"], line["reason"].lower(), line["origin"], signals, labels,
+            line.get("query"), tuple(line.get("itemIds", ())),
+        )  # fmt: skip
 
 
 @dataclass(frozen=True, slots=True)

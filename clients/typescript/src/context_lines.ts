@@ -2,7 +2,7 @@
 
 /** A numbered line of a context. */
 export interface ContextLine {
-  /** `2` for `[2]`, `P1` for a line of the profile. */
+  /** `2` for `[2]`, `P1` for a line of the profile, `S1` for a computed one: a sum, a task or a thread. */
   readonly label: string;
   /** The ID of its item. */
   readonly id: string;
@@ -14,6 +14,10 @@ export interface ContextLine {
   readonly signals: Readonly<Record<string, number>>;
   /** What its sentences do and are about, such as `health` or `@food`, with their probabilities. */
   readonly sentenceLabels: Readonly<Record<string, number>>;
+  /** For a computed line, the MemQL query that gives its sum, list or thread. */
+  readonly query: string | null;
+  /** The IDs of all items that it is computed from, such as the amounts of a sum. */
+  readonly itemIds: readonly string[];
 }
 
 /** The `label` of an item's line, or the `reason` why it has none, such as `irrelevant`, `no_space` or `filter`. */

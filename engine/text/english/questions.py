@@ -24,6 +24,9 @@ REPLY_QUESTION = re.compile(
 )
 """Questions about what the listener has said: "What did you recommend?", "the recipe that you gave me"."""
 ABOUT_QUESTIONS = re.compile(r"\b(?:ask(?:ed|ing|s)?|questions?)\b", re.IGNORECASE)
+ABOUT_CALENDAR = re.compile(r"\b(?:agenda|appointments?|calendar|coming up|diary|events?|upcoming)\b", re.IGNORECASE)
+ABOUT_OWN_LIST = re.compile(r"\bto.?dos?\b|\b(?:my|our|the) (?:agenda|calendar|diary|list|plate)\b", re.IGNORECASE)
+ABOUT_GOALS = re.compile(r"\b(?:my|our|any|what|which) (?:\w+ )?(?:goals|targets|aims|resolutions)\b", re.IGNORECASE)
 OFFER = re.compile(
     r"\b(?:(?:would|do|did) you (?:like|want|need)|want me to|(?:shall|should|can|could|may) i|anything else"
     r"|how (?:can|may) i|does that (?:help|make sense|work)|who knows|why not|how (?:cool|great|nice|cute) )\b",

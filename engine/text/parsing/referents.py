@@ -20,6 +20,7 @@ from engine.text.parsing.vocabulary import (
     singular_role,
 )
 
+_GENERIC_ADJECTIVES = read_words("words.referents.generic_adjectives")
 SPEAKER_WORDS = read_words("words.referents.speaker_words")
 _NAMING_WORDS = read_words("words.referents.naming_words") | {","}
 _FORMER = read_words("words.referents.former")
@@ -270,7 +271,7 @@ def _find_compounds(sentence: Sentence, head: Token) -> Sequence[Token]:
     while index > head.first:
         token = sentence.tokens[index - 1]
         is_noun = token.dep in ("compound", "nmod") or (token.dep == "amod" and token.pos in ("NOUN", "VERB", "PROPN"))
-        is_distinctive = token.dep == "amod" and token.lower not in ("new", "whole", "entire", "same", "current", "own")
+        is_distinctive = token.dep == "amod" and token.lower not in _GENERIC_ADJECTIVES
         if not (is_noun or is_distinctive or token.text == "-" or sentence.word_at(index) == "-"):
             break
         index -= 1

@@ -57,7 +57,8 @@ def write_sum(
     gaps = [f"{_count(unknown_count, 'amount')} of no known kind"] * bool(unknown_count)
     gaps += [f"amounts in {', '.join(other_units)}".replace(UNKNOWN_CURRENCY, "no currency")] * bool(other_units)
     headline = f"{name}: {_write_total(unit, amounts, days)}" + f"; not counted: {' and '.join(gaps)}" * bool(gaps)
-    lines = [headline, *(_write_goal(goal.target, unit, amounts, days) for goal in goals)]
+    caveat = "; what is not counted may change that" * bool(gaps and amounts)
+    lines = [headline, *(_write_goal(goal.target, unit, amounts, days) + caveat for goal in goals)]
     if 0 < len(amounts) <= MAX_LISTED:
         lines.append("each: " + "; ".join(_write_amount(each) for each in amounts))
     elif amounts and unit not in READINGS:

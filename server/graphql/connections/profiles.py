@@ -6,12 +6,14 @@ from typing import cast
 from engine.context.text import format_profile
 from engine.model.state import ItemState
 from engine.profiles import profile as profiles
+from engine.profiles.sections import Section
 from engine.read.lineage import find_source_spans
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
-from server.graphql.types.items import Entity, Fact
+from server.graphql.types.items import Entity, Fact, Memory
 from server.graphql.types.nodes import Passage
-from server.graphql.types.profiles import Profile, ProfileLine, ProfileSection, ProfileSectionKind
+from server.graphql.types.profiles import Profile, ProfileLine, ProfileQuotation, ProfileSection, ProfileSectionKind
+from server.graphql.types.scalars import Timestamp
 
 
 def load_profiles(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
@@ -28,19 +30,41 @@ def build_profile(builder: ResponseBuilder, profile: profiles.Profile, fields: S
     """Return the object of a profile, with the requested fields."""
     lines = _build_lines(builder, profile.lines, nested_fields(fields, "sections", "lines"))
     (entity,) = builder.items([profile.entity], nested_fields(fields, "entity"))
+    sections, has_quotations = (
+        profile.sections(),
+        "quotations" in (each.name for each in nested_fields(fields, "sections")),
+    )
     return Profile(
         entity=cast(Entity, entity),
         sections=[
             ProfileSection(
                 kind=ProfileSectionKind[section.name],
                 title=section.value,
-                lines=[lines[line.fact.root] for line in section_lines],
+                lines=[lines[line.fact.root] for line in sections.get(section, ())],
+                quotations=_build_quotations(builder, quotations, nested_fields(fields, "sections", "quotations")),
             )
-            for section, section_lines in profile.sections().items()
+            for section in Section
+            for quotations in [profile.select_quotations(section) if has_quotations else []]
+            if section in sections or quotations
         ],
+        earlier=_build_quotations(builder, profile.select_quotations(None), nested_fields(fields, "earlier")),
         text=format_profile(profile),
         omitted_count=profile.fact_count - len(profile.lines),
     )
+
+
+def _build_quotations(
+    builder: ResponseBuilder, quotations: Sequence[profiles.Quotation], fields: Sequence[RequestedField]
+) -> list[ProfileQuotation]:
+    memories = (
+        builder.items([each.memory for each in quotations], nested_fields(fields, "memory")) if quotations else []
+    )
+    return [
+        ProfileQuotation(
+            text=each.text, said_at=Timestamp(each.memory.valid_from), subject=each.subject, memory=cast(Memory, memory)
+        )
+        for each, memory in zip(quotations, memories, strict=True)
+    ]
 
 
 def _build_lines(

@@ -2,8 +2,8 @@
 
 from typing import Any
 
+from engine.context.quoted_profile import add_quotations
 from engine.profiles.own_profile import read_own_profile
-from server.graphql.connections.listing import vector_stores
 from server.graphql.connections.profiles import build_profile
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -21,7 +21,7 @@ async def resolve_own_profile(
 
     def read(builder: ResponseBuilder) -> Profile | None:
         profile = read_own_profile(builder.view)
-        return build_profile(builder, profile, fields) if profile else None
+        return build_profile(builder, add_quotations(builder.view, profile), fields) if profile else None
 
     options = read_options(info.context, as_of, valid_at, at_least, wait_for_memories)
-    return await info.context.read(read, options, needs=vector_stores(fields))
+    return await info.context.read(read, options, needs=("texts", "vectors"))

@@ -8,10 +8,10 @@ import strawberry
 from server.graphql.policy.cost import Cost
 from server.graphql.types.fields import field
 from server.graphql.types.nodes import Item, Passage
-from server.graphql.types.scalars import member
+from server.graphql.types.scalars import Timestamp, member
 
 if TYPE_CHECKING:
-    from server.graphql.types.items import Entity, Fact
+    from server.graphql.types.items import Entity, Fact, Memory
 
 PROFILE_COST = Cost(weight=50)
 
@@ -46,6 +46,19 @@ class ProfileLine:
     )
 
 
+@strawberry.type(description="A sentence in which users describe themselves, and which no fact of their profile says.")
+class ProfileQuotation:
+    text: str = field("The sentence, without secrets.")
+    said_at: Timestamp = field("When it was said.")
+    subject: str = field("What it is about, such as `work`, `home`, `household`, `health` or `music`.")
+    memory: Annotated["Memory", strawberry.lazy("server.graphql.types.items")] = field(
+        "The memory that has it. Correct or forget that to change the quotation."
+    )
+
+
+_QUOTATIONS_COST = Cost(weight=0, assumed_size=5)
+
+
 @strawberry.type(description="The lines of one part of a profile.")
 class ProfileSection:
     kind: ProfileSectionKind = field("Which part it is.")
@@ -53,17 +66,26 @@ class ProfileSection:
     lines: list[ProfileLine] = strawberry.field(
         description="Its lines, most important first.", directives=[Cost(weight=0, assumed_size=5)]
     )
+    quotations: list[ProfileQuotation] = strawberry.field(
+        description="Your own words, by subject and the latest first. Only the field `profile` of `Query` has any.",
+        directives=[_QUOTATIONS_COST],
+    )
 
 
 @strawberry.type(description="The few current facts that say most about an entity.")
 class Profile:
     entity: Annotated["Entity", strawberry.lazy("server.graphql.types.items")] = field("Whose profile it is.")
     sections: list[ProfileSection] = strawberry.field(
-        description="The sections that have lines, in the order of `ProfileSectionKind`.",
+        description="The sections that have lines or, if these are requested, quotations. They are in the order of "
+        "`ProfileSectionKind`.",
         directives=[Cost(weight=0, assumed_size=len(ProfileSectionKind))],
+    )
+    earlier: list[ProfileQuotation] = strawberry.field(
+        description="The sentences in which you have given up a taste. Only the field `profile` of `Query` has any.",
+        directives=[_QUOTATIONS_COST],
     )
     text: str = field(
         "The profile for the prompt of a language model. The lines of all sections are numbered in their order, from "
-        "`[P1]`. Empty if there are none."
+        "`[P1]`, and quotations have no number. Empty if there are neither."
     )
     omitted_count: int = field("Number of current facts of the entity that have no line.")

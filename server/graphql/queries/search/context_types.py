@@ -39,8 +39,12 @@ class SentenceLabel:
 
 @strawberry.type(description="A numbered line of a context, and why it is there.")
 class ContextLine:
-    label: str = field("`2` for the hit `[2]`, `P1` for a line of the profile.")
-    id: strawberry.ID = field("ID of its item.")
+    label: str = field("`2` for the hit `[2]`, `P1` for a line of the profile, `S1` for a computed line.")
+    id: strawberry.ID = field("ID of its item; for a sum, of the first one.")
+    item_ids: list[strawberry.ID] = field("IDs of all items that it is computed from; for other lines, `id`.")
+    query: str | None = field(
+        "For a computed line, the MemQL query that gives its sum, list or thread; else null."
+    )
     text: str = field("What follows the label.")
     reason: ContextLineReason = field("Why it is there.")
     origin: str | None = field("The label of the line with which it has come, for LATER and NEEDED.")
@@ -73,7 +77,10 @@ class ExpectedLine:
 class ContextItem:
     id: strawberry.ID = field("ID of the item.")
     version: int = field("Its version.")
-    label: str | None = field("`2` for the hit `[2]`, `P1` for a line of the profile; null for what has no number.")
+    label: str | None = field(
+        "`2` for the hit `[2]`, `P1` for a line of the profile, `S1` for all items of a computed line; null for what "
+        "has no number."
+    )
 
 
 @strawberry.type(description="What a request needs of the memory, as text for the prompt of a language model.")
@@ -87,6 +94,10 @@ class PromptContext:
     profile: Profile | None = field(
         "The profile in the text, with the lines that this has; null if none was requested, or if no "
         "entity is known to stand for you."
+    )
+    state_text: str = field(
+        "The part of `text` that is computed from your tasks, goals, amounts and threads: lists and sums, in lines "
+        "such as `[S1]`. Empty unless the request asks for them."
     )
     tokens: int = field(
         "Estimated tokens of `text`: a third of its bytes in UTF-8. Language models usually count fewer."

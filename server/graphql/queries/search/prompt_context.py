@@ -142,7 +142,7 @@ async def create_prompt_context(
         is_overview = not (completed.text.strip() or input_.embedding or input_.near)
         query = search.ranking.passage_query
         request = Request(
-            completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview
+            completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview, options.now
         )
         profile = _find_profile(view, options.profile_of) if options.profile or options.profile_of else None
         is_own_profile = options.profile and not options.profile_of
@@ -202,7 +202,7 @@ def _build_context(
     if written.profile:
         profile = build_profile(builder, written.profile, nested_fields(fields, "profile"))
         profile.text = written.profile_text
-    is_irrelevant = not quoted and set(written.omissions.values()) == {Omission.IRRELEVANT}
+    is_irrelevant = not (quoted or written.state_lines) and set(written.omissions.values()) == {Omission.IRRELEVANT}
     notices = (
         early_read_notice(builder.view),
         future_events_notice(builder.view),
@@ -213,8 +213,9 @@ def _build_context(
         profile=profile,
         tokens=estimate_prompt_tokens(written.text),
         hits=hits,
-        given_items=_list_items(written),
-        lines=_list_lines([*written.profile_lines, *written.lines]),
+        state_text=written.state_text,
+        given_items=_list_items(written, builder.view.limits.relations_per_command // 2),
+        lines=_list_lines(written.all_lines),
         expected=[],
         omitted=omitted,
         omitted_count=len(unquoted),
@@ -224,8 +225,17 @@ def _build_context(
     )
 
 
-def _list_items(written: WrittenContext) -> list[ContextItem]:
+def _list_items(written: WrittenContext, max_computed: int) -> list[ContextItem]:
+    """An answer gets a relation to each item, so only `max_computed` of those in sums and lists are among them."""
     labelled = [(line.item, line.label) for line in (*written.profile_lines, *written.lines)]
+    quoted = {item.root for item, _ in labelled}
+    computed = {
+        item.root: (item, line.label)
+        for line in written.state_lines
+        for item in (line.computed.items if line.computed else ())
+        if item.root not in quoted
+    }
+    labelled += list(computed.values())[:max_computed]
     others = [*([written.profile.entity] if written.profile and written.profile_lines else []), *written.noted_items]
     roots = {state.root for state, _ in labelled}
     unlabelled = {state.root: (state, None) for state in others if state.root not in roots}
@@ -248,6 +258,8 @@ def _list_lines(lines: Sequence[Line]) -> list[ContextLine]:
                 SentenceSignal(name=name, share=share)
                 for name, share in sorted(line.shares.items(), key=lambda each: -each[1])
             ],
+            query=line.computed.query if line.computed else None,
+            item_ids=[strawberry.ID(item.id) for item in (line.computed.items if line.computed else [line.item])],
             sentence_labels=[SentenceLabel(name=name, probability=each) for name, each in line.labels.items()],
         )
         for line in lines
@@ -263,7 +275,7 @@ def _explain_expected(
 ) -> Iterator[ExpectedLine]:
     if not references:
         return
-    labels = {line.item.root: line.label for line in (*written.profile_lines, *written.lines)}
+    labels = {line.item.root: line.label for line in written.all_lines}
     lookup = SearchLookup(builder, context, input_)
     for index, reference in enumerate(references):
         place = f"expected[{index}]"

@@ -1,0 +1,77 @@
+"""Complete a user's profile with their own words: much of what describes a person becomes no fact."""
+
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+
+from engine.context import circumstances
+from engine.context.corpus import Corpus
+from engine.context.history import Histories, History
+from engine.context.messages import Sentence
+from engine.context.profile_filter import describes_user
+from engine.context.standing import STANDING, ProfileStatement, find_profile_statements, find_standing_lines
+from engine.context.tastes import SUBJECTS, Taste, find_tastes
+from engine.context.tracked_changes import TrackedChanges
+from engine.profiles.profile import Profile, Quotation
+from engine.profiles.sections import Section
+from engine.read.read_view import ReadView
+from engine.search.passages import NO_PASSAGE_QUERY
+from engine.text.labels.labels import Act
+
+_TOPIC_SECTIONS = {"work": Section.ABOUT, "home": Section.ABOUT, "household": Section.PEOPLE}
+
+
+@dataclass(frozen=True, slots=True)
+class _Finding:
+    section: Section | None
+    subject: str
+    sentence: Sentence
+
+
+def add_quotations(view: ReadView, profile: Profile) -> Profile:
+    """Return the principal's own profile with quotations, and without the facts that don't describe them. The
+    view needs the texts and the vectors."""
+    corpus = Corpus(view, view.scope.visible_of_kinds("Memory"), NO_PASSAGE_QUERY)
+    labels = (*STANDING, *circumstances.LABELS, Act.TASTE, (Act.TASTE, Act.CHANGE))
+    history = Histories(corpus, labels).read(view.scope.principal.id)
+    tastes = find_tastes(history, profile)
+    statements = find_profile_statements(corpus, None, profile)
+    changes = TrackedChanges(corpus)
+    statements = [each for each in statements if describes_user(each, tastes, changes)]
+    quotations, sentences = [], set()
+    for finding in _find_sentences(history, profile, statements, tastes):
+        sentence, message = finding.sentence, finding.sentence.message
+        told = frozenset(term for each in statements if each.sentence is sentence for term in each.terms)
+        if sentence not in sentences and not _is_told(finding, told):
+            sentences.add(sentence)
+            quotations.append(Quotation(finding.section, finding.subject, sentence.text, message.item))
+    return replace(profile, lines=[each.line for each in statements], quotations=quotations)
+
+
+def _find_sentences(
+    history: History, profile: Profile, statements: Sequence[ProfileStatement], tastes: Sequence[Taste]
+) -> Iterator[_Finding]:
+    standing = find_standing_lines(history, profile, [each for each in statements if each.is_always])
+    quoted = (line for line in standing if isinstance(line, Sentence))
+    for sentence in sorted(quoted, key=lambda each: each.message.order, reverse=True):
+        is_instruction = sentence.labels[Act.INSTRUCTION] > sentence.labels[Act.HEALTH]
+        yield _Finding(
+            *((Section.INSTRUCTIONS, "answers") if is_instruction else (Section.CONSTRAINTS, "health")), sentence
+        )
+    for topic, sentence in circumstances.find_circumstances(history, profile):
+        yield _Finding(_TOPIC_SECTIONS[topic.name], topic.name, sentence)
+    counts, max_count = Counter[tuple[bool, object]](), history.corpus.view.limits.profile_section_lines
+    order = {subject: number for number, subject in enumerate((*SUBJECTS, None))}
+    for taste in sorted((each for each in tastes if not each.is_outdated), key=lambda each: order[each.subject]):
+        counts[taste.is_present, taste.subject] += 1
+        if counts[taste.is_present, taste.subject] <= max_count:
+            subject = taste.subject.name.lower() if taste.subject else "other"
+            yield _Finding(Section.PREFERENCES if taste.is_present else None, subject, taste.sentence)
+
+
+def _is_told(finding: _Finding, terms: frozenset[str]) -> bool:
+    """Return whether the facts of a sentence, which have these terms, make it needless. One that describes a person
+    often says more than they do, such as the town beside the job."""
+    if finding.section is Section.PREFERENCES:
+        return bool(terms)
+    return 5 * len(finding.sentence.terms & terms) >= 4 * len(finding.sentence.terms)

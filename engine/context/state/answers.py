@@ -1,0 +1,59 @@
+"""Answer a request from the user's tracked items: with lists, sums and threads, as far as it asks for them."""
+
+import re
+from dataclasses import replace
+from itertools import accumulate
+
+from engine.context.draft import Draft
+from engine.context.request import Request
+from engine.context.state.own_items import OwnItems
+from engine.context.state.sum_lines import find_sum_lines
+from engine.context.state.thread_lines import add_thread
+from engine.context.state.work_lines import WorkList, WorkLists
+from engine.context.state_lines import StateLine
+from engine.text.english.questions import ABOUT_CALENDAR, ABOUT_GOALS, ABOUT_OWN_LIST
+from engine.text.labels.labels import MIN_PROBABILITY, Ask
+
+STATE_SHARE = 0.8
+"""The share of the budget that the text may take with computed lines. The rest is for sentences: the request may have
+been misread, and a task or an amount may have been missed."""
+_MAX_LISTED = 200
+_MIN_CUED = 0.01
+"""The probability of asking for tasks from which a request that names the user's list or calendar does."""
+_MIN_SUMMED = 5
+"""Amounts from which the sentences of a sum are left out."""
+
+
+def add_state(draft: Draft, own: OwnItems, request: Request, max_bytes: int) -> None:
+    """Add the computed lines that the request asks for, and tell the draft which items they cover."""
+    for line in find_sum_lines(own, request):
+        if _add_shortened(draft, line, max_bytes) and len(line.items) >= _MIN_SUMMED:
+            draft.cover(line.items)
+    if request.labels[Ask.TASKS] >= (_MIN_CUED if _asks(request, ABOUT_OWN_LIST) else MIN_PROBABILITY):
+        tasks = WorkLists(own, "Task")
+        lists = [tasks.list_to_dos(), tasks.list_appointments()]
+        for each in reversed(lists) if _asks(request, ABOUT_CALENDAR) else lists:
+            _add_list(draft, each, max_bytes)
+        draft.cover(tasks.finished if draft.state else ())
+    add_thread(draft, own, request, max_bytes)
+    if Ask.PROFILE in request.labels or (not draft.state and _asks(request, ABOUT_GOALS)):
+        _add_list(draft, WorkLists(own, "Goal").list_goals(), max_bytes)
+
+
+def _asks(request: Request, cue: re.Pattern[str]) -> bool:
+    return cue.search(request.text) is not None
+
+
+def _add_shortened(draft: Draft, line: StateLine, max_bytes: int) -> bool:
+    """Add a line with as many of its details as fit."""
+    shortened = (replace(line, rows=line.rows[:count]) for count in range(len(line.rows), 0, -1))
+    return any(draft.add_state([each], max_bytes) for each in shortened)
+
+
+def _add_list(draft: Draft, work: WorkList, max_bytes: int) -> None:
+    """Add as much of a list as fits."""
+    sizes = accumulate(len(line.text.encode()) for line in work.lines[:_MAX_LISTED])
+    for count in range(sum(draft.size + size <= max_bytes for size in sizes), 0, -1):
+        if draft.add_state(lines := work.take(count), max_bytes):
+            draft.cover(item for line in lines for item in line.items)
+            return

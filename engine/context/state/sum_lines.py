@@ -1,0 +1,46 @@
+"""The sums of a user's amounts that a request asks for."""
+
+from collections.abc import Iterator
+
+from engine.context.request import Request
+from engine.context.state.own_items import OwnItems, quote_strings
+from engine.context.state_lines import StateLine
+from engine.model.state import ItemState
+from engine.read.amounts import read_amounts, read_target
+from engine.tracking.amounts.sums import StoredGoal, Sum, summarize_amounts
+from memql.syntax.quoting import quote_string
+
+
+def find_sum_lines(own: OwnItems, request: Request) -> Iterator[StateLine]:
+    """Yield a line for each sum, the best first."""
+    if not (amounts := own.read("amount")):
+        return
+    open_goals = [
+        goal for goal in (*own.read("goal"), *own.read_written("Goal")) if goal.properties.get("status") != "abandoned"
+    ]
+    goals = [
+        StoredGoal(goal.id, str(goal.properties.get("title")), target)
+        for goal in open_goals
+        if (target := read_target(goal))
+    ]
+    items = {item.id: item for item in (*amounts, *open_goals)}
+    for total in summarize_amounts(request.text, request.labels, own.to_day(own.now), read_amounts(amounts), goals):
+        first, *details = total.text.splitlines()
+        first += " (only those that pass the filter)" if "amount" in own.filtered_sorts else ""
+        summed = [items[each.id] for each in total.amounts]
+        # The newest come first, since an answer can be recorded with only so many.
+        given = [*(items[goal.id] for goal in total.goals), *reversed(summed)]
+        if given:
+            yield StateLine([first, *details], given, _write_query(own, total, summed))
+
+
+def _write_query(own: OwnItems, total: Sum, summed: list[ItemState]) -> str:
+    conditions = [own.write_condition("amount", "a", summed)]
+    conditions.append(f"a.day >= date('{total.first_day}') AND a.day <= date('{total.last_day}')")
+    subjects = [f"any(tag IN a.tags WHERE tag IN {quote_strings(total.kinds)})"] if total.kinds else []
+    subjects += [f"a.title IN {quote_strings(total.purposes)}"] if total.purposes else []
+    conditions += [f"({' OR '.join(subjects)})"] if subjects else []
+    return (
+        f"MATCH (a:Insight {{category: 'amount', unit: {quote_string(total.unit)}}}) "
+        f"WHERE {' AND '.join(conditions)} RETURN count(a) AS count, sum(a.value) AS total"
+    )

@@ -1,0 +1,87 @@
+"""What has become of a sentence that told a task, a goal or an amount. A context never has "I signed up for the race"
+without "I have pulled out", nor a figure without its correction."""
+
+import re
+from collections.abc import Iterator, Sequence
+
+import numpy as np
+
+from engine.context.corpus import Corpus
+from engine.context.messages import Message, Sentence
+from engine.context.notes import Note
+from engine.context.text import CORRECTED, NO_LONGER_TRUE
+from engine.model.state import ItemState
+from engine.model.tracked_items import read_sort
+from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
+from engine.refusals import unwrap
+from engine.text.time_expressions import has_time_phrase
+from memql.catalog.catalog import FINISHED_STATUSES
+
+_NUMBER = re.compile(r"\d+")
+
+
+class TrackedChanges:
+    """Finds them for the sentences of one context."""
+
+    def __init__(self, corpus: Corpus) -> None:
+        self._corpus = corpus
+        self._items: dict[Message, list[tuple[ItemState, Sequence[SentenceLink]]]] = {}
+
+    def find_items(self, sentence: Sentence) -> Iterator[tuple[ItemState, Sequence[SentenceLink]]]:
+        """Yield the tasks, goals and amounts that a sentence is a source of, each with its links after that one."""
+        message = sentence.message
+        if message not in self._items:
+            self._items[message] = list(self._read_items(message))
+        for item, links in self._items[message]:
+            for number, link in enumerate(links):
+                if link.memory == message.item.root and sentence in message.select((link.start, link.end)):
+                    yield item, links[number + 1 :]
+                    break
+
+    def find_later(self, sentence: Sentence) -> Iterator[Sentence]:
+        """Yield the last sentences about each item of a sentence, unless they only repeat it."""
+        for item, links in self.find_items(sentence):
+            for link in links[-1:]:
+                later = read_linked_sentences(self._corpus, link)
+                text = " ".join(each.text for each in later)
+                has_ended = link.is_doubt or item.properties.get("status") in FINISHED_STATUSES
+                has_other_figure = not set(_NUMBER.findall(text)) <= set(_NUMBER.findall(sentence.text))
+                if has_ended or has_other_figure or ("due_at" in item.properties and has_time_phrase(text)):
+                    yield from later
+
+    def find_notes(self, sentences: Sequence[Sentence]) -> list[Note]:
+        """Return the notes on what somebody has finished or corrected by hand, of which no sentence tells."""
+        items = {item.root: item for each in sentences for item, links in self.find_items(each) if not links}
+        notes = []
+        for item in (each for each in items.values() if each.version > 1):
+            (first,), status = self._corpus.view.items([item.root]), item.properties.get("status")
+            is_only_source = len(select_sources(self._find_links(sentences[0].message, item))) == 1
+            if is_only_source and status in FINISHED_STATUSES:
+                notes.append(Note(item, f"{NO_LONGER_TRUE}: “{item.properties.get('title')}” is {status}", sentences))
+            elif is_only_source and item.properties.get("value") != first.properties.get("value"):
+                value, unit = map(item.properties.get, ("value", "unit"))
+                notes.append(Note(item, f"{CORRECTED}: {value} {unit}", sentences))
+        return notes
+
+    def _find_links(self, message: Message, item: ItemState) -> Sequence[SentenceLink]:
+        return next(links for each, links in self._items[message] if each is item)
+
+    def _read_items(self, message: Message) -> Iterator[tuple[ItemState, Sequence[SentenceLink]]]:
+        view = self._corpus.view
+        if not (message.is_by_person and message.item.stream):
+            return
+        roots = unwrap(view.expand([message.item.root], "in", ["DERIVED_FROM"])).ends
+        versions = view.scope.visible_versions(roots[view.scope.columns.column("stream")[roots] > 0])
+        items = [
+            item for item in view.items(versions[versions > 0].tolist()) if read_sort(item) not in (None, "thread")
+        ]
+        links = read_sentence_links(view, items) if items else {}
+        yield from ((item, links.get(item.root, ())) for item in items)
+
+
+def read_linked_sentences(corpus: Corpus, link: SentenceLink) -> list[Sentence]:
+    """Return the sentences of a link; none if the context may not quote them."""
+    versions = corpus.view.scope.visible_versions(np.array([link.memory]))
+    places = [(item, link.start) for item in corpus.view.items(corpus.select(versions[versions > 0]).tolist())]
+    messages = corpus.messages.read_around(places)
+    return [sentence for message in messages for sentence in message.select((link.start, link.end))]
