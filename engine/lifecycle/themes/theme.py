@@ -25,6 +25,8 @@ from engine.lifecycle.themes.theme_text import (
 )
 from engine.lifecycle.themes.theme_title import format_title, select_title_phrases
 from engine.text.analyzer import separate_words
+from engine.text.labels.classifier import load_word_classifier
+from engine.text.labels.labels import LASTING, TASKS, Act, Ask
 from engine.text.speaker_labels import label_speaker
 from memql.types.values import instant
 
@@ -41,6 +43,9 @@ of an update."""
 _TREND_MONTHS = 3
 """Months that are compared with as many before them."""
 _TREND_RATIO = 1.5
+_TELLING = (*LASTING, *TASKS, Act.AMOUNT, Act.EVENT, Ask.ADVICE, Ask.DRAFT)
+"""The labels of messages that say something about their author, or about what they are working on."""
+_IDLE, _MIN_IDLE_SHARE = (Act.SMALLTALK, Ask.GENERAL), 0.4
 
 Trend = Literal["rising", "steady", "falling"]
 
@@ -164,6 +169,8 @@ class _ThemeDescriber:
         members = np.flatnonzero(self._communities == community)
         centrality = self._inner_weights[members] / self._inner_weights[members].max()
         memories = {member: self._group.memories[member] for member in members.tolist()}
+        if _is_small_talk(list(memories.values())):
+            return None
         keywords = self._vocabulary.weigh_keywords(list(memories))
         texts = {member: self._group.prose[member] for member in memories}
         by_people = {member for member, memory in memories.items() if memory.is_by_person}
@@ -211,6 +218,21 @@ class _ThemeDescriber:
         if not has_earlier or is_chance or earlier / _TREND_RATIO < recent < earlier * _TREND_RATIO:
             return "steady"
         return "rising" if recent > earlier else "falling"
+
+
+def _is_small_talk(memories: Sequence[GroupMemory]) -> bool:
+    """Return whether an assistant takes part, and its user mostly reacts or asks for general knowledge. What matters in
+    such a chat is in its threads."""
+    by_people = [memory.text for memory in memories if memory.is_by_person]
+    if not by_people or len(by_people) == len(memories):
+        return False
+    sample = by_people[-_TITLE_MEMORIES:]
+    return sum(map(_is_idle, sample)) >= _MIN_IDLE_SHARE * len(sample)
+
+
+def _is_idle(text: str) -> bool:
+    labels = load_word_classifier().classify(text)
+    return (text.endswith("?") or bool(labels.select(_IDLE))) and not labels.select(_TELLING)
 
 
 def count_months(times: Iterable[int]) -> dict[str, int]:
