@@ -14,8 +14,7 @@ from engine.journal.recovery import open_journal
 from engine.journal.replication import follow_log
 from engine.model.record_format import decode_record
 from tests.harness.hash_embedder import HashEmbedder
-from tests.harness.worlds.conversation import generate_conversation, tell_life
-from tests.soak.kill_consolidation import consolidate_conversation, open_tenant, read_contents
+from tests.soak.kill_consolidation import consolidate_conversation, list_commands, open_tenant, read_contents
 
 EVENT_COUNT, BATCH = 60, 128
 
@@ -24,7 +23,7 @@ def record_conversation(directory):
     """Record all events, so that they make one batch. Return the last position."""
     tenant = open_tenant(directory, BATCH, None, consolidate=False)
     with closing(tenant):
-        for number, (command, principal) in enumerate([*tell_life(), *generate_conversation(EVENT_COUNT)]):
+        for number, (command, principal) in enumerate(list_commands(EVENT_COUNT)):
             tenant.write_sync(command, principal, f"conversation {number}")
         return tenant.position
 

@@ -2,10 +2,10 @@
 
     python -m tests.soak.kill_consolidation --trials 50
 
-In the end there must be the same memories and facts as after an uninterrupted run, once each: the same texts, authors
-and times, the same predecessor in the stream, the same sources, entities and similar memories, and the same vectors, no
-matter how the events were divided into batches. Each trial uses another batch size. Uses MiniLM if it is installed,
-else the embedder of the tests, and with --parser the parser instead of rules.
+In the end there must be the same memories, facts and tracked items as after an uninterrupted run, once each: the same
+texts, authors and times, the same predecessor in the stream, the same sources, entities and similar memories, and the
+same vectors, no matter how the events were divided into batches. Each trial uses another batch size. Uses MiniLM if it
+is installed, else the embedder of the tests, and with --parser the parser instead of rules.
 """
 
 import argparse
@@ -20,6 +20,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
+import numpy as np
 import structlog
 from platformdirs import user_data_path
 
@@ -29,9 +30,10 @@ from engine.embedding.minilm import MiniLM
 from engine.environment import Environment
 from engine.journal.recovery import verify_journal
 from engine.limits import Limits
-from engine.model.commands import Principal
+from engine.model.commands import Command, Principal
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState, RelationState
+from engine.model.tracked_items import TRACKED_KINDS, is_tracked
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.tenant.tenant import Tenant
@@ -41,7 +43,7 @@ from memql.errors import Refusal
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.parser_model import load_parser
 from tests.harness.servers.forked_process import shared_fork_server
-from tests.harness.worlds.conversation import generate_conversation, tell_life
+from tests.harness.worlds.conversation import generate_conversation, tell_errands, tell_life
 
 ADMIN = Principal("root", admin=True)
 TIMEOUT_SECONDS = 120
@@ -68,12 +70,16 @@ def open_tenant(
     return tenant
 
 
+def list_commands(event_count: int) -> list[tuple[Command, Principal]]:
+    return [*tell_life(), *tell_errands(), *generate_conversation(event_count)]
+
+
 def consolidate_conversation(
     directory: Path, event_count: int, batch: int, model: Embedder, parser: Parser | None = None
 ) -> None:
     """Record the events that the tenant doesn't have yet, and wait until all are consolidated."""
     tenant = open_tenant(directory, batch, model, consolidate=True, parser=parser)
-    for number, (command, principal) in enumerate([*tell_life(), *generate_conversation(event_count)]):
+    for number, (command, principal) in enumerate(list_commands(event_count)):
         result = tenant.write_sync(command, principal, f"conversation {number}")
         assert isinstance(result, Receipt), result
     position = tenant.read_sync(lambda view: view.position, ADMIN, ReadOptions(wait_for_memories=True))
@@ -126,11 +132,29 @@ def _describe_contents(view: ReadView) -> dict[str, Any]:
                     for relation in _read_relations(view, item)))
             for item in _read_items(view, "Fact")
         ),
+        "tracked": sorted(
+            _describe_tracked(view, item, names)
+            for kind in TRACKED_KINDS for item in _read_items(view, kind) if is_tracked(item)
+        ),
         "proposals": sorted(str(item.properties["text"]) for item in _read_items(view, "Proposal")),
         "noise": {names[root]: flag for root, flag in state.get("noise", {}).items()},
         "consolidated": {streams[root]: names[int(dense)] for root, dense in state.get("consolidated", {}).items()},
-        "relations": Counter(view.scope.columns.names[kind] for kind in view.adjacency.column("kind")[1:].tolist()),
+        "relations": Counter(view.scope.columns.names[kind] for kind in _list_untracked_relation_kinds(view)),
     }  # fmt: skip
+
+
+def _describe_tracked(view: ReadView, item: ItemState, names: dict[int, object]) -> tuple[Any, ...]:
+    properties = sorted(str(each) for each in item.properties.items() if each[0] != "external_key")
+    links = ((it.kind, str(names[it.target]), sorted(it.properties.items())) for it in _read_relations(view, item))
+    return item.owner, item.valid_from, properties, sorted(links)
+
+
+def _list_untracked_relation_kinds(view: ReadView) -> list[int]:
+    """Tracked items have more or fewer earlier links, by how many of their messages a batch had."""
+    columns, adjacency = view.scope.columns, view.adjacency
+    codes = [columns.codes.get(kind, -1) for kind in TRACKED_KINDS]
+    is_tracked_source = np.isin(columns.column("kind")[adjacency.column("source")[1:]], codes)
+    return adjacency.column("kind")[1:][~is_tracked_source].tolist()
 
 
 def _read_items(view: ReadView, kind: str) -> list[ItemState]:

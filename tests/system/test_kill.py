@@ -26,6 +26,7 @@ def test_killed_consolidation_continues() -> None:
     assert not problems
     assert kills > 0
     assert expected["relations"]["SIMILAR_TO"] > 0
+    assert len(expected["tracked"]) >= 7
 
 
 def test_killed_backup_and_restore_can_be_repeated() -> None:

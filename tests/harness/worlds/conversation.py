@@ -64,6 +64,30 @@ def tell_life() -> list[tuple[Command, Principal]]:
     return [(RecordEvents(stream="life", events=events), Principal("usr_ines"))]
 
 
+ERRANDS = (
+    (1, "I need to book the van for the move. I also have to return the drill."),
+    (2, "I spent £4.20 on coffee."),
+    (3, "My budget for coffee is £20 a week."),
+    (4, "I have returned the drill."),
+    (5, "The dentist is on 20 March at 3pm."),
+    (6, "I paid £35 for a haircut."),
+    (7, "The haircut was £38, not £35."),
+    (8, "They moved the dentist to 24 March at 9am."),
+    (9, "I need to return the drill again."),
+)
+
+
+def tell_errands() -> list[tuple[Command, Principal]]:
+    """Return a command for each message from which items are tracked. The later half arrives first."""
+    events = [
+        EventInput(content=text, external_key=f"errand {day}", occurred_at=START + timedelta(days=day))
+        for day, text in (*ERRANDS[4:], *ERRANDS[:4])
+    ]
+    return [
+        (RecordEvents(stream=f"errands {each.external_key}", events=(each,)), Principal("usr_ines")) for each in events
+    ]
+
+
 def generate_conversation(event_count: int, seed: int = 7) -> list[tuple[Command, Principal]]:
     """Return the commands in order, with their principals: first some entities that are named in advance, then
     `event_count` events."""
