@@ -13,7 +13,7 @@ from engine.context.own_sentences import is_withdrawn, read_own_sentences
 from engine.profiles.profile import Profile
 from engine.text.english import circumstances as english
 from engine.text.english import cues
-from engine.text.labels.labels import Act, Subject, to_signal
+from engine.text.labels.labels import Act, Label, Subject, to_signal
 
 _MAX_READ, _MIN_SIGNAL = 60, 0.2
 _MIN_SCORE, _CUE, _INTRODUCTION = 0.65, 0.65, 0.3
@@ -38,7 +38,7 @@ TOPICS = (
         "household", (Subject.PARTNER, Subject.CHILDREN, Subject.PETS), english.HOUSEHOLD, english.HOUSEHOLD_WORDS, 4
     ),
 )
-LABELS = Act.ABOUT, *(subject for topic in TOPICS for subject in topic.subjects)
+LABELS: tuple[Label, ...] = Act.ABOUT, *(subject for topic in TOPICS for subject in topic.subjects)
 """Those for which the older memories of a history have to be searched."""
 
 

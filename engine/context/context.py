@@ -16,7 +16,7 @@ from engine.context.candidates import Candidate, find_candidates
 from engine.context.corpus import Corpus
 from engine.context.doubted_statements import DoubtedStatements
 from engine.context.draft import Cause, Draft, Reason
-from engine.context.history import Histories
+from engine.context.history import Histories, LabelQuery
 from engine.context.later_statements import LaterStatements
 from engine.context.messages import Sentence, name_labels
 from engine.context.omissions import Omission
@@ -40,7 +40,7 @@ from engine.projections.columns.visibility import Mask
 from engine.read.read_view import ReadView
 from engine.search.ranking import Ranking
 from engine.search.weights import SELECTION_WEIGHTS, SENTENCE_WEIGHTS
-from engine.text.labels.labels import Act, Label, Subject
+from engine.text.labels.labels import Act, Subject
 
 _STANDING_SHARE, _PROFILE_SHARE = 0.75, 0.5
 """Shares of the budget that what always holds, and a profile as a whole, may take before the sentences that match. Both
@@ -91,7 +91,7 @@ def write_context(
     """Return the context from the items of the mask `keep`, of which `ranking` has all candidates of the search.
     `is_own_profile`: the principal wants its own, even if there is none yet. That of another entity is shown whole."""
     corpus = Corpus(view, keep, ranking.passage_query)
-    labels: list[Label | tuple[Label, ...]] = [
+    labels: list[LabelQuery] = [
         *(STANDING if is_own_profile else ()),
         *request.labels.select(Subject),
         *list_labels(request),

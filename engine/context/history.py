@@ -6,6 +6,7 @@ the newest memories, and of older ones those that the stores find for the labels
 
 from collections.abc import Iterable, Iterator, Sequence
 from functools import cache, cached_property
+from typing import TypeAlias
 
 import numpy as np
 from numpy.typing import NDArray
@@ -26,14 +27,15 @@ _OLDER_MEMORIES = 150
 _LABEL_WORDS = 40
 _NO_HITS: Numbers = np.empty(0, np.int64)
 
+LabelQuery: TypeAlias = Label | tuple[Label, ...]
+"""A label, or several that a sentence has together."""
+
 
 class Histories:
     """The histories of one context. Older memories are searched for each entry of `labels`, and taken from the
     search's `hits`."""
 
-    def __init__(
-        self, corpus: Corpus, labels: Sequence[Label | tuple[Label, ...]] = (), hits: Numbers = _NO_HITS
-    ) -> None:
+    def __init__(self, corpus: Corpus, labels: Sequence[LabelQuery] = (), hits: Numbers = _NO_HITS) -> None:
         self._corpus, self._labels, self._hits = corpus, labels, hits
         self._histories: dict[str, History] = {}
 
@@ -50,7 +52,7 @@ class Histories:
             self._histories[owner] = History(corpus, owner, corpus.select(dense_ids))
         return self._histories[owner]
 
-    def _search(self, entry: Label | tuple[Label, ...], mask: Mask) -> Iterator[Numbers]:
+    def _search(self, entry: LabelQuery, mask: Mask) -> Iterator[Numbers]:
         """Yield the memories that are likeliest to have a label, or several together. The classifier is linear, so its
         weights are a query for each store."""
         labels = entry if isinstance(entry, tuple) else (entry,)

@@ -6,14 +6,14 @@ from functools import cached_property
 from engine.context import circumstances
 from engine.context.candidates import Candidate
 from engine.context.draft import Cause, Draft, Reason
-from engine.context.history import History
+from engine.context.history import History, LabelQuery
 from engine.context.profile_filter import describes_user
 from engine.context.request import Request
 from engine.context.selection import Selection
 from engine.context.standing import ProfileStatement
 from engine.context.tastes import SUBJECTS, Taste, find_tastes, select_tastes
 from engine.profiles.profile import Profile
-from engine.text.labels.labels import Act, Ask, Label
+from engine.text.labels.labels import Act, Ask
 
 _CIRCUMSTANCES_SHARE, _TASTES_SHARE = 0.6, 0.92
 _LEADING_MATCHES = 2
@@ -23,7 +23,7 @@ _MIN_TASTES = 4
 _PROFILE_TASTES = 8
 
 
-def list_labels(request: Request) -> list[Label | tuple[Label, ...]]:
+def list_labels(request: Request) -> list[LabelQuery]:
     """Return the labels for which the older memories of a history have to be searched."""
     if Ask.PROFILE in request.labels:
         return [*circumstances.LABELS, Act.TASTE]

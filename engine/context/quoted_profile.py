@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 
 from engine.context import circumstances
 from engine.context.corpus import Corpus
-from engine.context.history import Histories, History
+from engine.context.history import Histories, History, LabelQuery
 from engine.context.messages import Sentence
 from engine.context.profile_filter import describes_user
 from engine.context.standing import STANDING, ProfileStatement, find_profile_statements, find_standing_lines
@@ -32,7 +32,7 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     """Return the principal's own profile with quotations, and without the facts that don't describe them. The
     view needs the texts and the vectors."""
     corpus = Corpus(view, view.scope.visible_of_kinds("Memory"), NO_PASSAGE_QUERY)
-    labels = (*STANDING, *circumstances.LABELS, Act.TASTE, (Act.TASTE, Act.CHANGE))
+    labels: list[LabelQuery] = [*STANDING, *circumstances.LABELS, Act.TASTE, (Act.TASTE, Act.CHANGE)]
     history = Histories(corpus, labels).read(view.scope.principal.id)
     tastes = find_tastes(history, profile)
     statements = find_profile_statements(corpus, None, profile)
@@ -41,8 +41,9 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     quotations, sentences = [], set()
     for finding in _find_sentences(history, profile, statements, tastes):
         sentence, message = finding.sentence, finding.sentence.message
-        told = frozenset(term for each in statements if each.sentence is sentence for term in each.terms)
-        if sentence not in sentences and not _is_told(finding, told):
+        if sentence not in sentences and not _is_told(
+            finding, [each for each in statements if each.sentence is sentence]
+        ):
             sentences.add(sentence)
             quotations.append(Quotation(finding.section, finding.subject, sentence.text, message.item))
     return replace(profile, lines=[each.line for each in statements], quotations=quotations)
@@ -69,9 +70,10 @@ def _find_sentences(
             yield _Finding(Section.PREFERENCES if taste.is_present else None, subject, taste.sentence)
 
 
-def _is_told(finding: _Finding, terms: frozenset[str]) -> bool:
-    """Return whether the facts of a sentence, which have these terms, make it needless. One that describes a person
-    often says more than they do, such as the town beside the job."""
+def _is_told(finding: _Finding, statements: Sequence[ProfileStatement]) -> bool:
+    """Return whether the facts of a sentence make it needless. One that describes a person often says more than they
+    do, such as the town beside the job."""
     if finding.section is Section.PREFERENCES:
-        return bool(terms)
-    return 5 * len(finding.sentence.terms & terms) >= 4 * len(finding.sentence.terms)
+        return any(each.line.section is Section.PREFERENCES for each in statements)
+    terms = finding.sentence.terms
+    return 5 * len(terms & {term for each in statements for term in each.terms}) >= 4 * len(terms)

@@ -66,7 +66,7 @@ def find_tastes(history: History, profile: Profile | None) -> list[Taste]:
         refers = sentence.has(english.PRONOUN if is_aside else english.PERSON_PRONOUN)
         if refers and not sentence.names and not _names_its_end(sentence):
             continue  # It only says more about the one before: "I find his style too frantic."
-        outdated = [each for each in tastes if not each.is_outdated and _is_outdated(each, taste)]
+        outdated = [each for each in tastes if _is_outdated(each, taste)]
         for each in outdated:
             each.is_outdated, taste.subjects = True, np.maximum(taste.subjects, each.subjects)
         if outdated or _is_taste(taste):
