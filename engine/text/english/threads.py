@@ -49,9 +49,10 @@ OWN_LIST = any_of(
 
 RECAP = any_of(
     r"summar\w+, recap, overview, (?:re)?write, draft, compose, prepare, (?:run|walk|take|talk) me through, "
-    r"where (?:\w+ ){1,4}?(?:land|stand|at|with|on|up to|leave)\w*, stands?, so far, latest, final\w*, current, "
+    r"where (?:\w+ ){1,4}?(?:land|stand|at|with|on|up to|leave)\w*, (?:it|that|things) stands?, "
+    r"so far, latest, final\w*, current, "
     r"status, continue, carry on, pick up, back to, remind me (?:of|about), recall, whole, full, everything, "
-    r"(?:give|show|send|read) me, tell me about, put together, finish, catch me up, "
+    r"(?:give|show|send|read) me(?! how| wh), tell me about, put together, finish, catch me up, "
     r"what(?:'?s| is| was) (?:the|our|my) (?:\w+ ){0,2}plan"
 )
 """Words with which a request asks for a matter as a whole."""

@@ -109,7 +109,7 @@ class _Tracker:
             is_title = any(read_wording(each).has(english.TITLE) for each in passages.list_sentences(turn))
             if current and (not is_title or _has_title(current.terms, titles[0])):
                 return current
-            return self._find_titled(hits, titles[0])
+            return self._find_quoted(hits, titles[0], is_title=is_title)
         terms = _read_words(turn).keys()
         for matter in islice(self._list_matters(hits, frozenset()), _MAX_CANDIDATES):
             if current and len(terms & matter.terms) <= len(terms & current.terms) + 1:
@@ -118,12 +118,12 @@ class _Tracker:
                 return matter
         return None
 
-    def _find_titled(self, hits: Sequence[Turn], title: Set[str]) -> _Matter | None:
-        """Return the matter of the messages that have most of a title, unless they are of several."""
-        counts = {hit: len(title & terms) for hit in hits if _has_title(terms := _read_words(hit).keys(), title)}
+    def _find_quoted(self, hits: Sequence[Turn], quoted: Set[str], *, is_title: bool) -> _Matter | None:
+        """Return the matter of the messages that have most of the quoted terms, unless they are of several."""
+        counts = {hit: len(quoted & terms) for hit in hits if _has_title(terms := _read_words(hit).keys(), quoted)}
         best = sorted((hit for hit in counts if counts[hit] == max(counts.values())), key=lambda hit: hit.order)
         threads = {self._by_turn[hit.id] for hit in best if hit.id in self._by_turn}
-        matters = threads or set(self._list_matters(best, title))
+        matters = threads or set(self._list_matters(best, quoted if is_title else frozenset()))
         return matters.pop() if len(matters) == 1 else None
 
     def _is_in_new_matter(self, turn: Turn) -> bool:
@@ -207,7 +207,7 @@ def _cut_title(sources: Sequence[Source], title: Set[str]) -> str:
     """Return the words of a sentence from the first to the last of a title."""
     sentences = [sentence for each in sources for sentence in passages.list_cited(each)]
     text = max(sentences, key=lambda each: len(title & read_wording(each).words.keys())).text
-    words = list(re.finditer(r"\w[\w'’-]*", text[:MAX_CHARACTERS]))
+    words = list(re.finditer(r"\w+(?:['’-]\w+)*", text[:MAX_CHARACTERS]))
     places = [each.span() for each in words if not title.isdisjoint(find_words(each[0]))] or [(0, len(text))]
     return _shorten(text[places[0][0] : places[-1][1]], _MAX_NAME_CHARACTERS)
 

@@ -15,7 +15,9 @@ MAX_CHARACTERS = 1_000
 """What is read of one sentence."""
 _PLAIN_TERMS = frozenset(tokenize(" ".join(english.PLAIN_WORDS)))
 MATTER_TERMS = frozenset(tokenize(english.MATTERS)) - {"e"}
-_QUOTATION = re.compile(r"""(?<!\w)(?:["“]([^"“”]{3,400})["”]|['‘]((?:[^'‘]|(?<=\w)'(?= ?\w)){3,400}?)'(?!\w))""")
+_INNER = r"(?<= )'[^']{1,120}'(?= )|(?<=\w)'(?=\w)|(?<=s)'(?= \w)"
+"""A quotation within a quotation, or an apostrophe."""
+_QUOTATION = re.compile(rf"""(?<!\w)(?:["“][^"“”]{{3,400}}["”]|['‘](?:[^'‘]|{_INNER}){{3,400}}?'(?!\w))""")
 
 
 def find_words(text: str) -> dict[str, str]:
