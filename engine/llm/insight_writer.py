@@ -1,4 +1,4 @@
-"""Write the titles of themes, the summaries of entities and conversations, and procedures with a language model.
+"""Write titles of themes, summaries of entities, conversations and threads, and procedures with a language model.
 
 The model gets only texts that the insight cites, so that erasing any of them erases all that was written from it.
 """
@@ -42,6 +42,11 @@ Write a `summary` of at most 80 words, in the past tense and in the language of 
 told or decided what and why, and what stayed open. If something was changed or taken back, give only its last state.
 An assistant's suggestion is no decision. Copy names and numbers exactly, and add nothing that the messages don't say.
 In `messages`, list the numbers of those that you used."""
+_THREAD = f"""\
+You get a JSON document with the numbered sentences in which a person developed one matter, the oldest first. {_DATA}
+Write a `summary` of its current state, of at most 100 words and in the language of the sentences. Later sentences
+override earlier ones: give only the last value of what was changed, and leave out what was removed. Copy names and
+numbers exactly, and add nothing that the sentences don't say. In `sentences`, list the numbers that you used."""
 _PROCEDURE = f"""\
 You get a JSON document with numbered messages that contain logs or the results of tools, perhaps shortened. {_DATA}
 List at most {MAX_STEPS} `steps` in their order, for somebody who meets the same problem. Each has a `text` of one short
@@ -64,6 +69,12 @@ class _ConversationReply(BaseModel):
     model_config = ConfigDict(extra="forbid", frozen=True)
     summary: str
     messages: tuple[int, ...]
+
+
+class _ThreadReply(BaseModel):
+    model_config = ConfigDict(extra="forbid", frozen=True)
+    summary: str
+    sentences: tuple[int, ...]
 
 
 class _Step(BaseModel):
@@ -124,6 +135,17 @@ class InsightWriter:
         return self._check(
             prompt, reply.summary, reply.messages, list(map(": ".join, messages)), MAX_SUMMARY_CHARACTERS
         )
+
+    def write_thread_summary(
+        self, sentences: Sequence[str], budget: UsageBudget
+    ) -> tuple[str, set[int]] | Refusal | None:
+        """Return the state that the sentences of a thread lead to, and the indexes of those that it cites."""
+        numbered_sentences = [{"number": number, "text": text} for number, text in enumerate(sentences, 1)]
+        prompt = _create_prompt(_THREAD, {"sentences": numbered_sentences}, _ThreadReply)
+        reply = self._complete(prompt, budget)
+        if not isinstance(reply, _ThreadReply):
+            return reply
+        return self._check(prompt, reply.summary, reply.sentences, sentences, MAX_SUMMARY_CHARACTERS)
 
     def write_procedure(
         self, messages: Sequence[tuple[str, str]], budget: UsageBudget

@@ -6,7 +6,9 @@ from typing import Any, Literal
 
 from engine.model.local_time import to_local
 
-Category = Literal["theme", "pattern", "change", "contradiction", "question", "summary", "conversation", "procedure"]
+Category = Literal[
+    "theme", "pattern", "change", "contradiction", "question", "summary", "conversation", "procedure", "thread"
+]
 SUCCESSOR_MARK = "~"
 """Separates the external key of an insight from a number, if an earlier one with the same key has ended."""
 ActorLookup = Callable[[int], str]

@@ -26,6 +26,7 @@ from engine.lifecycle.insights.theme_insights import (
     find_ended_communities,
 )
 from engine.lifecycle.insights.theme_titles import find_untitled_themes, keep_written_title, plan_title
+from engine.lifecycle.insights.thread_summaries import find_unsummarized_threads, read_thread
 from engine.lifecycle.themes.theme import Theme, analyze_group
 from engine.llm.insight_writer import InsightWriter
 from engine.llm.model_extractor import ModelFactExtractor
@@ -138,6 +139,7 @@ class InsightUpdater:
         with self.tenant.read_view(WORKER) as view:
             reconciler = Reconciler(view, key, self._actor_of)
             calls = [
+                *(partial(self._write_thread, thread) for thread in find_unsummarized_threads(view, key)),
                 *(partial(self._write_title, theme) for theme in find_untitled_themes(reconciler)),
                 *(partial(self._write_summary, key, entity) for entity in find_missing_summaries(reconciler)),
                 *(partial(self._write_episode, key, *each) for each in Compressor(reconciler).find_quotations()),
@@ -154,6 +156,15 @@ class InsightUpdater:
             progress.changes += filter(self._write, result or ())
             progress.remaining_count -= 1
         return progress
+
+    def _write_thread(self, thread: ItemState, writer: InsightWriter, budget: UsageBudget) -> _ModelResult:
+        with self.tenant.read_view(WORKER) as view:
+            text = read_thread(view, thread)
+        # A summary of a part would pass for the whole.
+        if text is None or sum(map(len, text.sentences)) > writer.model.options.request_characters:
+            return None
+        result = writer.write_thread_summary(text.sentences, budget)
+        return [text.plan_summary(result[0])] if isinstance(result, tuple) else result
 
     def _write_title(self, theme: ItemState, writer: InsightWriter, budget: UsageBudget) -> _ModelResult:
         title = writer.write_title(str(theme.properties["text"]), budget)

@@ -55,7 +55,7 @@ class InsightWorker(Worker):
         self._updater = InsightUpdater(tenant, embedder, _MAX_STORE_WAIT_MS)
         self._quiet_seconds = tenant.limits.theme_quiet_ms / 1000
         self._written_roots: set[int] = set()
-        """Memories and facts that were written since the last update."""
+        """Memories, facts and threads that were written since the last update."""
         self._changed_memories: set[int] = set()
         """Those memories among them that were corrected, forgotten or erased."""
         self._first_change_at: float | None = None
@@ -75,15 +75,24 @@ class InsightWorker(Worker):
             if isinstance(event, ItemRecorded | ItemRetired | ItemErased) and event.id.startswith(("mem_", "fact_"))
         ]
         doubted_facts = self._find_doubted_facts(records)
-        if events or doubted_facts:
+        threads = self._find_changed_threads(records)
+        if events or doubted_facts or threads:
             with self._condition:
-                self._written_roots.update((event.root for event in events), doubted_facts)
+                self._written_roots.update((event.root for event in events), doubted_facts, threads)
                 self._changed_memories.update(
                     event.root
                     for event in events
                     if event.id.startswith("mem_") and not (isinstance(event, ItemRecorded) and event.version == 1)
                 )
                 self.wake()
+
+    def _find_changed_threads(self, records: Sequence[Record]) -> list[int]:
+        """Return the threads that need a summary. They may be written long after their memories."""
+        events = (event for record in records for event in record.events) if self._tenant.extractor.is_slow else ()
+        insights = (event for event in events if isinstance(event, ItemRecorded) and event.kind == "Insight")
+        return [
+            it.root for it in insights if it.properties.get("category") == "thread" and "summary" not in it.properties
+        ]
 
     def _find_doubted_facts(self, records: Sequence[Record]) -> list[int]:
         """Return the facts that have become possibly outdated, or no longer are."""

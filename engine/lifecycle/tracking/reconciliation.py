@@ -3,16 +3,13 @@ property, and what a person has forgotten doesn't return."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
-from itertools import pairwise
 
-from engine.journal.provenance import read_creations
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.insights.insight import SUCCESSOR_MARK
-from engine.lifecycle.insights.reconciliation import find_free_key
+from engine.lifecycle.insights.reconciliation import find_free_key, find_set_by_others
 from engine.lifecycle.tracking.derived_item import DerivedItem
 from engine.lifecycle.tracking.progress import find_erased_sources
 from engine.model.commands import (
-    CONSOLIDATION_ID,
     AddTask,
     Command,
     Curate,
@@ -32,7 +29,6 @@ from engine.read.read_view import ReadView
 from engine.read.tracked_items import SentenceLink, read_sentence_links
 from engine.tracking.turns import Source
 from memql.catalog.catalog import FINISHED_STATUSES, POSSIBLY_OUTDATED_BY
-from memql.types.values import Value
 
 STATEMENT = "updateTrackedItems"
 """The command that the audit log shows."""
@@ -63,7 +59,7 @@ class Reconciler:
             else:
                 yield from self._plan_creation(item)
         for old in stored:
-            if old.root not in kept and not self._find_set_by_others(old):
+            if old.root not in kept and not find_set_by_others(self.view, old):
                 yield RetireItem(id=old.id, if_version=old.version, reason="it no longer follows from the messages")
 
     def _plan_creation(self, item: DerivedItem) -> Iterator[Command]:
@@ -89,10 +85,10 @@ class Reconciler:
             for name, value in item.properties.items()
             if old.properties.get(name) != value and not self.view.catalog.is_redeclared(old.kind, name)
         }
-        for name in self._find_set_by_others(old) if changes else ():
+        for name in find_set_by_others(self.view, old) if changes else ():
             changes.pop(name, None)
         steps, version = list(self._plan_links(old, item, links)), old.version
-        if steps and "summary" in old.properties and "summary" not in self._find_set_by_others(old):
+        if steps and "summary" in old.properties and "summary" not in find_set_by_others(self.view, old):
             changes["summary"] = None
         if old.properties.get("status") in FINISHED_STATUSES and changes.get("status") in FINISHED_STATUSES:
             # What is done can't be abandoned in one step, nor the reverse.
@@ -135,20 +131,6 @@ class Reconciler:
         """Return one command, which is refused if a source has changed since it was read."""
         read = tuple(dict.fromkeys(source.turn.id for source in (*item.sources, *item.doubts)))
         return Curate(statement=STATEMENT, read_at=self.view.position, read=read, steps=tuple(steps))
-
-    def _find_set_by_others(self, item: ItemState) -> set[str]:
-        """Return the properties whose values differ from the last ones that consolidation wrote."""
-        versions = self.view.history(item.id) if item.version > 1 else [item]
-        creations = read_creations(self.view.index.db, versions[1:]) if item.version > 1 else {}
-        written: dict[str, Value] = dict(versions[0].properties)
-        for before, after in pairwise(versions):
-            if creations[after.dense].actor == CONSOLIDATION_ID:
-                written |= {name: after.properties.get(name) for name in _compare(before.properties, after.properties)}
-        return _compare(written, item.properties)
-
-
-def _compare(one: Mapping[str, Value], other: Mapping[str, Value]) -> set[str]:
-    return {name for name in one.keys() | other.keys() if one.get(name) != other.get(name)}
 
 
 def _read_key(item: ItemState) -> str:
