@@ -1,6 +1,6 @@
 """Computed lines, and their text.
 
-To-dos that the user mentioned and hasn't finished, 3 to 27 June 2026 (the 2 that were recognized)
+To-dos that the user hasn't said are done, from messages of 3 to 27 June 2026 (2 recognized)
 [S1] Book the jabs (said 2026-06-03)
 [S2] Send the form (due 2026-07-02, said 2026-06-27)
 """

@@ -30,8 +30,8 @@ class WorkList:
     def take(self, count: int) -> list[StateLine]:
         """Return the first lines, under a heading that says how complete they are."""
         total = len(self.lines)
-        share = f"only {count} of the {total}" if count < total else f"the {total}"
-        heading = f"{self.title} ({share} that were recognized{' and pass the filter' * self.is_filtered})"
+        share = f"only {count} of the {total}" if count < total else str(total)
+        heading = f"{self.title} ({share} recognized{', and passing the filter' * self.is_filtered})"
         return [StateLine(line.rows, line.items, line.query, heading) for line in self.lines[:count]]
 
 

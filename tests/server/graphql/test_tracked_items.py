@@ -257,7 +257,7 @@ def test_list_that_does_not_fit_says_so(ann):
         ann.execute("REMEMBER (:Task {title: $title})", title=f"Water the plants in room {number}")
     context = ann.context(TO_DO_LIST, now=NOW, max_tokens=200, explain=True)
     count = sum(line.label[0] == "S" for line in context.lines)
-    assert f"(only {count} of the 32 that were recognized)" in context.text
+    assert f"(only {count} of the 32 recognized)" in context.text
     assert 0 < count < 32
     assert context.tokens <= 200
 

@@ -15,6 +15,7 @@ READERS = {
     "documents": (("guides/documents.md",), 2),
     "own graph": (("guides/own-graph.md",), 2),
     "sharing": (("guides/sharing.md",), 1),
+    "state": (("guides/state.md",), 2),
     "analytics": (("guides/analytics.md",), 2),
 }
 """The pages that one reader follows, in this order and in one program, and the number of their examples."""
