@@ -9,6 +9,7 @@ import numpy as np
 from engine.context.corpus import Corpus
 from engine.context.history import History
 from engine.context.messages import Message, Sentence
+from engine.context.model_notes import add_note_matches, match_notes
 from engine.context.request import Request
 from engine.projections.columns.visibility import Numbers
 from engine.projections.vectors.projection import SENTENCES
@@ -56,12 +57,16 @@ class Candidate:
 
 def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history: History) -> list[Candidate]:
     """Return the sentences of the best hits and of a few other messages, the best first. `history` is the user's."""
-    sentences = list(_read_sentences(corpus, _find_messages(corpus, request, ranking, history)))
+    notes, messages = match_notes(corpus), _find_messages(corpus, request, ranking, history)
+    messages = np.union1d(messages, [each.memory.dense for each in notes]) if notes else messages
+    sentences = list(_read_sentences(corpus, messages))
     if not sentences:
         return []
     cosines = np.zeros(len(sentences), np.float32)
     if corpus.query.vector is not None:
-        cosines = corpus.calibration.convert_matches(corpus.read_vectors(sentences) @ corpus.query.vector)
+        cosines = corpus.read_vectors(sentences) @ corpus.query.vector
+        add_note_matches(sentences, cosines, notes)
+        cosines = corpus.calibration.convert_matches(cosines)
     hits, needs = _Hits(ranking, sentences), _read_needs(request)
     has_match = ranking.default_min_relevance < math.inf or cosines.max() >= MIN_BEST_RELEVANCE
     shares = corpus.words.word_shares

@@ -9,6 +9,7 @@ from typing import TypeVar
 import numpy as np
 
 from engine.lifecycle.insights.groups import GroupKey, group_versions
+from engine.lifecycle.noted_facts import find_noted_facts
 from engine.lifecycle.work_proposals import read_open_work
 from engine.llm.background import (
     MAX_KNOWN_ENTITIES,
@@ -21,6 +22,7 @@ from engine.llm.background import (
 from engine.llm.grounding import find_stems
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
+from engine.projections.vectors.nearest import UnitVectors
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.event_text import read_content
@@ -57,18 +59,21 @@ def read_background(view: ReadView, events: Sequence[ItemState]) -> Background:
 
 
 def _choose_facts(view: ReadView, key: GroupKey, events: Sequence[ItemState], stems: set[str]) -> list[ItemState]:
-    """Return facts that are valid during the events. Four rankings take turns: by shared words, by the similarity of
-    their messages, those with one object at a time, and the newest."""
+    """Return facts that are valid during the events. Five rankings take turns: by shared words, by the similarity of
+    their messages and of the notes on these, those with one object at a time, and the newest."""
     column, times = view.scope.columns.column, [event.valid_from for event in events]
     versions = group_versions(view, key, "Fact")
     versions = versions[(column("valid_from")[versions] <= max(times)) & (column("valid_to")[versions] > min(times))]
     newest = view.items(versions[-_MAX_CANDIDATES:][::-1].tolist())
     by_root = dict(zip(column("root")[versions].tolist(), versions.tolist(), strict=True))
-    similar = _find_similar_facts(view, key, events, list(by_root)) if len(versions) > MAX_KNOWN_FACTS else []
+    vectors = _embed(view, events) if len(versions) > MAX_KNOWN_FACTS else None
+    similar = [] if vectors is None else _find_similar_facts(view, key, vectors, list(by_root))
+    noted = [] if vectors is None else find_noted_facts(view, events[-1], vectors)
     functional = {name for name, predicate in view.catalog.predicates.items() if predicate.is_functional}
     ranking = _interleave(
         _rank_by_words({fact.dense: _read(fact, "text") for fact in newest}, stems),
         [by_root[root] for root in similar if root in by_root],
+        [by_root[root] for root in noted if root in by_root],
         [fact.dense for fact in newest if _read(fact, "predicate") in functional],
         [fact.dense for fact in newest],
     )
@@ -76,15 +81,21 @@ def _choose_facts(view: ReadView, key: GroupKey, events: Sequence[ItemState], st
     return [fact for fact in facts if len(_read(fact, "text")) <= _MAX_CHARACTERS]
 
 
-def _find_similar_facts(view: ReadView, key: GroupKey, events: Sequence[ItemState], facts: Sequence[int]) -> list[int]:
+def _embed(view: ReadView, events: Sequence[ItemState]) -> UnitVectors | None:
+    """Return the vectors of events; None if there are none now, and the other rankings have to do."""
+    vectors = (
+        view.embedder.embed([read_content(event)[:_MAX_CHARACTERS] for event in events]) if view.embedder else None
+    )
+    return None if isinstance(vectors, Refusal) else vectors
+
+
+def _find_similar_facts(view: ReadView, key: GroupKey, vectors: UnitVectors, facts: Sequence[int]) -> list[int]:
     """Return the roots of what was derived from the messages that are most similar to the events, among those that
     tell these facts. Facts have no vectors, so the memories of their messages stand for them."""
-    if view.embedder is None:
-        return []
-    vectors = view.embedder.embed([read_content(event)[:_MAX_CHARACTERS] for event in events])
+    assert view.embedder
     sources = view.expand(facts, "out", ["DERIVED_FROM"])
     derived = sources if isinstance(sources, Refusal) else view.expand(np.unique(sources.ends), "in", ["DERIVED_FROM"])
-    if isinstance(vectors, Refusal) or isinstance(derived, Refusal):
+    if isinstance(derived, Refusal):
         return []  # The other rankings remain.
     roots, memories = view.scope.columns.column("root"), group_versions(view, key, "Memory")
     mask = np.zeros(view.scope.count, np.bool_)

@@ -21,7 +21,7 @@ from engine.text.speakers import find_speaker, is_from_person
 from memql.catalog.catalog import STATUSES
 from memql.catalog.predicates import FACT_CATEGORIES, Predicate
 
-PROMPT_VERSION = 4
+PROMPT_VERSION = 5
 """Increase it with each change of the prompt or of the reply. It is recorded with what a model finds."""
 
 _INSTRUCTIONS = """\
@@ -68,6 +68,9 @@ order. Casual intentions and requests to the assistant are none. Return their ow
 - `id`: t1, t2 and so on for a new one. For a change, the id of what changes. `kind`: `goal` or `task`. `title`: short.
 - `assignee`, `due_date`, `status`, and `goal`, the id of the goal that it is part of: null unless the event tells it.
 
+`notes`: one for each sentence that tells something lasting about its speaker. In 4 to 10 general words each, with no
+new name or number: what it `implies` about the present, which earlier state it `ends`, and `matters_when`.
+
 Examples:
 """
 _MOVE, _SERVICE = "I moved to Tartu yesterday.", "The ledger depends on Redis."
@@ -79,7 +82,7 @@ _EXAMPLE_FACT: dict[str, object] = {
     "text": "The user moved to Tartu",
 }  # fmt: skip
 _PRESENT = {"category": "attribute", "tense": "present"}
-_NO_RESULTS: dict[str, object] = {"facts": [], "verdicts": [], "work": []}
+_NO_RESULTS: dict[str, object] = {"facts": [], "verdicts": [], "work": [], "notes": []}
 _EXAMPLES: Sequence[tuple[str, dict[str, object]]] = (
     (_MOVE, {
         "facts": [
@@ -91,6 +94,10 @@ _EXAMPLES: Sequence[tuple[str, dict[str, object]]] = (
         "verdicts": [
             {"quote": _MOVE, "event": 1, "reason": "The user moved.", "new": "n2", "verdict": "replaces", "old": "k1"},
         ],
+        "notes": [{
+            "quote": _MOVE, "event": 1, "implies": "has a new home and address",
+            "ends": "the old home, commute and neighbours", "matters_when": "asking for places nearby or deliveries",
+        }],
     }),
     ("Thanks! If I had time, I would learn Greek. Is it hard?", {}),
     (f"Good morning. {_SERVICE}", {"facts": [

@@ -55,10 +55,19 @@ class WorkReply(Reply):
     goal: str | None = None
 
 
+class NoteReply(Reply):
+    quote: str
+    event: int
+    implies: str
+    ends: str
+    matters_when: str
+
+
 class FactsReply(Reply):
     facts: tuple[FactReply, ...]
     verdicts: tuple[VerdictReply, ...] = ()
     work: tuple[WorkReply, ...] = ()
+    notes: tuple[NoteReply, ...] = ()
 
 
 def create_schema(reply: type[Reply], choices: Mapping[str, Iterable[str]]) -> Mapping[str, Any]:

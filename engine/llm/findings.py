@@ -70,20 +70,31 @@ class Work:
     changes: "str | Work | None" = None
 
 
+@dataclass(frozen=True, slots=True)
+class Note:
+    """What the sentence at the character `start` of an event's clean text implies, would end and matters for."""
+
+    event: str
+    start: int
+    text: str
+
+
 @dataclass(slots=True)
 class Findings:
-    """What is written as a proposal: everything but the facts that passed all checks."""
+    """Everything but the facts that passed all checks."""
 
     doubtful_facts: list[ModelFact] = field(default_factory=list)
     fact_verdicts: list[FactVerdict] = field(default_factory=list)
     entity_verdicts: list[EntityVerdict] = field(default_factory=list)
     work: list[Work] = field(default_factory=list)
+    notes: list[Note] = field(default_factory=list)
 
     def extend(self, other: "Findings") -> None:
         self.doubtful_facts += other.doubtful_facts
         self.fact_verdicts += other.fact_verdicts
         self.entity_verdicts += other.entity_verdicts
         self.work += other.work
+        self.notes += other.notes
 
 
 @dataclass(frozen=True, slots=True)

@@ -10,6 +10,7 @@ from engine.llm.findings import EntityVerdict, FactVerdict, Findings, ModelFact,
 from engine.llm.grounding import find_name_parts
 from engine.llm.mismatches import WRONG_TENSE, WRONG_TYPE
 from engine.llm.reply_facts import INVENTED, MAX_NAME_CHARACTERS, MAX_TEXT_CHARACTERS, FactReader, find_midnight
+from engine.llm.reply_notes import read_note
 from engine.text.control_characters import blank_control_characters
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import STATUSES
@@ -48,6 +49,11 @@ class ReplyReader:
                 self._read_verdict(entry, quotation)
             else:
                 self._read_work(entry, quotation)
+        for note in (read_note(self._evidence, each) for each in dict.fromkeys(reply.notes)):
+            if isinstance(note, Problem):
+                self.problems.append(note)
+            else:
+                self.findings.notes.append(note)
 
     def _read_facts(self, reply: FactsReply) -> None:
         places: dict[ModelFact, tuple[int, int]] = {}  # Small models repeat themselves.

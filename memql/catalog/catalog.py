@@ -52,11 +52,13 @@ ANSWERED_FROM, CITED_WITH = "ANSWERED_FROM", "CITED_WITH"
 POSSIBLY_OUTDATED_BY = "POSSIBLY_OUTDATED_BY"
 RETRIEVED_WITH = "RETRIEVED_WITH"
 GRANT_KIND, RESPONSE_KIND = "AccessGrant", "GrantResponse"
+READING_KIND = "ModelReading"
 SHAREABLE_KINDS = ("Fact", "Memory")
 """The kinds that a grant can select."""
 
 ADDED_KINDS = frozenset(
     {ANSWER_KIND, ANSWERED_FROM, CITED_WITH, POSSIBLY_OUTDATED_BY, RETRIEVED_WITH, GRANT_KIND, RESPONSE_KIND}
+    | {READING_KIND}
 )
 """The built-in kinds and relation kinds that release 0.1.0 lacked. A tenant may declare its own under these names, as
 it could then, and does without the built-in ones."""
@@ -369,6 +371,14 @@ KINDS = (
         "",
         _create_properties(accepted_grant="string", blocked_owner="string", **_SOURCE_PROPERTIES),
         "accepts a grant to its owner, or blocks all grants of another owner",
+    ),
+    Kind(
+        READING_KIND,
+        "reading",
+        None,
+        "text",
+        _create_properties(text="string", start="integer", length="integer", **_SOURCE_PROPERTIES),
+        "what a language model has made of a message, for consolidation and contexts; not a person's words",
     ),
     Kind(
         RUN_KIND,

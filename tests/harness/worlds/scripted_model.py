@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from engine.clock import SystemClock
+from engine.embedding.contract import Embedder
 from engine.llm.language_model import LanguageModel
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import EventInput, Principal, RecordEvents
@@ -23,12 +24,12 @@ class ScriptedWorld(World):
     """`reply` has the entries for all events, and `pair_verdict` is the verdict on every pair. An entry refers to what
     is known by its text, name or title."""
 
-    def __init__(self, directory: Path) -> None:
+    def __init__(self, directory: Path, embedder: Embedder | None = None) -> None:
         self.url = ""
         self.reply: dict[str, list[Data]] = {}
         self.pair_verdict: Data = {"verdict": "none"}
         self.documents: list[Data] = []
-        super().__init__(directory, None)
+        super().__init__(directory, embedder)
 
     def use_model(self, **options: Any) -> None:
         model = LanguageModel(replace(OPTIONS, base_url=self.url, attempts=1, **options), SystemClock())
@@ -73,8 +74,8 @@ class ScriptedWorld(World):
 
 
 @contextmanager
-def open_scripted_world(directory: Path) -> Iterator[ScriptedWorld]:
-    world = ScriptedWorld(directory)
+def open_scripted_world(directory: Path, embedder: Embedder | None = None) -> Iterator[ScriptedWorld]:
+    world = ScriptedWorld(directory, embedder)
     with serve_api(world.respond) as api:
         world.url = api.url
         try:
