@@ -35,7 +35,7 @@ class GraphRequest:
 
     `hops` is how many relations away from a seed a node may be. Empty `kinds` stand for all but `HIDDEN_KINDS`, and
     `relation_kinds` of None for all. With `facts_as_relations`, the nodes are entities whatever these kinds are, and a
-    relation is a fact, from its subject to its object.
+    relation is a fact, from its subject to its object. With `owner`, the nodes are that owner's, or else the facts are.
     """
 
     seeds: tuple[int, ...] | None
@@ -46,6 +46,7 @@ class GraphRequest:
     max_nodes: int
     max_relations: int
     facts_as_relations: bool = False
+    owner: str | None = None
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,8 +68,10 @@ class Subgraph:
 def select_subgraph(view: ReadView, request: GraphRequest) -> Subgraph:
     """Return the requested part of the graph. Raise `RefusedError` if it reads too many relations."""
     candidates = _find_candidates(view, ["Entity"] if request.facts_as_relations else request.kinds)
+    if request.owner is not None and not request.facts_as_relations:
+        candidates &= _is_owned(view, np.arange(len(candidates)), request.owner)
     if request.seeds is None and request.facts_as_relations:
-        roots, node_total = _select_entities(view, candidates, request), int(candidates.sum())
+        roots, node_total = _select_entities(view, candidates, request)
     elif request.seeds is None:
         roots, node_total = _select_strongest(view, candidates, request)
     else:
@@ -109,9 +112,10 @@ def _select_strongest(view: ReadView, candidates: Mask, request: GraphRequest) -
     return _take_strongest(np.flatnonzero(selected), strengths, request.max_nodes)
 
 
-def _select_entities(view: ReadView, entities: Mask, request: GraphRequest) -> Numbers:
+def _select_entities(view: ReadView, entities: Mask, request: GraphRequest) -> tuple[Numbers, int]:
     """Return both ends of the facts between the most connected entities, and up to `MIN_ENTITIES` those with most
-    relations of any kind. Choosing entities one by one would show many without any of their neighbours."""
+    relations of any kind. Choosing entities one by one would show many without any of their neighbours. An owner's
+    graph has only the subjects of their facts besides. Also return the number of entities without the limit."""
     steps = _expand(view, np.flatnonzero(entities), "out", request)
     pairs = np.stack([steps.origins, steps.ends], axis=1)[entities[steps.ends] & (steps.ends != steps.origins)]
     fact_counts = _count_by_node(view, pairs.ravel())
@@ -119,11 +123,15 @@ def _select_entities(view: ReadView, entities: Mask, request: GraphRequest) -> N
     weaker, stronger = np.sort(fact_counts[pairs], axis=1).T
     ends = pairs[np.lexsort((-pairs.max(axis=1), -stronger, -weaker))].ravel()
     connected: Numbers = np.sort(ends[np.sort(np.unique(ends, return_index=True)[1])[: request.max_nodes]])
+    others, total = np.flatnonzero(entities & (fact_counts == 0)), int(entities.sum())
+    if request.owner is not None:
+        facts = unwrap(view.expand(others, "in", ["SUBJECT"]))
+        others = np.unique(facts.origins[_is_owned(view, facts.ends, request.owner)])
+        total = len(others) + int(np.count_nonzero(fact_counts))
     if (missing := min(MIN_ENTITIES, request.max_nodes) - len(connected)) <= 0:
-        return connected
-    others = np.flatnonzero(entities & (fact_counts == 0))
+        return connected, total
     degrees = _count_by_node(view, unwrap(view.expand(others, "in")).origins)
-    return np.union1d(connected, _take_strongest(others, degrees.astype(np.float64), missing)[0])
+    return np.union1d(connected, _take_strongest(others, degrees.astype(np.float64), missing)[0]), total
 
 
 def _select_neighbourhood(view: ReadView, candidates: Mask, request: GraphRequest) -> tuple[Numbers, int]:
@@ -159,7 +167,7 @@ def _take_strongest(roots: Numbers, strengths: NDArray[np.float64], limit: int) 
 def _expand(view: ReadView, roots: Numbers, direction: Direction, request: GraphRequest) -> RelationSteps:
     """Return the relations from these identities that are strong enough, with weights from 0.05 to 1."""
     if request.facts_as_relations:
-        steps = _follow_facts(view, roots, direction)
+        steps = _follow_facts(view, roots, direction, request.owner)
     else:
         steps = unwrap(view.expand(roots, direction, request.relation_kinds))
     selection = np.flatnonzero(steps.weights >= request.min_weight)
@@ -167,16 +175,25 @@ def _expand(view: ReadView, roots: Numbers, direction: Direction, request: Graph
     return RelationSteps(steps.rows[selection], steps.origins[selection], steps.ends[selection], weights)
 
 
-def _follow_facts(view: ReadView, entities: Numbers, direction: Direction) -> RelationSteps:
+def _follow_facts(view: ReadView, entities: Numbers, direction: Direction, owner: str | None) -> RelationSteps:
     """Return a step for each visible fact of these entities: "out" from its subject to its object, "in" the reverse."""
     near_kind, far_kind = ("SUBJECT", "OBJECT") if direction == "out" else ("OBJECT", "SUBJECT")
     near = unwrap(view.expand(entities, "in", [near_kind]))
     facts, indexes = np.unique(near.ends, return_index=True)
     columns = view.scope.columns
-    far = unwrap(view.expand(facts[columns.column("kind")[facts] == columns.codes.get("Fact", -1)], "out", [far_kind]))
+    is_followed = columns.column("kind")[facts] == columns.codes.get("Fact", -1)
+    if owner is not None:
+        is_followed &= _is_owned(view, facts, owner)
+    far = unwrap(view.expand(facts[is_followed], "out", [far_kind]))
     pairs = indexes[np.searchsorted(facts, far.origins)]
     rows = far.rows if direction == "out" else near.rows[pairs]
     return RelationSteps(rows, near.origins[pairs], far.ends, far.weights)
+
+
+def _is_owned(view: ReadView, roots: Numbers, owner: str) -> Mask:
+    columns = view.scope.columns
+    mask: Mask = columns.column("owner")[roots] == columns.codes.get(owner, -1)
+    return mask
 
 
 def _count_by_node(view: ReadView, roots: Numbers) -> Numbers:

@@ -95,6 +95,7 @@ def find_positions(
     since: int | None = None,
     until: int | None = None,
     except_commands: Iterable[str] = (),
+    except_actors: Iterable[str] = (),
 ) -> Numbers | Refusal:
     """Return the positions of the matching records that changed something visible to the principal, oldest first.
     `since` and `until` (exclusive) are times in microseconds."""
@@ -121,8 +122,9 @@ def find_positions(
             if isinstance(filtered_positions, Refusal):
                 return filtered_positions
             matches = filtered_positions
-    for name in except_commands:
-        excluded = _filter_by_header(view, matches, b'"command":' + orjson.dumps(name))
+    headers = [b'"actor":' + orjson.dumps(name) for name in except_actors]
+    for header in (*headers, *(b'"command":' + orjson.dumps(name) for name in except_commands)):
+        excluded = _filter_by_header(view, matches, header)
         if isinstance(excluded, Refusal):
             return excluded
         matches = np.setdiff1d(matches, excluded, assume_unique=True)

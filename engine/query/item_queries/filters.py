@@ -21,6 +21,7 @@ from engine.query.item_queries.conditions import ITEM, match_relations
 from engine.query.item_queries.metadata_values import Operator, evaluate_metadata, lacks_property
 from engine.query.queries import matching_items
 from engine.read import lookup
+from engine.read.derived_items import find_derived
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 from memql.binder.binder import bind_item_condition, bind_relation_condition
@@ -47,6 +48,11 @@ class StreamFilter:
 
     stream: ItemReference
     place: str
+
+
+@dataclass(frozen=True, slots=True)
+class DerivedFilter:
+    """Goals, tasks and insights that the server has derived. Never null."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,7 +120,7 @@ class Not:
 
 Filter: TypeAlias = (
     ExpressionFilter | StreamFilter | MentionFilter | MetadataValueFilter | InheritedFilter | RelationQuantifier
-    | OtherEndFilter | And | Or | Not
+    | DerivedFilter | OtherEndFilter | And | Or | Not
 )  # fmt: skip
 
 
@@ -225,6 +231,9 @@ class _ItemFilterEvaluator(_FilterEvaluator):
                 dense_ids = np.flatnonzero(candidates)
                 results = evaluate_metadata(self._view, dense_ids, path, operator, operand)
                 return self._to_mask(dense_ids[results == TRUTH_CODES[expected_value]])
+            case DerivedFilter():
+                derived = find_derived(self._view, candidates)
+                return derived if expected_value else candidates & ~derived
             case InheritedFilter():
                 return self._where_inherited(predicate, expected_value, candidates)
             case MentionFilter(names=names):

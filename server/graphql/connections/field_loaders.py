@@ -22,6 +22,7 @@ from server.graphql.connections.lineage import load_lineage
 from server.graphql.connections.profiles import load_profiles
 from server.graphql.connections.related import NO_STEPS
 from server.graphql.connections.response_builder import FieldLoader, ResponseBuilder, ValueLookup, change_fields
+from server.graphql.connections.tracked_items import load_periods, load_sentences
 from server.graphql.execution.selection import RequestedField
 from server.graphql.types.nodes import Change, Item, Provenance, RunCounts, Usage, list_rejected_facts
 from server.graphql.types.scalars import Timestamp
@@ -212,6 +213,7 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "milestones": related.related_items("PART_OF", "in", "Goal"),
     "objectEntity": related.fact_entity("OBJECT"),
     "outdated": answers.load_outdated,
+    "periods": load_periods,
     "possiblyOutdatedBy": load_doubts,
     "produced": related.related_items("DERIVED_FROM", "in"),
     "profile": load_profiles,
@@ -223,6 +225,7 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "restatements": _restatements,
     "retirement": _retirement,
     "awaitsAcceptance": grants.load_awaits_acceptance,
+    "sentences": load_sentences,
     "sharedBy": grants.load_shared_by,
     "sharedItems": grants.load_shared_items,
     "sharedStream": grants.load_shared_streams,

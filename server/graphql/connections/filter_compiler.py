@@ -13,6 +13,7 @@ from engine.query.item_queries.conditions import ITEM
 from engine.query.item_queries.filters import (
     RELATION,
     And,
+    DerivedFilter,
     ExpressionFilter,
     Filter,
     InheritedFilter,
@@ -210,6 +211,9 @@ class _FilterCompiler:
                     self.problems += error.refusal.problems
             case "mentions":
                 yield from (MentionFilter(names) for names, _ in self._given_names(value, path))
+            case "is_derived":
+                self.conditions += 1
+                yield DerivedFilter() if value else Not(DerivedFilter())
             case "role":
                 subject = Subject.of_items((), self._catalog)  # Facts have no role, but their events do.
                 conditions = self._compile_conditions(subject, subject.property_expression(name), value, path)

@@ -95,6 +95,10 @@ Actor = Annotated[str | None, strawberry.argument(description="Only commands tha
 CommandName = Annotated[
     str | None, strawberry.argument(name="command", description="Only records of this mutation, such as `remember`.")
 ]
+ExceptActors = Annotated[
+    list[str] | None,
+    strawberry.argument(description="Without the records of these principals, such as `memql:consolidation`."),
+]
 ExceptCommands = Annotated[
     list[str] | None,
     strawberry.argument(description="Leaves out the records with these values of `command`, such as `foldState`."),
@@ -106,6 +110,7 @@ Until = Annotated[Timestamp | None, strawberry.argument(description="Only record
 async def audit(
     info: ResolverInfo, target: Target = None, actor: Actor = None, command: CommandName = None,
     since: Since = None, until: Until = None, except_commands: ExceptCommands = None,
+    except_actors: ExceptActors = None,
     first: First = None, after: After = None, last: Last = None, before: Before = None,
     as_of: AsOfArgument = None, at_least: AtLeast = None,
 ) -> Any:  # fmt: skip
@@ -119,7 +124,9 @@ async def audit(
             return _build_connection(builder, paging.select(_NO_ROWS, default_size), 0, fields)
         command_name = journal_command_name(command) if command else command
         excluded = {journal_command_name(name) for name in except_commands or ()}
-        matches = audit_log.find_positions(view, target, actor, command_name, since, until, excluded)
+        matches = audit_log.find_positions(
+            view, target, actor, command_name, since, until, excluded, set(except_actors or ())
+        )
         positions = builder.unwrap(matches, _NO_ROWS)[::-1]
         return _build_connection(builder, paging.select(positions, default_size), len(positions), fields)
 

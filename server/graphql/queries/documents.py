@@ -5,6 +5,7 @@ from typing import Annotated, Any
 import strawberry
 
 from engine.model.documents import read_document_details
+from engine.model.state import ItemState
 from engine.read.documents import read_documents
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
@@ -19,12 +20,20 @@ Owner = Annotated[str | None, strawberry.argument(description="Only documents of
 InDomain = Annotated[Domain | None, strawberry.argument(description="Only documents in this domain.")]
 Collection = Annotated[str | None, strawberry.argument(description="Only documents of this collection.")]
 Removed = Annotated[bool, strawberry.argument(description="Lists the removed documents instead, without sections.")]
+Search = Annotated[
+    str | None,
+    strawberry.argument(description="Only documents whose title or key contains this text, in upper or lower case."),
+]
+
+
+def _read_names(stream: ItemState) -> list[str]:
+    return [str(stream.properties.get(name) or "") for name in ("name", "external_key")]
 
 
 async def list_documents(
     info: ResolverInfo, key: Key = None, owner: Owner = None, domain: InDomain = None, collection: Collection = None,
     first: First = None, after: After = None, as_of: AsOfArgument = None, at_least: AtLeast = None,
-    removed: Removed = False,
+    removed: Removed = False, search: Search = None,
 ) -> Any:  # fmt: skip
     paging, fields = parse_paging(first, None, None, None), nested_fields(requested_fields(info._raw_info), "nodes")
 
@@ -36,6 +45,7 @@ async def list_documents(
             for stream in read_documents(view, owner, removed=removed)
             if key in (None, stream.properties["external_key"]) and domain in (None, Domain(stream.domain))
             if collection in (None, read_document_details(stream).get("collection"))
+            if not search or any(search.casefold() in name.casefold() for name in _read_names(stream))
         }
         remaining = sorted(cursor for cursor in streams if cursor > (after or ""))
         cursors = remaining[: builder.limits.page if first is None else first] if not builder.refusal else []

@@ -10,6 +10,7 @@ from strawberry.scalars import JSON
 
 from engine.graph_view.layout import Positions
 from engine.graph_view.subgraph import HIDDEN_KINDS, MIN_ENTITIES, GraphRequest, Subgraph, select_subgraph
+from engine.graph_view.tracked_items import add_tracked_items
 from engine.lifecycle.insights.groups import find_themes
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import visible_owners
@@ -181,6 +182,14 @@ FactsAsRelations = Annotated[
         f"to object. Other entities fill the graph up to {MIN_ENTITIES} nodes. `kinds` and `relationKinds` don't apply."
     ),
 ]
+Owner = Annotated[
+    str | None,
+    strawberry.argument(
+        description="Only the items of this owner, and the requested ones. With `factsAsRelations`, only their facts; "
+        "unless `around` or `query` is given, also their threads and unfinished goals and tasks, each with a relation "
+        "from its speaker that has the ID of that to its first sentence. Default: all owners."
+    ),
+]
 MinWeight = Annotated[float, strawberry.argument(description="Minimum weight of the relations.")]
 MaxNodes = Annotated[int, strawberry.argument(description="Maximum number of nodes; at most `requests.graph_nodes`.")]
 MaxRelations = Annotated[
@@ -192,7 +201,7 @@ async def read_graph(
     info: ResolverInfo, around: Around = None, query: Query = None, params: QueryParams = None, hops: Hops = 1,
     kinds: ItemKinds = None, relation_kinds: RelationKinds = None, min_weight: MinWeight = 0.0,
     max_nodes: MaxNodes = DEFAULT_NODES, max_relations: MaxRelations = DEFAULT_RELATIONS,
-    facts_as_relations: FactsAsRelations = False,
+    facts_as_relations: FactsAsRelations = False, owner: Owner = None,
     as_of: AsOfArgument = None, valid_at: ValidAt = None, at_least: AtLeast = None,
 ) -> Any:  # fmt: skip
     """Return the strongest part of the tenant's graph, or what is around some items."""
@@ -217,9 +226,11 @@ async def read_graph(
                 seeds = tuple(sorted(_include_theme_memories(view, items)))
             request = GraphRequest(
                 seeds, hops, tuple(kinds or ()), None if relation_kinds is None else tuple(relation_kinds), min_weight,
-                max_nodes, max_relations, facts_as_relations,
+                max_nodes, max_relations, facts_as_relations, owner,
             )  # fmt: skip
             graph = select_subgraph(view, request)
+            if facts_as_relations and owner is not None and seeds is None:
+                graph = add_tracked_items(view, graph, owner, max_nodes)
             positions = np.zeros(len(graph.roots), np.complex128)
             if any(each.name in ("x", "y") for each in nested_fields(fields, "nodes")):
                 owners = visible_owners(context.principal)
@@ -252,7 +263,7 @@ def _include_theme_memories(view: ReadView, items: Sequence[ItemState]) -> set[i
 
 
 def _read_facts(view: ReadView, graph: Subgraph) -> dict[int, ItemState]:
-    """Return the facts that are the relations of a graph, by row."""
+    """Return the facts that are the relations of a graph, or else the items to which these lead, by row."""
     facts = view.last_known_items(view.adjacency.column("source")[graph.rows].tolist())
     return dict(zip(graph.rows.tolist(), facts, strict=True))
 
@@ -289,7 +300,7 @@ def build_graph(
             GraphRelation(
                 relation_id=strawberry.ID(relations[row].id if relations else ""),
                 kind=names[kind],
-                fact_id=strawberry.ID(facts[row].id) if facts else None,
+                fact_id=strawberry.ID(facts[row].id) if facts and facts[row].kind == "Fact" else None,
                 label=_fact_label(facts[row]) if facts else names[kind] if nodes[source].kind == PLAIN_KIND else None,
                 source=source,
                 target=target,
@@ -318,7 +329,7 @@ def _category(item: ItemState) -> str | None:
 
 def item_label(view: ReadView, item: ItemState) -> str:
     """Return the beginning of the text of an item, or its name or the title of an insight, in one line."""
-    title = item.properties.get("title") if item.kind == "Insight" else None
+    title = item.properties.get("title") if item.kind == "Insight" and _category(item) != "amount" else None
     title = find_caption(item.properties) if item.kind == PLAIN_KIND else title
     text = str(title or view.catalog.text_of(item.kind, item.properties) or item.properties.get("name") or "")
     line = " ".join(text[: 4 * _MAX_LABEL_LENGTH].split())
@@ -326,7 +337,10 @@ def item_label(view: ReadView, item: ItemState) -> str:
 
 
 def _fact_label(fact: ItemState) -> str:
-    """Return the predicate of a fact in words. The qualifier of a relationship says more than its predicate."""
+    """Return the predicate of a fact in words. The qualifier of a relationship says more than its predicate. For
+    a task, goal or thread, return what it is."""
+    if fact.kind != "Fact":
+        return (_category(fact) or fact.kind.lower()).replace("todo", "to do")[:_MAX_LABEL_LENGTH]
     predicate, qualifier = (str(fact.properties.get(name) or "") for name in ("predicate", "qualifier"))
     is_role = qualifier and (fact.properties.get("category") == "relationship" or predicate == "attribute")
     words = "not" if fact.properties.get("negated") else "", "" if is_role else predicate.replace("_", " "), qualifier

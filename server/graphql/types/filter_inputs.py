@@ -181,7 +181,10 @@ class ItemFilter:
     metadata: list[MetadataFilter] | None = _optional(
         "Values in the metadata. All must match. A memory or fact without metadata matches if one of its events does."
     )
-    category: StringFilter | None = _optional("Category of a memory, insight or entity.")
+    category: StringFilter | None = _optional("Category of a memory, insight, task or entity.")
+    is_derived: bool | None = _optional(
+        "True: goals, tasks and insights that the server derived. False: all other items."
+    )
     tags: ListFilter | None = _optional("Tags of the item.")
     labels: ListFilter | None = _optional("Labels of the item.")
     importance: FloatFilter | None = _optional("Importance, from 0 to 1.")

@@ -1,13 +1,15 @@
 """The types of the built-in kinds of items, besides events and streams, and that of all other kinds."""
 
 from collections.abc import Mapping
-from typing import Any
+from datetime import date
+from typing import Annotated, Any
 
 import strawberry
 from strawberry.scalars import JSON
 from strawberry.utils.str_converters import to_camel_case
 
 from engine.model.state import ItemState
+from engine.read.derived_items import is_derived
 from memql.catalog.catalog import is_lookalike
 from server.graphql.execution.field_access import SHARED, read_as
 from server.graphql.execution.selection import path_of
@@ -21,13 +23,29 @@ from server.graphql.types.nodes import ConsolidationRun, Event, Item, Stream
 from server.graphql.types.paging import After, Before, First, Last
 from server.graphql.types.profiles import PROFILE_COST, Profile
 from server.graphql.types.scalars import Decision, Status, Timestamp
-from server.graphql.types.version_fields import property_field, to_response, to_text
+from server.graphql.types.version_fields import computed_field, property_field, to_response, to_text
 
 # Converters of the properties whose fields do not hold plain values
 
 
 def _to_list(value: Any) -> Any:
     return value or []
+
+
+def _to_texts(value: Any) -> list[str]:
+    return value if isinstance(value, list) and all(isinstance(each, str) for each in value) else []
+
+
+def _to_number(value: Any) -> float | None:
+    return float(value) if type(value) in (int, float) else None
+
+
+def _to_boolean(value: Any) -> bool | None:
+    return value if isinstance(value, bool) else None
+
+
+def _to_day(value: Any) -> str | None:
+    return value.isoformat() if type(value) is date else None
 
 
 def _to_status(value: Any) -> Status | None:
@@ -71,6 +89,16 @@ def resolve_page(
 @read_as(read_loaded_field)
 def resolve_list(root: Any, info: ResolverInfo, first: First = None) -> Any:
     """Return the items that were loaded with this argument."""
+    return root.loaded_fields[path_of(info.path)]
+
+
+DEFAULT_PERIODS, MAX_PERIODS = 8, 366
+LastPeriods = Annotated[int, strawberry.argument(description=f"Maximum number of periods; at most {MAX_PERIODS}.")]
+
+
+@read_as(read_loaded_field)
+def resolve_periods(root: Any, info: ResolverInfo, last: LastPeriods = DEFAULT_PERIODS) -> Any:
+    """Return the periods that were loaded with this argument."""
     return root.loaded_fields[path_of(info.path)]
 
 
@@ -158,15 +186,48 @@ class MonthlyCount:
     count: int = field("Number of memories that were said in it.")
 
 
-@strawberry.type(description="A theme or conclusion that was drawn from memories and facts.")
+@strawberry.type(description="Words of a message from which a task, a goal or an insight comes.")
+class ItemSentence:
+    text: str = field("The words, without secrets.")
+    said_at: Timestamp = field("When they were said.")
+    is_doubt: bool = field("Whether they are no source, but later words that may have ended the task or goal.")
+    memory: Memory = field("The memory that has them.")
+    event: Event | None = field("The event that the memory quotes; null if it quotes none that you may see.")
+
+
+def _sentences_field() -> Any:
+    return strawberry.field(
+        resolver=resolve_loaded,
+        description="The sentences that it comes from, and those that may have ended it, in the order in which they "
+        "were said. Without those of memories that are forgotten, or that you may not see.",
+        directives=[Cost(weight=2, assumed_size=3)],
+    )
+
+
+def _is_derived_field() -> Any:
+    return computed_field(
+        "Whether the server derived it from messages. It stays so after a correction.",
+        lambda item: is_derived(item.state),
+    )
+
+
+_SPEAKER = (
+    "Name of the person from whose words it was derived, as in a group chat; null if they are known to be its owner."
+)
+_UNITS = "the ISO code of a currency, `MONEY` if none was named, or a unit such as `km`"
+
+
+@strawberry.type(description="A theme, thread, amount or conclusion that was drawn from memories and facts.")
 class Insight(Item):
     text: str | None = property_field("The theme or conclusion; null if erased.")
     title: str | None = property_field(
-        "For a theme, a few words that its memories share, such as `Brass key`; null if it has no title.", to_text
+        "For a theme or thread, a few words that name it, such as `Brass key`; for an amount, what it was for. Null if "
+        "it has no title.",
+        to_text,
     )
     category: str | None = property_field(
-        "`theme`, `pattern`, `change`, `contradiction`, `question`, `summary`, `conversation` or `procedure` if the "
-        "server derived it; else free text, or null."
+        "`theme`, `pattern`, `change`, `contradiction`, `question`, `summary`, `conversation`, `procedure`, `thread` "
+        "or `amount` if the server derived it; else free text, or null."
     )
     tags: list[str] = property_field("Tags; full-text search matches them too.", _to_list)
     confidence: float | None = property_field("Confidence that it is true, from 0 to 1; null if not set.")
@@ -175,7 +236,7 @@ class Insight(Item):
         "wrote it from them; else null."
     )
     memory_count: int | None = property_field(
-        "For a theme, pattern, conversation or procedure, the number of its memories; else null."
+        "For a theme, thread, pattern, conversation or procedure, the number of its memories; else null."
     )
     monthly_counts: list[MonthlyCount] = property_field(
         "For a theme or pattern, its memories by month, without empty months.", _to_monthly_counts
@@ -183,6 +244,15 @@ class Insight(Item):
     trend: str | None = property_field(
         "For a theme, `rising`, `steady` or `falling`: its last three months compared with those before; else null."
     )
+    value: float | None = property_field("For an amount, how much was spent or measured; else null.", _to_number)
+    unit: str | None = property_field(f"For an amount, {_UNITS}; else null.", to_text)
+    day: str | None = property_field("For an amount, its speaker's day, such as `2026-06-03`; else null.", _to_day)
+    summary: str | None = property_field(
+        "For a thread, its present state as a language model has written it; null if there is none.", to_text
+    )
+    speaker: str | None = property_field(_SPEAKER, to_text)
+    is_derived: bool = _is_derived_field()
+    sentences: list[ItemSentence] = _sentences_field()
     similar: list[ScoredItem] = strawberry.field(resolver=resolve_list, description=_SIMILAR, directives=[_SEARCH_COST])
     supported_by: list[Item] = strawberry.field(
         resolver=resolve_loaded,
@@ -206,6 +276,18 @@ _PROGRESS = (
 _REMIND_AT = "When to send a reminder before it is due; null if not set."
 
 
+_WORK_METHOD = "`extractive` if the server derived it; else null."
+
+
+@strawberry.type(description="The amounts that count for a goal in one of its periods.")
+class GoalPeriod:
+    first_day: str = field("Its first day, such as `2026-06-01`. Weeks begin on Monday.")
+    last_day: str = field("Its last day, which may be still to come.")
+    total: float = field("Sum of the amounts; of readings such as weights, the latest. 0 if there are none.")
+    unit: str = field("Unit of the amounts: that of the goal, or the commonest currency if the goal names none.")
+    count: int = field("Number of the amounts. Only what was mentioned and recognized counts.")
+
+
 @strawberry.type(description="Something that is to be achieved.")
 class Goal(Item):
     title: str | None = property_field("The goal in one line; null if erased.")
@@ -215,6 +297,24 @@ class Goal(Item):
     progress: float | None = strawberry.field(resolver=resolve_loaded, description=_PROGRESS, directives=[_LIST_COST])
     due_at: Timestamp | None = property_field("When it is due; null if it has no date.", to_response)
     remind_at: Timestamp | None = property_field(_REMIND_AT, to_response)
+    target: float | None = property_field("The sum that it aims at in each `period`; null if it has none.", _to_number)
+    unit: str | None = property_field(f"Unit of `target`: {_UNITS}. Null if it has none.", to_text)
+    period: str | None = property_field("`day`, `week`, `month` or `year`; null if `target` is for all time.", to_text)
+    is_maximum: bool | None = property_field(
+        "Whether `target` is a limit, such as a budget, so that less is better; null if not set.", _to_boolean
+    )
+    tags: list[str] = property_field("Words for the amounts that count, such as `coffee`.", _to_texts)
+    method: str | None = property_field(_WORK_METHOD, to_text)
+    speaker: str | None = property_field(_SPEAKER, to_text)
+    is_derived: bool = _is_derived_field()
+    sentences: list[ItemSentence] = _sentences_field()
+    periods: list[GoalPeriod] = strawberry.field(
+        resolver=resolve_periods,
+        description="The sums of the amounts that count for `target` and that you may see, in its latest periods, "
+        "oldest first. They end with the owner's latest memory. Without a `period` there is one, without a `target` "
+        "none.",
+        directives=[Cost(weight=5, assumed_size=DEFAULT_PERIODS)],
+    )
     goal: "Goal | None" = strawberry.field(
         resolver=resolve_loaded,
         description="The goal of which this one is a milestone, by a PART_OF relation; null if there is none.",
@@ -229,7 +329,7 @@ class Goal(Item):
     blocked_by: list[Item] = strawberry.field(resolver=resolve_loaded, description=_BLOCKED_BY, directives=[_LIST_COST])
 
 
-@strawberry.type(description="A step towards a goal.")
+@strawberry.type(description="Something to do, an appointment, or a step towards a goal.")
 class Task(Item):
     title: str | None = property_field("The task in one line; null if erased.")
     description: str | None = property_field("A longer description; null if there is none.")
@@ -240,6 +340,13 @@ class Task(Item):
     remind_at: Timestamp | None = property_field(_REMIND_AT, to_response)
     assignee: str | None = property_field("Who is to do it; null if not set.")
     result: str | None = property_field("Outcome of the task; null if there is none yet.")
+    category: str | None = property_field(
+        "`todo` or `appointment` if the server derived it; else free text, or null.", to_text
+    )
+    method: str | None = property_field(_WORK_METHOD, to_text)
+    speaker: str | None = property_field(_SPEAKER, to_text)
+    is_derived: bool = _is_derived_field()
+    sentences: list[ItemSentence] = _sentences_field()
     goal: Goal | None = strawberry.field(
         resolver=resolve_loaded,
         description="The goal that the task is PART_OF, the first one if there are several; null if there is none.",

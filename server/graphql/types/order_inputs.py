@@ -30,7 +30,7 @@ class ItemOrderField(Enum):
     TEXT = member("text", "The main text, such as a memory's text, a goal's title or an event's content.")
     NAME = member("name", "Name of an entity or stream.")
     AUTHOR = member("author", "Author of an event or memory.")
-    CATEGORY = member("category", "Category of a memory, insight or entity.")
+    CATEGORY = member("category", "Category of a memory, insight, task or entity.")
     STATUS = member("status", "Status of a goal or task, alphabetically.")
     IMPORTANCE = member("importance", "Importance of an event or memory.")
     CONFIDENCE = member("confidence", "Confidence of a memory or insight.")

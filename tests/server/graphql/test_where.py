@@ -295,3 +295,29 @@ async def test_lifecycle_selects_ended_upcoming_and_forgotten_items(caller: Any)
         "forgotten",
         "current too",
     ]
+
+
+@pytest.mark.parametrize(
+    ("kind", "names", "fields"),
+    [
+        ("Task", ("category", "method", "speaker"), "category method speaker"),
+        (
+            "Goal",
+            ("target", "unit", "period", "is_maximum", "tags"),
+            "target unit period isMaximum tags periods {unit}",
+        ),
+        ("Insight", ("value", "unit", "day", "summary", "speaker"), "value unit day summary speaker"),
+    ],
+)
+async def test_tracked_fields_ignore_values_of_other_types(
+    caller: Any, kind: str, names: tuple[str, ...], fields: str
+) -> None:
+    """A tenant could declare these properties before they were built in."""
+    for name in names:
+        await caller.do("declareProperty", kind=kind, name=name, type="MAP")
+    text = {"text" if kind == "Insight" else "title": "Tea"}
+    await caller.do(f"remember{kind}", **text, properties={name: {"a": 1} for name in names})
+    query = f"{{ items(where: {{isDerived: false}}) {{ nodes {{ ... on {kind} {{ {fields} }} }} }} }}"
+    (node,) = (await caller.ask(query))["items"]["nodes"]
+    assert node
+    assert all(value in (None, []) for value in node.values())

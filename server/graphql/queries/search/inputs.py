@@ -71,8 +71,8 @@ class SearchInput:
     )
     kinds: list[str] | None = optional_field(
         f"Kinds to search. Default: {', '.join(DEFAULT_KINDS[:-1])} and {DEFAULT_KINDS[-1]}, without the themes, "
-        "summaries of conversations and procedures that the server derives, since they repeat memories; "
-        "also facts that were shared with you without their memories."
+        "summaries of conversations, procedures, tasks, goals, amounts and threads that the server derives, since they "
+        "repeat memories; also facts that were shared with you without their memories."
     )
     near: list[strawberry.ID] | None = optional_field(
         "IDs of items that the results should be close to: connected by few and strong relations. This is a signal of "
