@@ -100,7 +100,8 @@ class MemQLMemoryService(BaseMemoryService):
             return SearchMemoryResponse(memories=[])
         context = await asyncio.to_thread(self._read_context, user, app_name, question)
         entries = [MemoryEntry(content=_to_content(context.profile.text, "user"))] if context.profile else []
-        lines = {line.id: line for line in context.lines}
+        entries += [MemoryEntry(content=_to_content(context.state_text, "user"))] if context.state_text else []
+        lines = {line.id: line for line in context.lines if line.query is None}
         has_labels = self._asks_to_cite or bool(context.profile)  # A profile refers to later statements by them.
         entries += (_to_entry(hit.item, lines[hit.id], has_label=has_labels) for hit in context.hits)
         if entries:

@@ -36,6 +36,7 @@ from .grants import Grant
 from .results import Added, Erased, Hit, Hits, Item, LaterSentence, Profile
 from .retention import RetentionPreview, RetentionTemplate
 from .table import LiveTable, Table
+from .tracked_items import Amount, Goal, GoalPeriod, Sentence, Task, Thread
 from .user_sync import User
 
 if TYPE_CHECKING:
@@ -54,11 +55,12 @@ else:
 
 
 __all__ = [
-    "ActiveUser", "ActivityCounts", "Added", "Analytics", "Answer", "AnswerSource", "AsyncContext", "AsyncConversation",
-    "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError", "ConnectError", "Context",
-    "ContextLine", "Conversation", "Database", "DisconnectedError", "Document", "DocumentChange", "Erased",
-    "ExpectedLine", "ForbiddenError", "Grant",
-    "Hit", "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError",
-    "LiveTable", "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
-    "RetentionTemplate", "Retries", "ServerBusyError", "StatementError", "Table", "UnavailableError", "User",
+    "ActiveUser", "ActivityCounts", "Added", "Amount", "Analytics", "Answer", "AnswerSource", "AsyncContext",
+    "AsyncConversation", "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError",
+    "ConnectError", "Context", "ContextLine", "Conversation", "Database", "DisconnectedError", "Document",
+    "DocumentChange", "Erased", "ExpectedLine", "ForbiddenError", "Goal", "GoalPeriod", "Grant", "Hit", "Hits",
+    "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError", "LiveTable",
+    "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
+    "RetentionTemplate", "Retries", "Sentence", "ServerBusyError", "StatementError", "Table", "Task", "Thread",
+    "UnavailableError", "User",
 ]  # fmt: skip

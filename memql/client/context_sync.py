@@ -36,6 +36,9 @@ class Context:
     """The numbered lines, each with why it is there. Only `explain` and `expected` load them."""
     expected: tuple[ExpectedLine, ...] = field(default=(), repr=False)
     """What became of the `expected` items, in their order."""
+    state_text: str = field(default="", repr=False)
+    """The part of the text that is computed: lists and sums, in lines such as `[S1]`. Only `explain` and `expected`
+    load it."""
 
     @classmethod
     def parse(cls, context: Mapping[str, Any], question: str, connection: Connection) -> Context:
@@ -43,8 +46,13 @@ class Context:
         return cls(
             context["text"], context["tokens"], hits, profile, context["omittedCount"], tuple(context["notices"]),
             question, context["givenItems"], connection, tuple(map(ContextLine.parse, context.get("lines", ()))),
-            tuple(map(ExpectedLine.parse, context.get("expected", ()))),
+            tuple(map(ExpectedLine.parse, context.get("expected", ()))), context.get("stateText", ""),
         )  # fmt: skip
+
+    @property
+    def has_computed_lines(self) -> bool:
+        """Whether the text has a list or a sum, in lines such as `[S1]`. It may then have no hits."""
+        return any((item["label"] or "").startswith("S") for item in self._given_items)
 
     def answered(self, text: str, **options: Unpack[AnswerOptions]) -> str:
         """Record the `text` that the model has answered from this context, and return the ID of the answer. Citations

@@ -44,6 +44,13 @@ def _list(field: str, selection: str) -> Document:
 
 MEMORIES = _list("memories", f"{_VERSION} sharedBy {_SOURCES}")
 FACTS = _list("facts", f"{_VERSION} sharedBy {_SOURCES} possiblyOutdatedBy {{ text saidAt relationId }}")
+_SENTENCES = "sentences { text saidAt isDoubt memory { id } }"
+_WORK = f"id title status dueAt speaker isDerived {_SENTENCES}"
+_TASK = f"{_WORK} category"
+TASKS = _list("tasks", _TASK)
+GOALS = _list("goals", f"{_WORK} target unit period isMaximum periods {{ firstDay lastDay total unit count }}")
+AMOUNTS = _list("insights", f"id title value unit day tags speaker {_SENTENCES}")
+THREADS = _list("insights", f"id title summary speaker {_SENTENCES}")
 STREAMS = _list("streams", _VERSION)
 EVENTS = _query(
     "Events",
@@ -93,8 +100,8 @@ EXPLAINED_CONTEXT = _query(
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime, $recentTurns: [String!], "
     "$expected: [ItemReference!]",
     "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns, "
-    f"expected: $expected) {{ {_CONTEXT} expected {{ label omission absence }} "
-    "lines { label id text reason origin signals { name share } sentenceLabels { name probability } } }",
+    f"expected: $expected) {{ {_CONTEXT} stateText expected {{ label omission absence }} "
+    "lines { label id text reason origin query itemIds signals { name share } sentenceLabels { name probability } } }",
 )
 ANSWERS = _query(
     "Answers",
@@ -143,6 +150,7 @@ PUT_DOCUMENT = _mutation(
 )
 REMOVE_DOCUMENT = _mutation("removeDocument", "... on RemoveDocumentPayload { removedSections outdatedAnswerIds }")
 CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
+CORRECT_TASK = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ ... on Task {{ {_TASK} }} }} }}")
 FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
 ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }")
 RECORD_ANSWER = _mutation("recordAnswer", "... on RecordAnswerPayload { ids }")

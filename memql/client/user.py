@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
-from datetime import datetime
+from datetime import date, datetime
 from types import EllipsisType
 from typing import Any, Unpack
 
@@ -20,11 +20,15 @@ from .messages import Messages, read_recent_turns
 from .parameters import to_parameters
 from .queries import AsyncQueries
 from .results import Added, Erased, Hits, Item, Profile
+from .tracked_items import UNFINISHED, Amount, Goal, Status, Task, Thread, to_status_filter
 from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_reference, without_none
 
 DEFAULT_CONVERSATION = "default"
 ANSWER_PAGE_SIZE = 20
 """Each answer comes with its sources."""
+TRACKED_PAGE_SIZE = 50
+"""Each task, goal, amount or thread comes with its sentences."""
+_SOONEST_FIRST = [{"field": "DUE_AT"}, {"field": "VALID_FROM"}]
 _NEWEST_FIRST = [{"field": "RECORDED_AT", "direction": "DESC"}]
 
 
@@ -171,7 +175,8 @@ class AsyncUser(AsyncQueries):
 
         >>> hits = ann.search("allergy", where={"metadata.project": "kiln"})
 
-        `kinds` defaults to Memory, Insight, Goal and Task. `min_relevance`, from 0 to 1, drops weak hits; 0 keeps all.
+        `kinds` defaults to Memory, Insight, Goal and Task, without the themes, tasks, goals, amounts and threads that
+        the server derives. `min_relevance`, from 0 to 1, drops weak hits; 0 keeps all.
         `embedding` is a vector of your own to search by: `{"model": name, "vector": numbers}`. `weights` such as
         `{"recency": 1}` let `importance`, `recency` and `use` count. With `arbitrate`, the server's language model
         leaves out the hits that others replace or repeat; `notices` names them, or says that it failed.
@@ -223,6 +228,56 @@ class AsyncUser(AsyncQueries):
         item."""
         node = (await self._connection.execute(operations.HISTORY, {"id": id}))["result"]
         return [Item.parse(version) for version in (node or {}).get("history", ())]
+
+    # Tasks, goals, amounts and threads
+
+    async def tasks(
+        self, *, status: Status | Sequence[Status] | None = UNFINISHED, limit: int | None = None
+    ) -> list[Task]:
+        """Return the user's to-dos and appointments, the soonest due first: all or the first `limit`. By default they
+        are the unfinished ones; `status` selects others, and None all.
+
+        >>> print(*ann.tasks(), sep="\\n")
+        """
+        nodes = await self._list_own(operations.TASKS, to_status_filter(status), _SOONEST_FIRST, limit)
+        return list(map(Task.parse, nodes))
+
+    async def finish_task(self, id: str, *, reason: str | None = None) -> Task:
+        """Mark the task `id` as done, with a `reason` for the audit log, and return it. Messages don't change that."""
+        return await self._set_task_status(id, "done", reason)
+
+    async def reopen_task(self, id: str, *, reason: str | None = None) -> Task:
+        """Mark the task `id` as open again, with a `reason` for the audit log, and return it."""
+        return await self._set_task_status(id, "open", reason)
+
+    async def goals(
+        self, *, status: Status | Sequence[Status] | None = UNFINISHED, limit: int | None = None
+    ) -> list[Goal]:
+        """Return the user's goals, each with the sums of its latest periods. `status`, `limit` and the order are those
+        of `tasks`."""
+        nodes = await self._list_own(operations.GOALS, to_status_filter(status), _SOONEST_FIRST, limit)
+        return list(map(Goal.parse, nodes))
+
+    async def amounts(
+        self, *, tag: str | None = None, since: date | None = None, until: date | None = None, limit: int | None = None
+    ) -> list[Amount]:
+        """Return what the user said that they spent or measured, the latest day first: all or the first `limit`. `tag`
+        selects a kind, such as "coffee", and `since` and `until` the first and the last day."""
+        days = {name: f"{day:%Y-%m-%d}T00:00:00Z" for name, day in (("gte", since), ("lte", until)) if day}
+        where = without_none(
+            category={"eq": "amount"},
+            isDerived=True,
+            tags=None if tag is None else {"has": tag},
+            properties=[{"name": "day", "time": days}] if days else None,
+        )
+        order = [{"property": "day", "direction": "DESC"}, {"field": "VALID_FROM", "direction": "DESC"}]
+        return list(map(Amount.parse, await self._list_own(operations.AMOUNTS, where, order, limit)))
+
+    async def threads(self, *, limit: int | None = None) -> list[Thread]:
+        """Return the matters that went on over several conversations, the last changed first: all or the first
+        `limit`."""
+        where = {"category": {"eq": "thread"}, "isDerived": True}
+        return list(map(Thread.parse, await self._list_own(operations.THREADS, where, _NEWEST_FIRST, limit)))
 
     # Answers
 
@@ -342,18 +397,36 @@ class AsyncUser(AsyncQueries):
         return context | {"text": "", "tokens": 0} if has_only_day else context
 
     async def _list(self, document: Document, where: Where | None, limit: int | None, newest_first: bool) -> list[Item]:
-        items: list[Item] = []
         variables = without_none(
             where=to_filter(where) if where else None, orderBy=_NEWEST_FIRST if newest_first else None
         )
-        while limit is None or len(items) < limit:
-            variables["first"] = PAGE_SIZE if limit is None else min(PAGE_SIZE, limit - len(items))
+        return list(map(Item.parse, await self._read_nodes(document, variables, limit, PAGE_SIZE)))
+
+    async def _list_own(
+        self, document: Document, where: Mapping[str, Any], order: Sequence[Mapping[str, str]], limit: int | None
+    ) -> list[Any]:
+        variables = {"where": {**where, "owner": {"eq": self.id}}, "orderBy": order}
+        return await self._read_nodes(document, variables, limit, TRACKED_PAGE_SIZE)
+
+    async def _set_task_status(self, id: str, status: Status, reason: str | None) -> Task:
+        if not id.startswith("task_"):
+            raise ValueError(f"{id!r} is not the ID of a task")
+        fields = without_none(id=id, set={"status": status}, reason=reason)
+        receipt = (await self._connection.execute(operations.CORRECT_TASK, {"input": fields}))["result"]
+        return Task.parse(receipt["item"])
+
+    async def _read_nodes(
+        self, document: Document, variables: dict[str, Any], limit: int | None, page_size: int
+    ) -> list[Any]:
+        nodes: list[Any] = []
+        while limit is None or len(nodes) < limit:
+            variables["first"] = page_size if limit is None else min(page_size, limit - len(nodes))
             page = await self._read_filtered(document, variables)
-            items += map(Item.parse, page["nodes"])
+            nodes += page["nodes"]
             if not page["pageInfo"]["hasNextPage"]:
                 break
             variables["after"] = page["pageInfo"]["endCursor"]
-        return items
+        return nodes
 
     async def _read_filtered(self, document: Document, variables: dict[str, Any]) -> Any:
         try:

@@ -23,7 +23,8 @@ CONTEXT_QUERY = """
             profile { entity { id } omittedCount sections { kind lines { text when fact { id } source { id } } } }
             hits { score relevance node { id kind sharedBy validFrom properties } sources { id externalKey } }
             lines @include(if: $explain) {
-                label id text reason origin signals { name share } sentenceLabels { name probability }
+                label id text reason origin query itemIds
+                signals { name share } sentenceLabels { name probability }
             }
             expected { label omission absence }
         }
@@ -117,6 +118,8 @@ def print_context(
 
 
 def _explain_line(line: Mapping[str, Any]) -> str:
+    if line["query"]:
+        return f"[{line['label']}] is computed: {replace_control_characters(line['query'])}"
     reason = _LINE_REASONS[line["reason"]].format(origin=f"[{line['origin']}]" if line["origin"] else "another line")
     signals = ", ".join(f"{signal['name']} {signal['share']:+.2f}" for signal in line["signals"])
     labels = ", ".join(f"{label['name']} {label['probability']:.0%}" for label in line["sentenceLabels"])

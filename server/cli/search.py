@@ -59,7 +59,8 @@ def search(
         typer.Option(
             "--kind",
             metavar="KIND",
-            help="Only items of this kind, such as Event. May be repeated. Default: Memory, Insight, Goal and Task.",
+            help="Only items of this kind, such as Event. May be repeated. Default: Memory, Insight, Goal and Task, "
+            "without the themes, tasks, goals, amounts and threads that the server derives.",
         ),
     ] = None,
     where: Annotated[

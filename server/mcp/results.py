@@ -23,8 +23,14 @@ class Item(BaseModel):
 class Citation(Item):
     """A hit, or a line of a profile."""
 
-    number: str = Field(description="What stands for it in the text, such as 1 or P1.")
+    number: str = Field(description="What stands for it in the text, such as 1, P1 or S1.")
     text: str
+
+
+class ComputedLine(Citation):
+    """A sum, a task or a thread. The ID of a sum is that of its first item."""
+
+    query: str = Field(description="The MemQL query that gives it.")
 
 
 class _JsonText(BaseModel):
@@ -35,6 +41,7 @@ class SearchResult(BaseModel):
     result: str = Field(description="Profile and hits as text.")
     hits: list[Citation]
     profile: list[Citation]
+    computed: list[ComputedLine] = []
     omitted_count: int
     notes: list[str]
 
@@ -98,17 +105,32 @@ def to_search_result(context: Mapping[str, Any]) -> CallToolResult:
         {"number": str(number), **shorten(hit["node"]), "text": (hit["passage"] or {}).get("text", "")}
         for number, hit in enumerate(context["hits"], 1)
     ]
+    computed = [
+        {"number": line["label"], "id": line["id"], "text": line["text"], "query": line["query"]}
+        for line in context["lines"]
+        if line["query"]
+    ]
     count, notes = context["omittedCount"], list(map(reword, context["notices"]))
-    nothing = "" if hits or count else "Nothing was found."
+    nothing = "" if hits or computed or count else "Nothing was found."
     omitted = f"{count} less relevant hits are omitted." if count else ""
-    text = "\n\n".join(filter(None, [context["text"], nothing, _list_ids([*lines, *hits]), omitted, *notes]))
-    return to_result({"result": text, "hits": hits, "profile": lines, "omitted_count": count, "notes": notes}, text)
+    ids = _list_ids([*lines, *computed, *hits])
+    text = "\n\n".join(filter(None, [context["text"], nothing, ids, _list_queries(computed), omitted, *notes]))
+    fields = {"result": text, "hits": hits, "profile": lines, "omitted_count": count, "notes": notes}
+    return to_result(fields | ({"computed": computed} if computed else {}), text)
+
+
+def _list_queries(computed: list[dict[str, Any]]) -> str:
+    """Return each query once, with the first line that it gives."""
+    numbers: dict[str, str] = {}
+    for line in computed:
+        numbers.setdefault(line["query"], line["number"])
+    return "\n".join(f"Query of [{number}]: {query}" for query, number in numbers.items())
 
 
 def to_profile_result(profile: Mapping[str, Any] | None) -> CallToolResult:
     lines = _list_lines(profile)
     fields = {"text": profile["text"], "entity": profile["entity"]} if profile else {"text": "", "entity": None}
-    text = f"{fields['text']}\n\n{_list_ids(lines)}" if lines else "Nothing is known yet."
+    text = "\n\n".join(filter(None, [fields["text"], _list_ids(lines)])) or "Nothing is known yet."
     return to_result({**fields, "lines": lines}, text)
 
 

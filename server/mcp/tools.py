@@ -53,6 +53,7 @@ _SEARCH = f"""
     query ($input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $profileOf: ItemReference) {{
         promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, profileOf: $profileOf) {{
             text omittedCount notices hits {{ node {{ id kind sharedBy }} passage {{ text }} }} profile {{ {_LINES} }}
+            lines {{ label id text query }}
         }}
     }}
 """
@@ -208,7 +209,8 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
             list[str] | None,
             Field(
                 description="Kinds to search, such as Event or Task. Default: Memory, Insight, Goal and Task. "
-                "With Insight, it also finds summaries of conversations, and procedures from logs."
+                "What the server derives is found only if you name its kind: Task, Goal, or Insight for amounts, "
+                "threads, summaries of conversations, and procedures from logs."
             ),
         ] = None,
         min_relevance: Annotated[

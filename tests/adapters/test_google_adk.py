@@ -57,6 +57,13 @@ def test_second_conversation_of_the_same_user_and_app_gets_the_first(memql_db, a
     assert "allergic" not in say("garden", "ann", "c1", "Can I eat peanuts?")
 
 
+def test_search_has_the_computed_lines(memql_db):
+    memql_db.user("ann").add(["I spent £4.20 on coffee today.", "I paid £3.50 for a coffee."], metadata={"app": "a"})
+    search = MemQLMemoryService(memql_db).search_memory(app_name="a", user_id="ann", query="How much went on coffee?")
+    texts = [entry.content.parts[0].text for entry in asyncio.run(search).memories]
+    assert sum(text.startswith("[S1] coffee: £7.70 in 2 amounts") for text in texts) == 1
+
+
 @pytest.mark.parametrize("seed", range(2))
 def test_random_operations_find_what_the_in_memory_service_finds(memql_db, seed):
     """Sessions grow, are rewound and added again; entries are deleted. Each message has one word to find it by."""

@@ -16,5 +16,16 @@ export type { Messages } from "./messages.js";
 export type { LiveRows, Row } from "./queries.js";
 export type { Added, Context, Erased, Hit, Item, LaterSentence, Profile } from "./results.js";
 export type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
+export type {
+  Amount,
+  AmountOptions,
+  Goal,
+  GoalPeriod,
+  Sentence,
+  Status,
+  Task,
+  Thread,
+  WorkOptions,
+} from "./tracked_items.js";
 export { User } from "./user.js";
 export type { Lifetime, Where } from "./variables.js";

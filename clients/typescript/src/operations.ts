@@ -13,6 +13,9 @@ const ANSWER = `id content question validFrom feedback stream { externalKey }
   givenItems(reliedOnOnly: true) { label cited change item { ${VERSION} } }`;
 const GRANT =
   "id owner recipient name expiresAt: validTo includesSources pending: awaitsAcceptance sharedItems(first: 0) { totalCount }";
+const SENTENCES = "sentences { text saidAt isDoubt memory { id } }";
+const WORK = `id title status dueAt speaker isDerived ${SENTENCES}`;
+const TASK = `${WORK} category`;
 const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
 const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
 const WAIT = "$waitForMemories: Boolean! = false";
@@ -49,6 +52,11 @@ function list(field: string, selection: string): Operation {
 export const operations = {
   memories: list("memories", `${VERSION} sharedBy ${SOURCES}`),
   facts: list("facts", `${VERSION} sharedBy ${SOURCES} possiblyOutdatedBy { text saidAt relationId }`),
+  tasks: list("tasks", TASK),
+  goals: list("goals", `${WORK} target unit period isMaximum periods { firstDay lastDay total unit count }`),
+  amounts: list("insights", `id purpose: title value unit day tags speaker ${SENTENCES}`),
+  threads: list("insights", `id title summary speaker ${SENTENCES}`),
+  correctTask: mutation("correctItem", `... on CorrectItemPayload { item { ... on Task { ${TASK} } } }`),
   streams: list("streams", VERSION),
   events: query(
     "Events",
@@ -100,7 +108,7 @@ export const operations = {
       input: $input, maxTokens: $maxTokens, profile: $profile, now: $now, recentTurns: $recentTurns, expected: $expected
     ) {
       ${CONTEXT}
-      lines { label id text reason origin signals { name share } sentenceLabels { name probability } }
+      lines { label id text reason origin query itemIds signals { name share } sentenceLabels { name probability } }
       expected { label omission absence }
     }`,
   ),

@@ -80,6 +80,8 @@ export interface Context {
   /** The first has the number `[1]` in the text. */
   readonly hits: readonly Hit[];
   readonly profile: Profile;
+  /** Whether the text has a list or a sum, in lines such as `[S1]`. It may then have no hits. */
+  readonly hasComputedLines: boolean;
   /** The numbered lines, each with why it is there. Only `explain` and `expected` load them. */
   readonly lines: readonly ContextLine[];
   /** What became of the `expected` items, in their order. */
@@ -154,10 +156,13 @@ export interface ProfileJson {
   }[];
 }
 
-export interface ContextJson extends Omit<Context, "hits" | "profile" | "lines" | "expected" | "answered"> {
+export interface ContextJson extends Omit<
+  Context,
+  "hits" | "profile" | "lines" | "expected" | "answered" | "hasComputedLines"
+> {
   readonly lines?: readonly ContextLineJson[];
   readonly expected?: readonly ExpectedLineJson[];
-  readonly givenItems: readonly object[];
+  readonly givenItems: readonly { readonly label: string | null }[];
   readonly hits: readonly HitJson[];
   readonly profile: ProfileJson | null;
 }
@@ -208,7 +213,7 @@ export function parseProfile(profile: ProfileJson | null): Profile {
 }
 
 export function parseContext(
-  { text, tokens, omittedCount, notices, hits, profile, lines = [], expected = [] }: ContextJson,
+  { text, tokens, omittedCount, notices, hits, profile, givenItems, lines = [], expected = [] }: ContextJson,
   answered: Context["answered"],
 ): Context {
   return printAsText({
@@ -218,6 +223,7 @@ export function parseContext(
     omittedCount,
     notices,
     hits: hits.map(parseHit),
+    hasComputedLines: givenItems.some(({ label }) => label?.startsWith("S")),
     lines: lines.map(parseLine),
     expected: expected.map(parseExpectedLine),
     profile: parseProfile(profile),

@@ -28,6 +28,18 @@ import type {
   PageJson,
   Profile,
 } from "./results.js";
+import { parseSentences, parseWork, toAmountFilter, toStatusFilter } from "./tracked_items.js";
+import type {
+  Amount,
+  AmountOptions,
+  Goal,
+  Status,
+  Task,
+  Thread,
+  TrackedJson,
+  WorkJson,
+  WorkOptions,
+} from "./tracked_items.js";
 import { addArguments, toExpiry, toFilter, toParameters } from "./variables.js";
 import type { Where } from "./variables.js";
 
@@ -62,7 +74,7 @@ export interface SearchOptions {
   readonly where?: Where;
   /** Maximum number of hits. Default: 10. */
   readonly limit?: number;
-  /** The kinds of items to search. Default: Memory, Insight, Goal and Task. */
+  /** The kinds of items to search. Default: Memory, Insight, Goal and Task, without what the server derives. */
   readonly kinds?: readonly string[];
   /** Hits with a lower relevance, from 0 to 1, are dropped. 0 keeps all. */
   readonly minRelevance?: number;
@@ -97,6 +109,15 @@ export interface AnswerListOptions {
 
 /** Each answer comes with its sources. */
 const ANSWER_PAGE_SIZE = 20;
+
+/** Each task, goal, amount or thread comes with its sentences. */
+const TRACKED_PAGE_SIZE = 50;
+const SOONEST_FIRST = [{ field: "DUE_AT" }, { field: "VALID_FROM" }];
+const NEWEST_FIRST = [{ field: "RECORDED_AT", direction: "DESC" }];
+const LATEST_DAY_FIRST = [
+  { property: "day", direction: "DESC" },
+  { field: "VALID_FROM", direction: "DESC" },
+];
 
 const SOURCES_NOTICE =
   "the messages that said it remain; to erase them too, pass `remainingSources` to `erase`";
@@ -270,6 +291,60 @@ export class User extends Queries {
     return node?.history?.map(parseItem) ?? [];
   }
 
+  /** Returns the user's to-dos and appointments, the soonest due first. By default they are the unfinished ones. */
+  async tasks(options: WorkOptions = {}): Promise<Task[]> {
+    this.connection.checkOptions("tasks", options, ["status", "limit"]);
+    const where = toStatusFilter(options);
+    const nodes = await this.listOwn<WorkJson<Task>>(operations.tasks, where, SOONEST_FIRST, options.limit);
+    return nodes.map(parseWork);
+  }
+
+  /** Marks the task `id` as done, with a `reason` for the audit log, and returns it. Messages don't change that. */
+  finishTask(id: string, options: { readonly reason?: string } = {}): Promise<Task> {
+    this.connection.checkOptions("finishTask", options, ["reason"]);
+    return this.setTaskStatus(id, "done", options.reason);
+  }
+
+  /** Marks the task `id` as open again, with a `reason` for the audit log, and returns it. */
+  reopenTask(id: string, options: { readonly reason?: string } = {}): Promise<Task> {
+    this.connection.checkOptions("reopenTask", options, ["reason"]);
+    return this.setTaskStatus(id, "open", options.reason);
+  }
+
+  /** Returns the user's goals, each with the sums of its latest periods. Options and order are those of `tasks`. */
+  async goals(options: WorkOptions = {}): Promise<Goal[]> {
+    this.connection.checkOptions("goals", options, ["status", "limit"]);
+    const where = toStatusFilter(options);
+    const nodes = await this.listOwn<WorkJson<Goal>>(operations.goals, where, SOONEST_FIRST, options.limit);
+    return nodes.map(parseWork);
+  }
+
+  /** Returns what the user said that they spent or measured, the latest day first. */
+  async amounts(options: AmountOptions = {}): Promise<Amount[]> {
+    this.connection.checkOptions("amounts", options, ["tag", "since", "until", "limit"]);
+    const where = toAmountFilter(options);
+    const nodes = await this.listOwn<TrackedJson<Amount>>(
+      operations.amounts,
+      where,
+      LATEST_DAY_FIRST,
+      options.limit,
+    );
+    return nodes.map(parseSentences);
+  }
+
+  /** Returns the matters that went on over several conversations, the last changed first. */
+  async threads(options: { readonly limit?: number } = {}): Promise<Thread[]> {
+    this.connection.checkOptions("threads", options, ["limit"]);
+    const where = { category: { eq: "thread" }, isDerived: true };
+    const nodes = await this.listOwn<TrackedJson<Thread>>(
+      operations.threads,
+      where,
+      NEWEST_FIRST,
+      options.limit,
+    );
+    return nodes.map(parseSentences);
+  }
+
   /**
    * Lets the server's language model answer a `question` from the user's context, and records the answer under the key
    * `conversation`.
@@ -435,25 +510,49 @@ export class User extends Queries {
     }
   }
 
-  private async list(
+  private async list(operation: Operation, { where, limit, newestFirst }: ListOptions): Promise<Item[]> {
+    const variables = { where: where && toFilter(where), orderBy: newestFirst ? NEWEST_FIRST : undefined };
+    return (await this.readNodes<ItemJson>(operation, variables, PAGE_SIZE, limit)).map(parseItem);
+  }
+
+  private listOwn<Node>(
     operation: Operation,
-    { where, limit = Infinity, newestFirst }: ListOptions,
-  ): Promise<Item[]> {
-    const items: Item[] = [];
-    const orderBy = newestFirst ? [{ field: "RECORDED_AT", direction: "DESC" }] : undefined;
-    for (let after: string | null = null; items.length < limit;) {
-      const first = Math.min(PAGE_SIZE, limit - items.length);
-      const page: PageJson = await this.readFiltered(operation, {
-        where: where && toFilter(where),
-        orderBy,
+    where: object,
+    orderBy: object,
+    limit?: number,
+  ): Promise<Node[]> {
+    const variables = { where: { ...where, owner: { eq: this.id } }, orderBy };
+    return this.readNodes(operation, variables, TRACKED_PAGE_SIZE, limit);
+  }
+
+  private async setTaskStatus(id: string, status: Status, reason?: string): Promise<Task> {
+    if (!id.startsWith("task_")) throw new TypeError(`${id} is not the ID of a task`);
+    const input = { id, set: { status }, reason };
+    const { item } = await this.connection.execute<{ item: WorkJson<Task> }>(operations.correctTask, {
+      input,
+    });
+    return parseWork(item);
+  }
+
+  private async readNodes<Node>(
+    operation: Operation,
+    variables: Variables,
+    pageSize: number,
+    limit = Infinity,
+  ): Promise<Node[]> {
+    const nodes: Node[] = [];
+    for (let after: string | null = null; nodes.length < limit;) {
+      const first = Math.min(pageSize, limit - nodes.length);
+      const page: Pick<PageJson, "pageInfo"> & { nodes: Node[] } = await this.readFiltered(operation, {
+        ...variables,
         first,
         after,
       });
-      items.push(...page.nodes.map(parseItem));
+      nodes.push(...page.nodes);
       if (!page.pageInfo.hasMore) break;
       after = page.pageInfo.cursor;
     }
-    return items;
+    return nodes;
   }
 
   private async readFiltered<T>(operation: Operation, variables: Variables): Promise<T> {

@@ -24,6 +24,41 @@ test("messages that the Python client has added are known", async () => {
   assert.deepEqual([added.ids.length, added.knownCount, added.systemCount], [1, CHAT.length - 1, 1]);
 });
 
+test("tasks, goals, amounts and threads are listed with their sentences", async () => {
+  const tess = db.user("tess", { name: "Tess" });
+  const talk = '"Seed Packets on Library Shelves"';
+  const month = [
+    "I need to buy a dog crate.",
+    "I need to renew my passport by 10 July.",
+    "My budget for coffee is £20 a week.",
+    "I spent £4.20 on coffee this morning.",
+    "Lunch cost me £12 today.",
+    `I have a new talk, ${talk}. It lasts twenty minutes, opens with the story of our first seed swap, and explains how readers borrow beans, peas and tomatoes.`,
+    `Back to the talk ${talk}. Change its length to fifteen minutes.`,
+  ];
+  for (const [index, content] of month.entries()) {
+    const day = `2026-06-0${index + 1}`;
+    await tess.add([{ role: "user", content, time: `${day}T09:00:00Z` }], { conversation: day });
+  }
+  const titles = (items) => items.map(({ title }) => title);
+  const [passport] = await tess.tasks();
+  assert.deepEqual(titles(await tess.tasks()), ["Renew my passport", "Buy a dog crate"]);
+  assert.equal((await tess.finishTask(passport.id)).status, "done");
+  assert.deepEqual(titles(await tess.tasks({ status: "done" })), ["Renew my passport"]);
+  assert.equal((await tess.tasks({ status: null })).length, 2);
+  assert.deepEqual(await tess.reopenTask(passport.id), passport);
+  assert.deepEqual((await tess.goals())[0].periods, [
+    { firstDay: "2026-06-01", lastDay: "2026-06-07", total: 4.2, unit: "GBP", count: 1 },
+  ]);
+  const values = async (options) => (await tess.amounts(options)).map(({ value }) => value);
+  assert.deepEqual(
+    [await values(), await values({ tag: "coffee" }), await values({ since: "2026-06-05" })],
+    [[12, 4.2], [4.2], [12]],
+  );
+  assert.deepEqual(texts((await tess.threads())[0].sentences), month.slice(5));
+  assert.equal((await tess.context("How much have I spent on coffee?")).hasComputedLines, true);
+});
+
 test("a context has what was just added, for its user alone", async () => {
   const ann = db.user("änn", { name: "Ann" });
   await ann.add(CHAT, { conversation: "c1", metadata: { project: "kiln" } });

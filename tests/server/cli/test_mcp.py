@@ -58,6 +58,20 @@ async def start_application(data: Path, *options: str, name: str = "program") ->
 
 @pytest.mark.asyncio
 @pytest.mark.slow
+async def test_search_has_a_sum_with_its_id_and_query(tmp_path: Path) -> None:
+    async with start_application(tmp_path) as application:
+        events = [{"content": f"I spent £{price} on coffee today.", "role": "user"} for price in ("4.20", "3.50")]
+        await application.call("record_events", stream="money", events=events)
+        text = await application.call_for_text("search", text="How much have I spent on coffee?", profile=False)
+        assert text.startswith("[S1] coffee: £7.70 in 2 amounts")
+        assert "Nothing was found" not in text
+        assert re.search(r"^\[S1\] ins_\w+$", text, re.MULTILINE)
+        (query,) = re.findall(r"^Query of \[S1\]: (.*)$", text, re.MULTILINE)
+        assert (await application.call("query", query=query))["rows"] == [{"count": 2, "total": pytest.approx(7.7)}]
+
+
+@pytest.mark.asyncio
+@pytest.mark.slow
 async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None:
     """The first application starts a server, and a second one uses it. When both have ended, so has the server."""
     async with start_application(tmp_path) as first, start_application(tmp_path) as second:

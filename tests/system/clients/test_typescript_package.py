@@ -57,7 +57,7 @@ def test_client_and_middleware(application):
         output = run(
             application, "node", "--test-reporter=tap", "client.test.mjs", DATA=str(db.path), CHAT=json.dumps(chat)
         )
-    assert "# pass 18\n" in output
+    assert "# pass 19\n" in output
 
 
 @needs_model
