@@ -43,6 +43,7 @@ SEARCH_QUERY = (
     "query ($text: String!) { search(input: {text: $text}, first: 1) { edges { score sources { content } } } }"
 )
 PROFILE_ARGUMENTS = ("context", "Draft my weekly update", "--profile", "--as", "ravi")
+SUM_ARGUMENTS = ("context", "How much have I spent on coffee?", "--profile", "--as", "tess")
 
 
 class DemoError(Exception):
@@ -87,6 +88,8 @@ def run_demo(settings: Settings, url: str) -> Iterator[str]:
         yield from asyncio.run(import_chats(examples, url, key))
         profile_command = _format_command(PROFILE_ARGUMENTS, CHATS_TENANT, _location_options(settings))
         yield f"\nWhat an assistant knows about a user after months of chats:\n\n  {profile_command}\n"
+        sum_command = _format_command(SUM_ARGUMENTS, CHATS_TENANT, _location_options(settings))
+        yield f"What a month of another user's chats adds up to:\n\n  {sum_command}\n"
         body = orjson.dumps({"query": SEARCH_QUERY, "variables": {"text": tasks["search"]["question"]}}).decode()
         options = f"-H 'content-type: application/json' -H 'x-memql-tenant: {TENANT}' -d {shlex.quote(body)}"
         key_option = key_header_option(

@@ -64,7 +64,7 @@ def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dic
     with run_demo(tmp_path / "data", environ) as lines:
         assert sum(line.startswith("demo: ") for line in lines) == 2
         command_indexes = [n for n, line in enumerate(lines) if line.startswith("  ") and "/run " in line]
-        assert [shlex.split(lines[n])[1] for n in command_indexes] == ["search", "query", "show", "context"]
+        assert [shlex.split(lines[n])[1] for n in command_indexes] == ["search", "query", "show", "context", "context"]
         for n in command_indexes[:3]:
             words = shlex.split(lines[n])
             command = shared_fork_server().start("server.cli", *words[1:], env=environ, stdout=subprocess.PIPE)
@@ -87,8 +87,13 @@ def test_printed_commands_return_the_printed_output(tmp_path: Path, environ: dic
         prompt = command.communicate()[0]
         assert prompt.startswith("Profile of Ravi\n")
         assert "Nora" not in prompt
+        words = shlex.split(lines[command_indexes[4]])
+        command = shared_fork_server().start("server.cli", *words[1:], "--explain", env=environ, stdout=subprocess.PIPE)
+        prompt = command.communicate()[0]
+        assert "[S1] coffee: £46.50 in 10 amounts" in prompt
+        assert "\n[S1] is computed: MATCH (a:Insight {category: 'amount', unit: 'GBP'})" in prompt
         streams = run_query(url, "{ streams(first: 100) { nodes { owner } } }", "demo-chats")["data"]["streams"]
-        assert {stream["owner"] for stream in streams["nodes"]} == {"nora", "ravi"}
+        assert {stream["owner"] for stream in streams["nodes"]} == {"nora", "ravi", "tess"}
         assert asyncio.run(demo.import_chats(ROOT / "examples", url, "")) == []
         words = ["tenants", "delete", "demo-chats", "--yes", "--url", url]
         assert shared_fork_server().start("server.cli", *words, env=environ, stdout=subprocess.DEVNULL).wait() == 0

@@ -63,7 +63,7 @@ def test_texts_are_short_and_printable() -> None:
         assert event["content"].replace("\n", "").isprintable(), event
 
 
-@pytest.mark.parametrize("user", ["Nora", "Ravi"])
+@pytest.mark.parametrize("user", ["Nora", "Ravi", "Tess"])
 def test_chats_have_only_messages_of_their_user_and_the_assistant(user: str) -> None:
     """No fact or entity is given. The messages alternate, in chronological order, and their keys are unique."""
     events = read_lines(EXAMPLES / "chats" / f"{user.lower()}.jsonl")
