@@ -110,7 +110,7 @@ def test_first_visit(page: Page, example_server: ServerProcess) -> None:
     page.get_by_role("button", name="Edit").click()
     page.get_by_role("menuitem", name="Correct…").click()
     dialog = page.get_by_role("dialog", name="Correct")
-    dialog.get_by_label("Object", exact=True).fill("Leith")
+    dialog.get_by_label("What or whom").fill("Leith")
     dialog.get_by_role("button", name="Correct", exact=True).click()
     expect(page.get_by_text("Corrected.")).to_be_visible()
     expect(second_window.get_by_role("link", name="lives in Leith")).to_be_visible()

@@ -31,7 +31,7 @@ ANSWER = (
 PAGES: Mapping[str, tuple[str, ...]] = {
     "/?": ("Account", "Point in time"),
     "/users?": (),
-    "/users?user={user}&q=dinner": ("Export", "Erase…"),
+    "/users?user={user}&q=dinner": ("Export", "Erase…", "Add a fact…"),
     "/sharing?": ("Share", "Revoke"),
     "/answers?": (),
     "/consequences/{fact}?": (),
@@ -42,6 +42,7 @@ PAGES: Mapping[str, tuple[str, ...]] = {
     "/ask?q=dinner": ("Filter", "For a prompt", "Scores", "Conversation"),
     "/items?": (),
     "/graph?": (),
+    "/graph?user={user}": (),
     "/graph?node={entities}": (),
     "/graph?show=items&view=table&node={memory}": (),
     "/graph?show=map&q=dinner": (),
@@ -70,6 +71,7 @@ def items(example_server: ServerProcess) -> Mapping[str, str]:
         user = db.user(USER, name=NAME)
         for message in ("I'm allergic to shellfish. I live in Leith.", "I moved to Newcastle upon Tyne.", QUESTION):
             user.add(message, conversation=TITLE)
+        user.add([f"I need to return the book to {NAME}.", "My budget for coffee is £20 a week.", "Coffee cost me £3."])
         for _ in range(4):
             user.context(QUESTION).answered(ANSWER, conversation=TITLE, author="Larkfield's booking assistant")
         memory = user.remember(QUESTION)

@@ -61,7 +61,7 @@ def test_a_wrong_line_of_a_context_is_corrected(page: Page, db: Database) -> Non
     page.go_back()
     line.get_by_role("button", name="Edit").click()
     page.get_by_role("menuitem", name="Correct…").click()
-    page.get_by_label("Object", exact=True).fill("sesame")
+    page.get_by_label("What or whom").fill("sesame")
     expect(page.get_by_role("dialog")).to_contain_text("will be outdated")
     assert find_violations(page) == []
     page.keyboard.press("Enter")
@@ -85,7 +85,7 @@ def test_a_dialog_stays_while_the_user_goes_on_chatting(page: Page, db: Database
     latest = find_section(page, "New and corrected facts")
     latest.get_by_role("button", name="Edit").click()
     page.get_by_role("menuitem", name="Correct…").click()
-    page.get_by_label("Object", exact=True).fill("Northgate")
+    page.get_by_label("What or whom").fill("Northgate")
     user.add([f"I like {thing}." for thing in ("jazz", "chess", "tea", "hiking", "cats", "sushi", "tennis")])
     expect(latest).not_to_contain_text("Larkfield")
     page.get_by_role("dialog").get_by_role("button", name="Correct").click()

@@ -25,6 +25,17 @@ const FIXED: Readonly<Record<string, readonly string[]>> = {
   "": ["external_key"],
   Fact: ["subject", "predicate", "qualifier", "negated"],
   Insight: ["method", "memory_count", "monthly_counts", "trend"],
+  Goal: ["method"],
+  Task: ["method"],
+};
+
+/** Properties that people seldom correct. They are folded, like those without a value. */
+const SECONDARY: Readonly<Record<string, readonly string[]>> = {
+  Fact: ["tense", "category", "confidence"],
+  Goal: ["tags"],
+  Task: ["category"],
+  amount: ["text", "category"],
+  thread: ["text", "category", "tags"],
 };
 
 /** Change the text and the properties of an item. */
@@ -47,14 +58,21 @@ function CorrectForm({ item, kind, onClose }: ItemDialogProps & { kind: Kind }) 
     <PropertyField
       key={property.name}
       property={property}
+      label={
+        item.kind === "Fact" && property.name === "object" ? text.factObject : propertyLabel(property.name)
+      }
       isMainText={property.name === kind.text}
       isFirst={index === 0}
       value={texts[property.name] ?? formatProperty(before[property.name])}
       onChange={(value) => setTexts({ ...texts, [property.name]: value })}
     />
   );
-  const hasValue = ({ name }: Property) => name === kind.text || (before[name] ?? null) !== null;
-  const further = properties.filter((property) => !hasValue(property));
+  const secondary = new Map(Object.entries(SECONDARY)).get(
+    item.kind === "Insight" ? String(before.category) : item.kind,
+  );
+  const isPrimary = ({ name }: Property) =>
+    !secondary?.includes(name) && (name === kind.text || (before[name] ?? null) !== null);
+  const further = properties.filter((property) => !isPrimary(property));
   return (
     <WriteDialog
       title={text.correctTitle}
@@ -69,7 +87,7 @@ function CorrectForm({ item, kind, onClose }: ItemDialogProps & { kind: Kind }) 
       onClose={onClose}
     >
       {item.kind === "Fact" && <ItemLink item={original} />}
-      {properties.filter(hasValue).map(fieldOf)}
+      {properties.filter(isPrimary).map(fieldOf)}
       {further.length > 0 && (
         <details>
           <summary>{text.moreProperties}</summary>
@@ -114,13 +132,14 @@ function editableProperties(kind: Kind, item: CuratedItemFragment): Property[] {
 
 interface PropertyFieldProps {
   property: Property;
+  label: string;
   isMainText: boolean;
   isFirst: boolean;
   value: string;
   onChange: (value: string) => void;
 }
 
-function PropertyField({ property, isMainText, isFirst, value, onChange }: PropertyFieldProps) {
+function PropertyField({ property, label, isMainText, isFirst, value, onChange }: PropertyFieldProps) {
   const { name, type } = property;
   const hint = type.endsWith("_LIST")
     ? text.listHint
@@ -132,7 +151,7 @@ function PropertyField({ property, isMainText, isFirst, value, onChange }: Prope
   const isLong = isMainText && !["name", "title"].includes(name);
   return (
     <TextField
-      label={propertyLabel(name)}
+      label={label}
       hint={hint}
       lines={isLong ? 4 : isMultiline(property) ? 2 : 1}
       autoFocus={isFirst}

@@ -58,6 +58,7 @@ export const text = {
   // Correct
   correctTitle: "Correct",
   correct: "Correct",
+  factObject: "What or whom",
   moreProperties: "More properties",
   listHint: "One on each line.",
   trueOrFalse: "true or false",

@@ -10,7 +10,7 @@ export function markCitations(text: string, citedLabels: ReadonlySet<string>): A
     .split(/([[【][^[\]【】\n]{1,100}[\]】])/)
     .flatMap((part, index) =>
       index % 2
-        ? part.split(/\b(P?\d+)\b/).map((each) => ({ text: each, isLabel: citedLabels.has(each) }))
+        ? part.split(/\b([PS]?\d+)\b/).map((each) => ({ text: each, isLabel: citedLabels.has(each) }))
         : [{ text: part, isLabel: false }],
     )
     .filter((part) => part.text);

@@ -8,5 +8,5 @@ export interface ContextPart {
  * further lines of a message, so that none of them can pass for a numbered line. */
 export function splitContext(text: string): ContextPart[] {
   if (!text) return [];
-  return text.split(/\n(?! )/).map((part) => ({ label: /^\[(P?\d+)\] /.exec(part)?.[1], text: part }));
+  return text.split(/\n(?! )/).map((part) => ({ label: /^\[([PS]?\d+)\] /.exec(part)?.[1], text: part }));
 }

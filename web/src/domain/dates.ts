@@ -18,6 +18,12 @@ export function shortTime(time: string, now: Date): string {
   return (isRecent ? DAY_AND_TIME : DATE).format(date);
 }
 
+/** Return when something is due: only the day, if that is its last minute in the reader's zone. */
+export function shortDeadline(time: string, now: Date): string {
+  const date = new Date(time);
+  return date.getHours() === 23 && date.getMinutes() === 59 ? DATE.format(date) : shortTime(time, now);
+}
+
 /** Return a time in the reader's zone, to the second and with the zone. */
 export function exactTime(time: string): string {
   return EXACT.format(new Date(time));

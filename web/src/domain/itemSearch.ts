@@ -58,6 +58,11 @@ export function toLifecycle(search: ItemSearch): Lifecycle[] {
   return LIFECYCLES[search.show ?? ""] ?? ["CURRENT"];
 }
 
+/** Return whether a list leaves out amounts. They would bury the other insights, and are shown if they are asked for. */
+export function hidesAmounts({ kind, category, text }: ItemSearch): boolean {
+  return kind === "Insight" && !category && !text;
+}
+
 /** Return the filter of a list. Its days are those of the reader's zone. */
 export function toItemFilter(search: ItemSearch): ItemFilter {
   const { text, author, category, label, status, stream, from, to } = search;
@@ -67,6 +72,7 @@ export function toItemFilter(search: ItemSearch): ItemFilter {
     ...(text && { text: { containsIgnoreCase: text } }),
     ...(author && { author: { eq: author } }),
     ...(category && { category: { eq: category } }),
+    ...(hidesAmounts(search) && { or: [{ category: { isNull: true } }, { category: { ne: "amount" } }] }),
     ...(label && { labels: { has: label } }),
     ...(status && { status: { eq: status as Status } }),
     ...(stream && { stream: { id: stream } }),

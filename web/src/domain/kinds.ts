@@ -36,9 +36,9 @@ export function kindStyle(kind: string): KindStyle {
   return KINDS[kind] ?? { plural: kind, letter: kind.charAt(0).toUpperCase(), color: "--kind-other" };
 }
 
-/** Return what stands for an item in lists: the title of a theme, else its text. */
+/** Return what stands for an item in lists: the title of a theme or thread, else its text. */
 export function itemTitle(item: ItemSummaryFragment): string {
-  return (item.__typename === "Insight" && item.title) || itemText(item);
+  return (item.__typename === "Insight" && item.category !== "amount" && item.title) || itemText(item);
 }
 
 /** Return the text of an item; its id if it has none. */

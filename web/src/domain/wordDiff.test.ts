@@ -9,6 +9,14 @@ test("changed words are marked, and the texts can be put together again", () => 
   expect(textOf("removed").join("")).toBe("Pump Two is not rebuilt!");
 });
 
+test("a replaced phrase stays in one piece", () => {
+  expect(diffWords("It is Carol Whitby", "It is Dev Patel")).toEqual([
+    { text: "It is ", change: "same" },
+    { text: "Carol Whitby", change: "removed" },
+    { text: "Dev Patel", change: "added" },
+  ]);
+});
+
 test("a number is a word", () => {
   expect(diffWords("for £3,850.", "for £4,000.")).toEqual([
     { text: "for ", change: "same" },

@@ -20,8 +20,33 @@ export function diffWords(before: string, after: string): DiffPart[] {
       { text: before, change: "removed" },
       { text: after, change: "added" },
     ];
-  return parts.map(({ value, added, removed }) => ({
-    text: value.join(""),
-    change: added ? "added" : removed ? "removed" : "same",
-  }));
+  return joinChanges(
+    parts.map(({ value, added, removed }) => ({
+      text: value.join(""),
+      change: added ? "added" : removed ? "removed" : "same",
+    })),
+  );
+}
+
+/** Join changes that only spaces separate, so that a replaced phrase is read as a whole, and not word against word. */
+function joinChanges(parts: readonly DiffPart[]): DiffPart[] {
+  const joined: DiffPart[] = [];
+  let [removed, added] = ["", ""];
+  const endChange = () => {
+    if (removed) joined.push({ text: removed, change: "removed" });
+    if (added) joined.push({ text: added, change: "added" });
+    [removed, added] = ["", ""];
+  };
+  for (const [index, part] of parts.entries()) {
+    const isBetween = index > 0 && index < parts.length - 1 && !part.text.trim();
+    if (part.change === "same" && !isBetween) {
+      endChange();
+      joined.push(part);
+      continue;
+    }
+    if (part.change !== "added") removed += part.text;
+    if (part.change !== "removed") added += part.text;
+  }
+  endChange();
+  return joined;
 }

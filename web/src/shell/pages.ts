@@ -29,8 +29,8 @@ export const PAGES = [
   { to: "/items", title: "Items", group: "Explore", entry: "Items", key: "i", scope: "READ" },
   { to: "/graph", title: "Graph", group: "Explore", entry: "Graph", key: "g", scope: "READ" },
   { to: "/query", title: "Query", group: "Explore", entry: "Query", key: "q", scope: "READ" },
-  { to: "/documents", title: "Documents", group: "Manage", entry: "Sources", key: "d", scope: "READ" },
-  { to: "/import", title: "Import", group: "Manage", entry: "Sources", key: "m", scope: "WRITE" },
+  { to: "/documents", title: "Documents", group: "Manage", entry: "Documents", key: "d", scope: "READ" },
+  { to: "/import", title: "Import", group: "Manage", entry: "Documents", key: "m", scope: "WRITE" },
   { to: "/analytics", title: "Analytics", group: "Manage", entry: "Analytics", key: "y", scope: "READ" },
   { to: "/operate", title: "Operate", group: "Manage", entry: "Operate", key: "o", scope: "ADMIN" },
   {

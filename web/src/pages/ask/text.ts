@@ -85,7 +85,7 @@ export const text = {
     KIND: {
       passed: "Its kind is searched.",
       failed:
-        "Its kind is not searched. Without a filter, these are memories, insights, goals and tasks. Themes and summaries of conversations only repeat them.",
+        "Its kind is not searched. Without a filter, these are memories, insights, goals and tasks. Derived themes, summaries, tasks, goals, amounts and threads only repeat them.",
     },
     FILTER: { passed: "It matches all filters.", failed: "It does not match these filters:" },
     OUTRANKED: {

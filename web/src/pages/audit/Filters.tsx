@@ -4,7 +4,7 @@ import { ItemToCurate } from "../../api/operations";
 import { ItemPicker } from "../../curation/ItemPicker";
 import { toLocalInput } from "../../domain/dates";
 import { Button } from "../../ui/Button";
-import { Select, TextField } from "../../ui/Field";
+import { Checkbox, Select, TextField } from "../../ui/Field";
 import styles from "./audit.module.css";
 import type { AuditSearch } from "./route";
 import { text } from "./text";
@@ -21,13 +21,20 @@ export function Filters({ search, onChange }: FiltersProps) {
   const { actor, command, item, since, until } = search;
   const chosen = useRead(ItemToCurate, { id: item ?? "" }, { isEnabled: item !== undefined });
   const isFiltered = Boolean(actor || command || item || since || until);
+  // Only narrow screens fold them.
+  const [isFolded, setFolded] = useState(!isFiltered);
   const commands = {
     [ANY]: text.anyCommand,
     ...text.commands,
     ...(command && !text.commands[command] && { [command]: command }),
   };
   return (
-    <section aria-label={text.filters} className={styles.filters}>
+    <section aria-label={text.filters} className={styles.filters} data-folded={isFolded || undefined}>
+      <span className={styles.unfold}>
+        <Button aria-expanded={!isFolded} onPress={() => setFolded(!isFolded)}>
+          {text.filters}
+        </Button>
+      </span>
       <ActorField key={actor} actor={actor} onChange={(value) => onChange({ actor: value })} />
       <Select
         label={text.command}
@@ -44,6 +51,14 @@ export function Filters({ search, onChange }: FiltersProps) {
           onChange={(value) => onChange({ item: value?.id })}
         />
       </div>
+      <span className={styles.always}>
+        <Checkbox
+          isSelected={Boolean(search.withoutServer)}
+          onChange={(isSelected) => onChange({ withoutServer: isSelected || undefined })}
+        >
+          {text.withoutServer}
+        </Checkbox>
+      </span>
       {isFiltered && (
         <Button
           onPress={() =>

@@ -12,6 +12,8 @@ export interface AuditSearch {
   /** Times between which the records were written. */
   since?: string;
   until?: string;
+  /** Whether the records of consolidation are left out. */
+  withoutServer?: boolean;
   /** Position of the record that is open. */
   record?: number;
 }
@@ -23,6 +25,7 @@ export const auditRoute = createRoute({
   path: "/audit",
   validateSearch: (search: Record<string, unknown>): AuditSearch => ({
     ...Object.fromEntries(PARAMETERS.map((name) => [name, optionalText(search[name])])),
+    withoutServer: search.withoutServer === true || undefined,
     record: Number(search.record) || undefined,
   }),
   component: lazyPage(() => import("./AuditPage"), "AuditPage"),

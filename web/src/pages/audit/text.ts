@@ -26,6 +26,7 @@ const commands: Readonly<Record<string, string>> = {
   propose: "Proposed",
   acceptProposal: "Accepted a proposal",
   rejectProposal: "Rejected a proposal",
+  updateTrackedItems: "Tracked",
   undo: "Undid",
   erase: "Erased",
   memqlWrite: "Ran a statement",
@@ -51,6 +52,7 @@ export const text = {
   item: "Item",
   since: "From",
   until: "Until",
+  withoutServer: "Without consolidation",
   clear: "Clear filters",
   total: (count: number) => (count === 1 ? "1 record" : `${count.toLocaleString()} records`),
   checked:

@@ -11,15 +11,18 @@ import type { AuditSearch } from "./route";
 /** Commands by which the server updates its counts. They would bury the rest, and are shown only if selected. */
 const COUNT_UPDATES = ["foldState", "recordUse"];
 
+const CONSOLIDATION = "memql:consolidation";
+
 /** Read the records that match the filters, newest first.
  *
  * Records that are written later are only counted, so that the list doesn't move while it is read. */
-export function useAuditLog({ actor, command, item, since, until }: AuditSearch) {
+export function useAuditLog({ actor, command, item, since, until, withoutServer }: AuditSearch) {
   const tenant = useTenant();
   const { asOf } = useReadTime();
   const [start, setStart] = useState(0);
   const exceptCommands = command ? null : COUNT_UPDATES;
-  const filters = { actor, command, exceptCommands, item, since, until, asOf };
+  const exceptActors = withoutServer ? [CONSOLIDATION] : null;
+  const filters = { actor, command, exceptCommands, exceptActors, item, since, until, asOf };
   // The key doesn't begin with the tenant, whose data is read again after each change.
   const queryKey = ["audit", tenant, filters, start];
   const log = useInfiniteQuery<
@@ -40,14 +43,14 @@ export function useAuditLog({ actor, command, item, since, until }: AuditSearch)
   });
 
   const position = log.data?.[0]?.position;
-  const newer = useNewerRecords(filters, position);
+  const newer = useNewerRecords({ ...filters, withoutServer }, position);
   return { log, newerCount: newer, showNewer: () => setStart((old) => old + 1) };
 }
 
 /** Return the number of matching records after a position, while they are written. */
 function useNewerRecords(filters: AuditSearch & { asOf?: object }, position: number | undefined): number {
   const [latest, setLatest] = useState<{ since: number; positions: readonly number[] }>();
-  const { actor, command, item, until, asOf } = filters;
+  const { actor, command, item, until, asOf, withoutServer } = filters;
   useSubscription(
     NewAuditRecords,
     { actors: actor ? [actor] : null, commands: command ? [command] : null, after: String(position) },
@@ -55,6 +58,7 @@ function useNewerRecords(filters: AuditSearch & { asOf?: object }, position: num
       if (!("position" in auditRecorded) || position === undefined) return;
       const { position: recorded, ids } = auditRecorded;
       if (item && !ids.includes(item)) return;
+      if (withoutServer && auditRecorded.actor === CONSOLIDATION) return;
       if (!command && COUNT_UPDATES.includes(auditRecorded.command)) return;
       setLatest((old) => ({
         since: position,

@@ -37,9 +37,13 @@ export function DocumentRow({ document, canWrite, onChange }: DocumentRowProps) 
   return (
     <li className={styles.document}>
       <div>
-        <strong>{title}</strong>
-        <p className={styles.muted}>
-          {[source ?? key, collection, audience, text.version(document.version)].filter(Boolean).join(" · ")}{" "}
+        <Link to="/item/$id" params={{ id: document.id }}>
+          <strong>{title}</strong>
+        </Link>
+        <p className={styles.muted} title={source ?? undefined}>
+          {[source && !isPath(source) ? source : key, collection, audience, text.version(document.version)]
+            .filter(Boolean)
+            .join(" · ")}{" "}
           · <Time value={document.updatedAt} />
         </p>
       </div>
@@ -63,6 +67,9 @@ export function DocumentRow({ document, canWrite, onChange }: DocumentRowProps) 
     </li>
   );
 }
+
+/** A path on the machine that imported the file says no more than the key. */
+const isPath = (source: string) => /^(\/|file:|[A-Za-z]:\\)/.test(source);
 
 function Sections({ document: { key, owner } }: { document: ListedDocumentFragment }) {
   const { asOf } = useReadTime();

@@ -6,6 +6,7 @@ import { useScope } from "../../shell/session";
 import { useReadTime } from "../../shell/useReadTime";
 import { Button } from "../../ui/Button";
 import { CodeText } from "../../ui/CodeText";
+import { TextField } from "../../ui/Field";
 import { Page, Section } from "../../ui/Page";
 import { Empty, ErrorPanel, Skeleton } from "../../ui/States";
 import { ChangeReport, type Change } from "./ChangeReport";
@@ -26,7 +27,12 @@ function TenantDocuments() {
   const canWrite = useScope("WRITE") && !asOf;
   const [isAdding, setAdding] = useState(false);
   const [change, setChange] = useState<Change>();
-  const pages = usePages(Documents, { asOf }, { size: PAGE_SIZE, connection: ({ documents }) => documents });
+  const [search, setSearch] = useState("");
+  const pages = usePages(
+    Documents,
+    { asOf, search },
+    { size: PAGE_SIZE, connection: ({ documents }) => documents },
+  );
   return (
     <Page
       title={text.title}
@@ -39,16 +45,19 @@ function TenantDocuments() {
       }
     >
       <ChangeReport change={change} />
+      {(search || pages.rows.length > 1 || pages.isPlaceholderData) && (
+        <TextField label={text.find} type="search" value={search} onChange={setSearch} />
+      )}
       {pages.error && <ErrorPanel error={pages.error} onRetry={() => void pages.refetch()} />}
       {!pages.error && !pages.first && <Skeleton lines={3} />}
-      {pages.first && !pages.rows.length && (
+      {pages.first && !pages.rows.length && !search && (
         <Empty title={text.none}>
           <p>
             <CodeText>{text.noneHint}</CodeText>
           </p>
         </Empty>
       )}
-      {pages.first && pages.rows.length > 0 && (
+      {pages.first && (pages.rows.length > 0 || search) && (
         <Section title={text.count(pages.first.documents.totalCount)}>
           <ul className={styles.documents}>
             {pages.rows.map((document) => (

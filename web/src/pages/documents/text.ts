@@ -4,6 +4,7 @@ const counted = (count: number, one: string, many: string) =>
 export const text = {
   title: "Documents",
   count: (count: number) => counted(count, "document", "documents"),
+  find: "Find by title or key",
   none: "There are no documents.",
   noneHint: "Add a policy or a manual here, or keep a folder current with `memql import --sync FOLDER`.",
   more: "Show more",

@@ -1,6 +1,6 @@
 import { SlidersHorizontal } from "lucide-react";
 import { useRead } from "../../api/hooks";
-import { GraphNames } from "../../api/operations";
+import { GraphNames, GraphUsers } from "../../api/operations";
 import { KINDS, kindStyle } from "../../domain/kinds";
 import { Button } from "../../ui/Button";
 import { Checkbox, Select } from "../../ui/Field";
@@ -78,6 +78,29 @@ export function GraphFilter({ search, onChange }: GraphFilterProps) {
       />
       <SizeSelect search={search} onChange={onChange} />
     </Popover>
+  );
+}
+
+/** Key of the option for all users. Those of users start with `=`, since an ID can be any text. */
+const ALL_USERS = "all";
+
+/** Whose items the graph has. It offers the latest users; the page of any other leads here too. */
+export function UserSelect({ search: { user }, onChange }: GraphFilterProps) {
+  const users = useRead(GraphUsers, {}).data?.users.nodes ?? [];
+  if (users.length < 2 && !user) return null;
+  const options: Record<string, string> = { [ALL_USERS]: text.allUsers, ...(user && { [`=${user}`]: user }) };
+  for (const { id, name } of users)
+    options[`=${id}`] = name && name.toLowerCase() !== id ? `${name} (${id})` : (name ?? id);
+  return (
+    <Select<string>
+      label={text.user}
+      isLabelHidden
+      options={options}
+      value={user ? `=${user}` : ALL_USERS}
+      onChange={(key) =>
+        onChange({ user: key === ALL_USERS ? undefined : key.slice(1), around: undefined, node: undefined })
+      }
+    />
   );
 }
 

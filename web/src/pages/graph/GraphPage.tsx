@@ -12,7 +12,7 @@ import { colorNodes } from "./colors";
 import { EmbeddingMapView } from "./EmbeddingMapView";
 import { EntityPanel } from "./EntityPanel";
 import { GraphCanvas } from "./GraphCanvas";
-import { GraphFilter, SizeSelect } from "./GraphFilter";
+import { GraphFilter, SizeSelect, UserSelect } from "./GraphFilter";
 import { GraphLegend } from "./GraphLegend";
 import { GraphTable } from "./GraphTable";
 import { NodePanel } from "./NodePanel";
@@ -49,7 +49,7 @@ export function GraphPage() {
   const lacksEntities = hasFacts && !search.show && read.data?.graph.nodes.length === 0;
   const ownGraph = useRead(
     GraphView,
-    { ...graphVariables({ show: "nodes" }), ...readTime },
+    { ...graphVariables({ show: "nodes", user: search.user }), ...readTime },
     { isEnabled: lacksEntities },
   );
   if (lacksEntities && ownGraph.data?.graph.nodes.length) {
@@ -59,7 +59,7 @@ export function GraphPage() {
     void navigate({ search: { ...search, show: content, ...change }, replace });
   // Filters and selections of one content mean nothing in the other.
   const showContent = (selected: GraphSearch["show"]) =>
-    show({ ...parseGraphSearch({}), show: selected, view: search.view });
+    show({ ...parseGraphSearch({}), show: selected, view: search.view, user: search.user });
   return (
     <Page
       title={text.title}
@@ -74,6 +74,7 @@ export function GraphPage() {
               <Button onPress={() => show({ around: undefined, hops: undefined })}>{text.all}</Button>
             </>
           )}
+          {content !== "map" && <UserSelect search={search} onChange={show} />}
           <Select
             label={text.content}
             isLabelHidden
@@ -170,7 +171,8 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
     onClose: () => move(undefined),
   };
   const showMemories = () => show({ show: "items", around: node, hops: undefined, size: undefined });
-  const describeSize = hasFacts ? text.factsSize : text.size;
+  const isEntity = (graph.nodes.find(({ id }) => id === node)?.kind ?? "Entity") === "Entity";
+  const describeSize = hasFacts && !search.user ? text.factsSize : text.size;
   return (
     <>
       <div className={styles.content}>
@@ -204,7 +206,11 @@ function GraphContent({ graph, search, show }: GraphContentProps) {
               />
             ) : (
               panel &&
-              (hasFacts ? <EntityPanel {...panel} onShowMemories={showMemories} /> : <NodePanel {...panel} />)
+              (hasFacts && isEntity ? (
+                <EntityPanel {...panel} onShowMemories={showMemories} />
+              ) : (
+                <NodePanel {...panel} {...(hasFacts && { onToggle: showMemories })} />
+              ))
             )}
           </aside>
         )}

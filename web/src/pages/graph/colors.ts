@@ -22,6 +22,9 @@ const CATEGORY_COLORS = new Map([
   ["product", "--kind-insight"],
   ["work", "--kind-fact"],
   ["event", "--kind-task"],
+  ["task", "--kind-task"],
+  ["goal", "--danger"],
+  ["thread", "--text"],
 ]);
 
 /** Return the colours of a graph's nodes, and what they mean, the most frequent first. */
@@ -29,7 +32,11 @@ export function colorNodes(
   graph: Graph,
   by: "kind" | "theme" | "category" | "label",
 ): { legend: LegendEntry[]; colors: string[] } {
-  const keys = graph.nodes.map((node) => String(node[by === "label" ? "category" : by] ?? ""));
+  const keys = graph.nodes.map((node) =>
+    by === "category" && ["Task", "Goal"].includes(node.kind)
+      ? node.kind.toLowerCase()
+      : String(node[by === "label" ? "category" : by] ?? ""),
+  );
   const counts = new Map<string, number>();
   for (const key of keys) counts.set(key, (counts.get(key) ?? 0) + 1);
   const frequent = [...counts.keys()].sort((a, b) => (counts.get(b) ?? 0) - (counts.get(a) ?? 0));

@@ -16,7 +16,7 @@ const RELATION_FONT_SIZE = 11;
 /** Pixels around a text that no other one may use. */
 const PADDING = 2;
 
-type ShownNode = Circle & { id: string; label: string };
+type ShownNode = Circle & { id: string; label: string; isSelected: boolean };
 
 /** Draw the labels for which there is space, those of large nodes first. Zooming in makes space for more. Sigma's own
  * labels only keep to a grid, and cover each other. */
@@ -27,12 +27,14 @@ export function drawLabels(sigma: Sigma, colors: LabelColors): void {
   const nodes = findLabelledNodes(sigma);
   const space = new FreeSpace(sigma.getDimensions(), nodes);
   const font = sigma.getSetting("labelFont");
+  // On a map, which has no relations, only the question and its hits may cover points.
+  const smallest = Math.min(...nodes.map(({ size }) => size));
   const named = new Set<string>();
   for (const [rank, node] of nodes.entries()) {
     const size = measure(context, node.label, NODE_FONT_SIZE, font);
     const place = space.take(
       placesAround(node, size, middleOfNeighbours(sigma, node)),
-      rank < IMPORTANT_NODES,
+      rank < IMPORTANT_NODES && (graph.size > 0 || node.isSelected || node.size > smallest),
     );
     if (!place) continue;
     drawText(context, node.label, place, colors.node, colors.background);

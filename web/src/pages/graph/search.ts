@@ -5,6 +5,8 @@ export interface GraphSearch {
   /** Entities and the facts between them, plain nodes, items of all kinds, or the map of embeddings. See `showsFacts`
    * for the default. */
   show?: "facts" | "nodes" | "items" | "map";
+  /** ID of the user to whose items the graph is limited. */
+  user?: string;
   /** The question on the map. */
   q?: string;
   /** The items whose neighbours are shown; without it, the strongest part of the tenant is. */
@@ -38,6 +40,7 @@ export function parseGraphSearch(search: Record<string, unknown>): GraphSearch {
   return {
     show: (["facts", "nodes", "items", "map"] as const).find((each) => each === search.show),
     q: typeof search.q === "number" ? String(search.q) : text("q"),
+    user: ["number", "boolean"].includes(typeof search.user) ? String(search.user) : text("user"),
     around: text("around"),
     hops: search.hops === 0 ? 0 : undefined,
     kinds: text("kinds"),
@@ -82,6 +85,7 @@ export function graphVariables(search: GraphSearch) {
   const maxNodes = graphSize(search);
   return {
     around: around ? toList(around) : undefined,
+    owner: search.user,
     hops: hops ?? 1,
     kinds: search.show === "nodes" ? [PLAIN_KIND] : kinds ? toList(kinds) : undefined,
     relationKinds: relations ? toList(relations) : undefined,

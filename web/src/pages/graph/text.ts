@@ -9,6 +9,8 @@ export const text = {
     `${count(nodes, allNodes)} items, ${count(relations, allRelations)} relations`,
   factsSize: (nodes: number, allNodes: number, facts: number, allFacts: number) =>
     `${count(nodes, allNodes)} ${allNodes === 1 ? "entity" : "entities"}, ${count(facts, allFacts)} ${allFacts === 1 ? "fact" : "facts"} between them`,
+  user: "User",
+  allUsers: "All users",
   content: "Content",
   contents: {
     facts: "Entities and facts",

@@ -30,7 +30,10 @@ export function Overview({ home, isPast }: { home: HomeQuery; isPast: boolean })
   return (
     <>
       {consolidation && !isPast && <Consolidation {...consolidation} />}
-
+      <div className={styles.holdings}>
+        <Counts groups={items.aggregate.groups.nodes} />
+        <Growth groups={{ day: days, week: weeks, month: months }} />
+      </div>
       <div className={styles.columns}>
         <div className={styles.column}>
           {users.totalCount > 0 && (
@@ -70,10 +73,6 @@ export function Overview({ home, isPast }: { home: HomeQuery; isPast: boolean })
           {themes.nodes.length > 0 && <Themes themes={themes.nodes} />}
         </div>
       </div>
-      <div className={styles.holdings}>
-        <Counts groups={items.aggregate.groups.nodes} />
-        <Growth groups={{ day: days, week: weeks, month: months }} />
-      </div>
     </>
   );
 }
@@ -85,9 +84,10 @@ function NewItems({ title, items }: { title: string; items: readonly ItemSummary
       <ul className={styles.list}>
         {items.map((item) => {
           const owner = "author" in item && item.author ? undefined : privateOwner(item);
+          const role = "role" in item && item.role !== "user" ? item.role : null;
           return (
             <ItemRow key={item.id} item={item}>
-              {owner && <span>{owner}</span>}
+              {owner && <span>{role ? text.saidTo(role, owner) : owner}</span>}
             </ItemRow>
           );
         })}
@@ -149,6 +149,7 @@ function Work({ items }: { items: HomeQuery["work"]["nodes"] }) {
           const isOverdue = dueAt !== null && dueAt < now;
           return (
             <ItemRow key={item.id} item={item} time={dueAt}>
+              {"isDerived" in item && item.isDerived && <span>{privateOwner(item)}</span>}
               {dueAt && (
                 <span className={isOverdue ? styles.overdue : undefined}>
                   {isOverdue ? text.overdue : text.due}
@@ -180,18 +181,21 @@ function Insights({ insights }: { insights: HomeQuery["insights"]["nodes"] }) {
   );
 }
 
-/** The themes with the most memories, each by its title. Those of earlier releases have none until their next update. */
+/** The themes and threads with the most memories, each by its title. Those of earlier releases have none until their
+ * next update. */
 function Themes({ themes }: { themes: HomeQuery["themes"]["nodes"] }) {
   return (
     <Section title={text.themes}>
       <ul className={styles.themes}>
-        {themes.map(({ id, title, text: quotes, memoryCount, trend }) => (
-          <li key={id}>
-            <Link to="/item/$id" params={{ id }}>
-              {title ?? quotes?.split("\n")[0]}
+        {themes.map((theme) => (
+          <li key={theme.id}>
+            <Link to="/item/$id" params={{ id: theme.id }}>
+              {theme.title ?? theme.text?.split("\n")[0]}
             </Link>
             <span>
-              {text.themeSize(memoryCount ?? 0)}, {trend}
+              {[privateOwner(theme), text.themeSize(theme.memoryCount ?? 0), theme.trend]
+                .filter(Boolean)
+                .join(", ")}
             </span>
           </li>
         ))}

@@ -12,6 +12,7 @@ export const text = {
     string
   >,
   latest: "Latest memories",
+  saidTo: (role: string, user: string) => `${role} to ${user}`,
   users: "Users",
   facts: "New facts",
   outdated: "Outdated answers",
@@ -22,7 +23,7 @@ export const text = {
     `${count} ${count === 1 ? "proposal waits" : "proposals wait"} for a decision`,
   review: "Review",
   insights: "New insights",
-  themes: "Themes",
+  themes: "Themes and threads",
   themeSize: (count: number) => `${count} memories`,
   all: (count: number) => `All ${count.toLocaleString()}`,
 

@@ -3,7 +3,14 @@ import { useCallback } from "react";
 import { useRead } from "../../api/hooks";
 import { ItemFacets, ItemList } from "../../api/operations";
 import { usePages } from "../../api/usePages";
-import { FILTERS, toItemFilter, toItemOrder, toLifecycle, type ItemSearch } from "../../domain/itemSearch";
+import {
+  FILTERS,
+  hidesAmounts,
+  toItemFilter,
+  toItemOrder,
+  toLifecycle,
+  type ItemSearch,
+} from "../../domain/itemSearch";
 import { kindStyle } from "../../domain/kinds";
 import { useReadTime } from "../../shell/useReadTime";
 import { ButtonLink } from "../../ui/Button";
@@ -35,6 +42,10 @@ export function ItemsPage() {
     <Page title={search.kind ? kindStyle(search.kind).plural : text.title}>
       <KindList all={facets.data?.all} selected={search.kind} />
       <Filters search={search} facets={facets.data?.selected.aggregate} onChange={change} />
+      {hidesAmounts(search) &&
+        facets.data?.selected.aggregate.category.nodes.some(({ keys }) => keys[0]?.value === "amount") && (
+          <p>{text.withoutAmounts}</p>
+        )}
       <List search={search} onChange={change} />
     </Page>
   );

@@ -1,4 +1,5 @@
 export const text = {
+  withoutAmounts: "Amounts are listed only under their category.",
   title: "Items",
   kinds: "Kinds",
   allKinds: "All kinds",

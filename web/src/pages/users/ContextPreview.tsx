@@ -69,9 +69,14 @@ function ContextText({ context }: { context: Context }) {
         {splitContext(context.text).map((part, index) => {
           const line = context.lines.find(({ label }) => label === part.label);
           return (
-            <li key={line?.id ?? index}>
+            <li key={line ? `${line.label} ${line.id}` : index}>
               <samp>{part.text}</samp>
-              {line && <Explanation line={line} context={context} />}
+              {line &&
+                (line.query ? (
+                  <Computation line={line} query={line.query} />
+                ) : (
+                  <Explanation line={line} context={context} />
+                ))}
             </li>
           );
         })}
@@ -85,6 +90,25 @@ function ContextText({ context }: { context: Context }) {
         </p>
       ))}
     </>
+  );
+}
+
+/** What a sum, task or thread is computed from, and the query that gives it again. */
+function Computation({ line: { id, itemIds }, query }: { line: Line; query: string }) {
+  return (
+    <div className={styles.explanation}>
+      <div className={styles.reason}>
+        <span>{text.computed(itemIds.length)}</span>
+        {itemIds.length === 1 && (
+          <Link to="/item/$id" params={{ id }}>
+            {text.source}
+          </Link>
+        )}
+        <Link to="/query" search={{ q: query }}>
+          {text.query}
+        </Link>
+      </div>
+    </div>
   );
 }
 

@@ -1,6 +1,11 @@
 import { Link } from "@tanstack/react-router";
 import type { ReactNode } from "react";
-import type { ToldFactFragment, UserFactFragment } from "../../api/operations";
+import type {
+  FactWordingsFragment,
+  QuotationFragment,
+  ToldFactFragment,
+  UserFactFragment,
+} from "../../api/operations";
 import { LineActions } from "../../curation/ItemActions";
 import { Badge } from "../../ui/Answer";
 import { Time } from "../../ui/Time";
@@ -48,11 +53,49 @@ export function FactLine({ fact, when, children }: FactLineProps) {
   );
 }
 
+/** Sentences of a profile in the user's own words. The menu of each changes the memory that has it. */
+export function QuotationLines({ quotations }: { quotations: readonly QuotationFragment[] }) {
+  return quotations.map((quotation) => (
+    <QuotationLine
+      key={`${quotation.memory.id} ${quotation.subject} ${quotation.text}`}
+      quotation={quotation}
+    />
+  ));
+}
+
+function QuotationLine({
+  quotation: { text: words, saidAt, subject, memory },
+}: {
+  quotation: QuotationFragment;
+}) {
+  const { canChange } = useRights(memory.owner);
+  return (
+    <li className={styles.fact}>
+      <div>
+        <Link to="/item/$id" params={{ id: memory.id }}>
+          <q>{words}</q>
+        </Link>{" "}
+        <span className={styles.note}>
+          {subject}, <Time value={saidAt} />
+        </span>
+      </div>
+      {canChange && <LineActions id={memory.id} title={words} />}
+    </li>
+  );
+}
+
+/** Return what a fact said before its last correction; undefined if it has had none. */
+export function findEarlierWording(fact: FactWordingsFragment): string | undefined {
+  const wordings = fact.history.map((version) => ("text" in version ? version.text : null));
+  return wordings.findLast((wording) => wording !== fact.text) ?? undefined;
+}
+
 /** The sentence that told a fact, as a link to its place in the conversation. */
-export function Sentence({ line: { source, passage } }: { line: ToldFactFragment }) {
+export function Sentence({ line: { fact, source, passage } }: { line: ToldFactFragment }) {
   if (!source || !passage) return null;
   return (
     <Link to="/item/$id" params={{ id: source.id }} className={styles.sentence}>
+      {findEarlierWording(fact) && `${text.correctedSince} `}
       <q>{passage.text}</q>
     </Link>
   );

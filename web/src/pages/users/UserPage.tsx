@@ -6,15 +6,19 @@ import { useTenant } from "../../api/tenant";
 import { EraseDialog } from "../../curation/EraseDialog";
 import { LineDialogs } from "../../curation/ItemActions";
 import { useReadTime } from "../../shell/useReadTime";
-import { Button } from "../../ui/Button";
+import { Button, ButtonLink } from "../../ui/Button";
 import { ConfirmButton } from "../../ui/ConfirmButton";
 import { download } from "../../ui/download";
 import { Page, Section } from "../../ui/Page";
 import { Empty, Loaded } from "../../ui/States";
+import { AddFactDialog } from "./AddFactDialog";
 import { ContextPreview } from "./ContextPreview";
-import { FactLine, Sentence } from "./FactLine";
+import { FactLine, QuotationLines, Sentence } from "./FactLine";
+import { UserName } from "./TrackedLine";
 import { useRights } from "./useRights";
 import { UserRecords } from "./UserRecords";
+import { Threads } from "./UserInsights";
+import { Work } from "./UserWork";
 import { text } from "./text";
 import styles from "./users.module.css";
 
@@ -34,16 +38,20 @@ export function UserPage({ user }: { user: string }) {
       <LineDialogs>
         <Loaded read={read} lines={12}>
           {({ users, profile }) => (
-            <div className={styles.columns}>
-              <div className={styles.column}>
-                {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
-                <ContextPreview user={user} />
-                <ProfileSections profile={profile} />
+            <UserName value={profile?.entity.name ?? name}>
+              <div className={styles.columns}>
+                <div className={styles.column}>
+                  {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
+                  <ContextPreview user={user} />
+                  <Work user={user} kind="Task" />
+                  <Threads user={user} />
+                  <ProfileSections user={user} profile={profile} />
+                </div>
+                <div className={styles.column}>
+                  <UserRecords user={user} />
+                </div>
               </div>
-              <div className={styles.column}>
-                <UserRecords user={user} />
-              </div>
-            </div>
+            </UserName>
           )}
         </Loaded>
       </LineDialogs>
@@ -51,11 +59,19 @@ export function UserPage({ user }: { user: string }) {
   );
 }
 
-function ProfileSections({ profile }: Pick<UserProfileQuery, "profile">) {
+function ProfileSections({ user, profile }: { user: string } & Pick<UserProfileQuery, "profile">) {
+  const { canChange } = useRights(user);
+  const [isAdding, setAdding] = useState(false);
   return (
-    <Section title={text.profile}>
-      {!profile?.sections.length && <p className={styles.note}>{text.noProfile}</p>}
-      {profile?.sections.map(({ kind, title, lines }) => (
+    <Section
+      title={text.profile}
+      actions={canChange && <Button onPress={() => setAdding(true)}>{text.addFact}</Button>}
+    >
+      {isAdding && <AddFactDialog user={user} entity={profile?.entity.id} onClose={() => setAdding(false)} />}
+      {!profile?.sections.length && !profile?.earlier.length && (
+        <p className={styles.note}>{text.noProfile}</p>
+      )}
+      {profile?.sections.map(({ kind, title, lines, quotations }) => (
         <div key={kind}>
           <h3 className={styles.note}>{title}</h3>
           <ul>
@@ -64,9 +80,18 @@ function ProfileSections({ profile }: Pick<UserProfileQuery, "profile">) {
                 <Sentence line={line} />
               </FactLine>
             ))}
+            <QuotationLines quotations={quotations} />
           </ul>
         </div>
       ))}
+      {profile && profile.earlier.length > 0 && (
+        <div>
+          <h3 className={styles.note}>{text.earlier}</h3>
+          <ul>
+            <QuotationLines quotations={profile.earlier} />
+          </ul>
+        </div>
+      )}
     </Section>
   );
 }
@@ -77,6 +102,9 @@ function UserActions({ user }: { user: string }) {
   const [isErasing, setErasing] = useState(false);
   return (
     <>
+      <ButtonLink to="/graph" search={{ user }}>
+        {text.graph}
+      </ButtonLink>
       <ConfirmButton
         label={text.export}
         title={text.exportTitle(user)}

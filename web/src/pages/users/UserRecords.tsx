@@ -1,6 +1,7 @@
-import type { ReactNode } from "react";
-import type { ApiError } from "../../api/errors";
+import { Link } from "@tanstack/react-router";
+import { useRead } from "../../api/hooks";
 import {
+  FirstMessage,
   UserAnswers,
   UserConversations,
   UserFacts,
@@ -10,24 +11,27 @@ import {
 import { usePages } from "../../api/usePages";
 import { useReadTime } from "../../shell/useReadTime";
 import { AnswerList } from "../../ui/Answer";
-import { Button } from "../../ui/Button";
-import { ItemRow } from "../../ui/Item";
-import { Section } from "../../ui/Page";
-import { ErrorPanel } from "../../ui/States";
-import { FactLine } from "./FactLine";
+import { Time } from "../../ui/Time";
+import { itemTitle } from "../../domain/kinds";
+import { FactLine, findEarlierWording } from "./FactLine";
+import { PagedSection } from "./PagedSection";
 import { text } from "./text";
+import { Amounts } from "./UserInsights";
+import { Work } from "./UserWork";
 import styles from "./users.module.css";
 
 const PAGE_SIZE = 6;
 
 const DOUBTED: ItemFilter = { relations: { kinds: ["POSSIBLY_OUTDATED_BY"], direction: "OUT", some: {} } };
 
-/** The answers, facts and conversations of a user. What may be wrong comes first. */
+/** The answers, goals, amounts, facts and conversations of a user. What may be wrong comes first. */
 export function UserRecords({ user }: { user: string }) {
   return (
     <>
       <Answers user={user} title={text.outdatedAnswers} outdated />
       <Facts user={user} title={text.doubted} filter={DOUBTED} />
+      <Work user={user} kind="Goal" />
+      <Amounts user={user} />
       <Facts user={user} title={text.latest} />
       <Facts user={user} title={text.ended} lifecycle="ENDED" />
       <Facts user={user} title={text.forgotten} lifecycle="FORGOTTEN" />
@@ -57,8 +61,7 @@ function Facts({ user, title, filter, lifecycle = "CURRENT" }: FactsProps) {
       <ul>
         {pages.rows.map((fact) => {
           if (fact.__typename !== "Fact") return null;
-          const wordings = fact.history.map((version) => ("text" in version ? version.text : null));
-          const earlier = wordings.findLast((wording) => wording !== fact.text);
+          const earlier = findEarlierWording(fact);
           return (
             <FactLine key={fact.id} fact={fact}>
               {earlier && (
@@ -97,34 +100,30 @@ function Conversations({ user }: { user: string }) {
     <PagedSection title={text.conversations} pages={pages} total={pages.first?.streams.totalCount}>
       <ul>
         {pages.rows.map((stream) => (
-          <ItemRow key={stream.id} item={stream} time={stream.lastEventAt}>
-            <span>{text.messages(stream.eventCount)}</span>
-          </ItemRow>
+          <li key={stream.id} className={styles.fact}>
+            <div>
+              <Link to="/item/$id" params={{ id: stream.id }}>
+                {itemTitle(stream)}
+              </Link>{" "}
+              <span className={styles.note}>
+                {text.messages(stream.eventCount)}
+                {stream.lastEventAt && (
+                  <>
+                    , <Time value={stream.lastEventAt} />
+                  </>
+                )}
+              </span>
+              <Opening user={user} stream={stream.id} />
+            </div>
+          </li>
         ))}
       </ul>
     </PagedSection>
   );
 }
 
-interface PagedSectionProps {
-  title: string;
-  pages: { error: ApiError | null; hasNextPage: boolean; fetchNextPage: () => unknown };
-  total?: number;
-  children: ReactNode;
-}
-
-/** A list with its heading and a button for more. An empty one is left out. */
-function PagedSection({ title, pages, total = 0, children }: PagedSectionProps) {
-  if (!total && !pages.error) return null;
-  return (
-    <Section title={title}>
-      {children}
-      {pages.error && <ErrorPanel error={pages.error} />}
-      {pages.hasNextPage && (
-        <p>
-          <Button onPress={() => void pages.fetchNextPage()}>{text.more(total)}</Button>
-        </p>
-      )}
-    </Section>
-  );
+/** The first line of a conversation, whose key seldom says what it is about. */
+function Opening({ user, stream }: { user: string; stream: string }) {
+  const read = useRead(FirstMessage, { stream, ...useReadTime() }, { user });
+  return <p className={styles.opening}>{read.data?.events.nodes[0]?.content}</p>;
 }

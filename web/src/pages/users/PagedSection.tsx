@@ -1,0 +1,41 @@
+import type { ReactNode } from "react";
+import type { ApiError } from "../../api/errors";
+import { Button } from "../../ui/Button";
+import { Section } from "../../ui/Page";
+import { ErrorPanel } from "../../ui/States";
+import { text } from "./text";
+
+interface PagingProps {
+  pages: { error: ApiError | null; hasNextPage: boolean; fetchNextPage: () => unknown };
+  total?: number;
+}
+
+/** A list with its heading and a button for more. An empty one is left out. */
+export function PagedSection({
+  title,
+  pages,
+  total = 0,
+  children,
+}: PagingProps & { title: string; children: ReactNode }) {
+  if (!total && !pages.error) return null;
+  return (
+    <Section title={title}>
+      {children}
+      <Paging pages={pages} total={total} />
+    </Section>
+  );
+}
+
+/** The end of a list: why it can't be read, or the button for more. */
+export function Paging({ pages, total = 0 }: PagingProps) {
+  return (
+    <>
+      {pages.error && <ErrorPanel error={pages.error} />}
+      {pages.hasNextPage && (
+        <p>
+          <Button onPress={() => void pages.fetchNextPage()}>{text.more(total)}</Button>
+        </p>
+      )}
+    </>
+  );
+}
