@@ -14,6 +14,7 @@ from engine.lifecycle.contradiction_proposals import propose_replacements
 from engine.lifecycle.entity_names import find_new_names, parse_events
 from engine.lifecycle.fact_finder import find_facts
 from engine.lifecycle.memory_planner import plan_memories
+from engine.lifecycle.model_entries import write_entries
 from engine.lifecycle.noted_facts import write_notes
 from engine.lifecycle.outdated_facts import link_outdated_facts
 from engine.lifecycle.owner_entities import read_own_names
@@ -88,6 +89,7 @@ def write_facts(context: StepContext, batch: Batch, *, event_count: int) -> None
     write_with_verdicts(context, batch)
     propose_work(context, batch)
     write_notes(context, batch)
+    write_entries(context, batch)
     propose_replacements(context, batch)
     link_outdated_facts(context, batch)
     if counts := count_results(context, batch, event_count=event_count, memory_count=0):

@@ -9,6 +9,7 @@ from typing import TypeVar
 import numpy as np
 
 from engine.lifecycle.insights.groups import GroupKey, group_versions
+from engine.lifecycle.model_entries import read_known_plans
 from engine.lifecycle.noted_facts import find_noted_facts
 from engine.lifecycle.work_proposals import read_open_work
 from engine.llm.background import (
@@ -49,12 +50,14 @@ def read_background(view: ReadView, events: Sequence[ItemState]) -> Background:
     key = GroupKey(events[0].owner, events[0].domain)  # type: ignore[arg-type]
     stems = find_stems(" ".join(map(read_content, events)))
     facts, work = _choose_facts(view, key, events, stems), read_open_work(view, key)
+    plans = list(read_known_plans(view, key, events))
     return Background(
         [text[:MAX_INSTRUCTION_CHARACTERS]] if text else (),
         kinds,
         [KnownFact(it.id, _read(it, "text"), _read(it, "predicate"), _read(it, "qualifier")) for it in facts],
         _choose_entities(view, key, facts, stems),
         _interleave(_rank_by_words({each: each.title for each in work}, stems), work)[:MAX_KNOWN_WORK],
+        _interleave(_rank_by_words({each: each.title for each in plans}, stems), plans)[:MAX_KNOWN_WORK],
     )
 
 

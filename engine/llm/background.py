@@ -2,8 +2,10 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import date
 
-from engine.llm.findings import ModelFact, Work
+from engine.llm.findings import Findings, FoundPlan, ModelFact, Work
+from engine.tracking.readings import Place
 
 ENTITY_TYPES = ("person", "animal", "group", "agent", "place", "organization", "work", "product", "event", "thing")
 MAX_KNOWN_FACTS, MAX_KNOWN_ENTITIES, MAX_KNOWN_WORK = 60, 40, 20
@@ -39,6 +41,16 @@ class KnownWork:
 
 
 @dataclass(frozen=True, slots=True)
+class KnownPlan:
+    """A to-do, appointment or goal that is tracked, or that an earlier call has found."""
+
+    plan: Place | FoundPlan
+    sort: str
+    title: str
+    day: date | None
+
+
+@dataclass(frozen=True, slots=True)
 class Background:
     """`instructions` are those of administrators, and `kinds` the descriptions of the tenant's declared kinds, by their
     names. Everything that is known has the owner and domain of the events."""
@@ -48,6 +60,7 @@ class Background:
     known_facts: Sequence[KnownFact] = ()
     known_entities: Sequence[KnownEntity] = ()
     known_work: Sequence[KnownWork] = ()
+    known_plans: Sequence[KnownPlan] = ()
 
     @property
     def entity_types(self) -> Mapping[str, str]:
@@ -66,14 +79,23 @@ class Background:
     def work_by_id(self) -> Mapping[str, KnownWork]:
         return {f"w{number}": work for number, work in enumerate(self.known_work, 1)}
 
-    def with_results(self, facts: Sequence[ModelFact], work: Sequence[Work]) -> "Background":
+    @property
+    def plans_by_id(self) -> Mapping[str, KnownPlan]:
+        return {f"p{number}": plan for number, plan in enumerate(self.known_plans, 1)}
+
+    def with_results(self, facts: Sequence[ModelFact], findings: Findings) -> "Background":
         """Return this background with the last results of earlier calls, which aren't recorded yet."""
         new_facts = [KnownFact(each, each.text or each.object, each.predicate, each.qualifier) for each in facts]
         new_work = [
-            KnownWork(each, each.is_goal, each.title, each.assignee, each.due_at) for each in work if not each.changes
+            KnownWork(each, each.is_goal, each.title, each.assignee, each.due_at)
+            for each in findings.work
+            if not each.changes
         ]
+        plans = (plan for each in findings.entries for plan in each.plans or () if not plan.changes)
+        new_plans = [KnownPlan(each, each.entry.sort, each.entry.title, each.entry.day) for each in plans]
         return replace(
             self,
             known_facts=(*self.known_facts, *new_facts[-MAX_KNOWN_FACTS:]),
             known_work=(*self.known_work, *new_work[-MAX_KNOWN_WORK:]),
+            known_plans=(*self.known_plans, *new_plans[-MAX_KNOWN_WORK:]),
         )

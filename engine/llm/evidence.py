@@ -87,7 +87,7 @@ class Evidence:
     """What the model got: `excerpts` to read, the `earlier` ones, and the background."""
 
     def __init__(self, excerpts: Sequence[Excerpt], earlier: Sequence[Excerpt], background: Background) -> None:
-        self.background = background
+        self.background, self.excerpts = background, excerpts
         self._entities = background.entities_by_id
         self._messages = [Message(number, excerpt) for number, excerpt in enumerate([*earlier, *excerpts])]
         self._new_messages = self._messages[len(earlier) :]

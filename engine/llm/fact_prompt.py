@@ -18,6 +18,7 @@ from engine.llm.language_model import Prompt
 from engine.model.local_time import local_time
 from engine.text.roles import read_role
 from engine.text.speakers import find_speaker, is_from_person
+from engine.tracking.amounts.amount import Period
 from memql.catalog.catalog import STATUSES
 from memql.catalog.predicates import FACT_CATEGORIES, Predicate
 
@@ -71,6 +72,16 @@ order. Casual intentions and requests to the assistant are none. Return their ow
 `notes`: one for each sentence that tells something lasting about its speaker. In 4 to 10 general words each, with no
 new name or number: what it `implies` about the present, which earlier state it `ends`, and `matters_when`.
 
+`amounts`: what the speaker has spent or measured. A budget, a price or a repeated mention is none.
+- `value`: the number as written. `unit`: a currency's ISO code, MONEY if none is named, or one such as km or lb.
+- `purpose`: a few words of the message. `topic`: one general English word, such as coffee, fuel or running.
+- `day`: null unless named. `relation`: `new`, `another` of the same, or `correction` of an `old_value`.
+
+`plans`: the speaker's own to-dos, appointments and goals, also if they are in `work`, and what becomes of them.
+- `id`: q1, q2 and so on for a new one. If one of the `plans` or of yours is repeated, moved, done or abandoned, its id.
+- `sort`. `title`: short. `status`: `open`, `done` or `abandoned`. `due_date`, and `due_time` as HH:MM, or null.
+- `target`: the figure of a goal, as for an amount, with its `period` and whether it `is_maximum`. Otherwise null.
+
 Examples:
 """
 _MOVE, _SERVICE = "I moved to Tartu yesterday.", "The ledger depends on Redis."
@@ -82,7 +93,7 @@ _EXAMPLE_FACT: dict[str, object] = {
     "text": "The user moved to Tartu",
 }  # fmt: skip
 _PRESENT = {"category": "attribute", "tense": "present"}
-_NO_RESULTS: dict[str, object] = {"facts": [], "verdicts": [], "work": [], "notes": []}
+_NO_RESULTS: dict[str, object] = {"facts": [], "verdicts": [], "work": [], "notes": [], "amounts": [], "plans": []}
 _EXAMPLES: Sequence[tuple[str, dict[str, object]]] = (
     (_MOVE, {
         "facts": [
@@ -129,7 +140,8 @@ def create_prompt(
     ]
     choices: dict[str, Iterable[str]] = {
         "subject_type": types, "object_type": types, "category": FACT_CATEGORIES, "verdict": get_args(VerdictKind),
-        "kind": ("goal", "task"), "status": STATUSES,
+        "kind": ("goal", "task"), "status": STATUSES, "sort": ("todo", "appointment", "goal"),
+        "relation": ("new", "another", "correction"), "period": get_args(Period),
     }  # fmt: skip
     schema = create_schema(FactsReply, choices)
     return Prompt(_INSTRUCTIONS + "\n".join(lines), orjson.dumps(data).decode(), FactsReply, schema)
@@ -170,7 +182,10 @@ def _describe_background(background: Background) -> dict[str, object]:
         )
         for id_, it in background.work_by_id.items()
     ]
-    return {"known": facts, **_without_empty(entities=entities, work=work)}
+    plans = [
+        _without_empty(id=id_, sort=it.sort, title=it.title, due=it.day) for id_, it in background.plans_by_id.items()
+    ]
+    return {"known": facts, **_without_empty(entities=entities, work=work, plans=plans)}
 
 
 def _without_empty(**fields: object) -> dict[str, object]:

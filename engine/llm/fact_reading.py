@@ -111,10 +111,11 @@ class FactReading:
     def _read_group(self, group: Sequence[Excerpt]) -> Failure | None:
         """Add the facts in a group of excerpts, or return why that failed."""
         earlier = find_earlier_excerpts(self.events, group[0], self.context_characters)
-        background = self.background.with_results(self._facts, self._findings.work)
+        background = self.background.with_results(self._facts, self._findings)
         reply = self._call(group, earlier, background)
         is_rejected = isinstance(reply, Failure) and reply.is_text_fault and reply.problem.code in _REJECTION_CODES
-        if is_rejected and (earlier or background.known_facts or background.known_entities or background.known_work):
+        known = background.known_facts, background.known_entities, background.known_work, background.known_plans
+        if is_rejected and (earlier or any(known)):
             # A flagged message is in the context of those after it, and may be where a known fact comes from.
             earlier, background = [], Background(background.instructions, background.kinds)
             reply = self._call(group, earlier, background)

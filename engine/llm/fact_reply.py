@@ -1,4 +1,4 @@
-"""The reply in which a language model returns facts, verdicts, goals and tasks. `fact_prompt` describes the fields."""
+"""The reply in which a language model returns facts and all else that it finds. `fact_prompt` describes the fields."""
 
 from collections.abc import Iterable, Mapping
 from datetime import date
@@ -63,11 +63,45 @@ class NoteReply(Reply):
     matters_when: str
 
 
+class AmountReply(Reply):
+    quote: str
+    event: int
+    value: float
+    unit: str
+    purpose: str
+    topic: str = ""
+    day: date | None = None
+    relation: str = "new"
+    old_value: float | None = None
+
+
+class TargetReply(Reply):
+    value: float
+    unit: str
+    period: str | None = None
+    is_maximum: bool
+    topic: str = ""
+
+
+class PlanReply(Reply):
+    quote: str
+    event: int
+    id: str
+    sort: str
+    title: str
+    status: str | None = None
+    due_date: date | None = None
+    due_time: str | None = None
+    target: TargetReply | None = None
+
+
 class FactsReply(Reply):
     facts: tuple[FactReply, ...]
     verdicts: tuple[VerdictReply, ...] = ()
     work: tuple[WorkReply, ...] = ()
     notes: tuple[NoteReply, ...] = ()
+    amounts: tuple[AmountReply, ...] = ()
+    plans: tuple[PlanReply, ...] = ()
 
 
 def create_schema(reply: type[Reply], choices: Mapping[str, Iterable[str]]) -> Mapping[str, Any]:

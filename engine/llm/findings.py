@@ -1,10 +1,11 @@
-"""What a language model finds in events, after its reply was checked: facts, verdicts, goals and tasks."""
+"""What a language model finds in events, after its reply was checked: facts, verdicts, work, notes and entries."""
 
 from dataclasses import dataclass, field
 from typing import Literal, TypeAlias
 
 from engine.model.commands import Link, Time
 from engine.text.fact_extractor import ExtractedFact, Extraction
+from engine.tracking.readings import AmountEntry, Place, PlanEntry
 
 VerdictKind: TypeAlias = Literal["same_as", "replaces", "ends"]
 
@@ -79,6 +80,23 @@ class Note:
     text: str
 
 
+@dataclass(frozen=True, slots=True, eq=False)
+class FoundPlan:
+    """An entry with the plan that it `changes`, which is tracked already or was found before."""
+
+    entry: PlanEntry
+    changes: "Place | FoundPlan | None"
+
+
+@dataclass(frozen=True, slots=True)
+class EventEntries:
+    """The amounts and plans of an event. A part is None if the reply lacks it, or if all of it may be rejected."""
+
+    event: str
+    amounts: tuple[AmountEntry, ...] | None
+    plans: tuple[FoundPlan, ...] | None
+
+
 @dataclass(slots=True)
 class Findings:
     """Everything but the facts that passed all checks."""
@@ -88,6 +106,7 @@ class Findings:
     entity_verdicts: list[EntityVerdict] = field(default_factory=list)
     work: list[Work] = field(default_factory=list)
     notes: list[Note] = field(default_factory=list)
+    entries: list[EventEntries] = field(default_factory=list)
 
     def extend(self, other: "Findings") -> None:
         self.doubtful_facts += other.doubtful_facts
@@ -95,6 +114,7 @@ class Findings:
         self.entity_verdicts += other.entity_verdicts
         self.work += other.work
         self.notes += other.notes
+        self.entries += other.entries
 
 
 @dataclass(frozen=True, slots=True)

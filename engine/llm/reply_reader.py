@@ -9,6 +9,7 @@ from engine.llm.fact_reply import FactsReply, VerdictReply, WorkReply
 from engine.llm.findings import EntityVerdict, FactVerdict, Findings, ModelFact, VerdictKind, Work
 from engine.llm.grounding import find_name_parts
 from engine.llm.mismatches import WRONG_TENSE, WRONG_TYPE
+from engine.llm.reply_entries import EntryReader
 from engine.llm.reply_facts import INVENTED, MAX_NAME_CHARACTERS, MAX_TEXT_CHARACTERS, FactReader, find_midnight
 from engine.llm.reply_notes import read_note
 from engine.text.control_characters import blank_control_characters
@@ -54,6 +55,16 @@ class ReplyReader:
                 self.problems.append(note)
             else:
                 self.findings.notes.append(note)
+        self._read_entries(reply)
+
+    def _read_entries(self, reply: FactsReply) -> None:
+        """If nothing in a reply passes the checks, its silence on amounts and plans says nothing either."""
+        reader = EntryReader(self._evidence)
+        entries = list(reader.read(reply))
+        self.problems += reader.problems
+        results = self.facts, self.findings.notes, self.findings.work, *(it.amounts or it.plans for it in entries)
+        if any(results) or not self.problems:
+            self.findings.entries += entries
 
     def _read_facts(self, reply: FactsReply) -> None:
         places: dict[ModelFact, tuple[int, int]] = {}  # Small models repeat themselves.

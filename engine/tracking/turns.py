@@ -12,6 +12,7 @@ from numpy.typing import NDArray
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
 from engine.text.labels.labels import Labels
+from engine.tracking.readings import Place, Reading
 
 Vectors: TypeAlias = NDArray[np.float32]
 
@@ -20,7 +21,8 @@ Vectors: TypeAlias = NDArray[np.float32]
 class Turn:
     """A message with the ID of its memory. `time` is in the speaker's time zone. `sequence` orders messages of the same
     time. `read_previous` returns the message before it in its conversation, whoever wrote it. `read_vectors` returns
-    the stored unit vectors of its sentences, in the shape (sentences, width); without an embedder the width is 0."""
+    the stored unit vectors of its sentences, in the shape (sentences, width); without an embedder the width is 0.
+    `reading` is that of a language model, whose parts take the place of the rules."""
 
     id: str
     text: AnnotatedText
@@ -30,6 +32,7 @@ class Turn:
     is_by_person: bool
     read_previous: "Callable[[], Turn | None]" = field(repr=False)
     read_vectors: Callable[[], Vectors] = field(repr=False)
+    reading: Reading = field(default_factory=Reading)
 
     @cached_property
     def previous(self) -> "Turn | None":
@@ -54,6 +57,10 @@ class Source:
     turn: Turn
     start: int
     end: int
+
+    @property
+    def place(self) -> Place:
+        return self.turn.id, self.start
 
     @property
     def text(self) -> str:

@@ -377,7 +377,7 @@ KINDS = (
         "reading",
         None,
         "text",
-        _create_properties(text="string", start="integer", length="integer", **_SOURCE_PROPERTIES),
+        _create_properties(text="string", start="integer", length="integer", entries="string", **_SOURCE_PROPERTIES),
         "what a language model has made of a message, for consolidation and contexts; not a person's words",
     ),
     Kind(

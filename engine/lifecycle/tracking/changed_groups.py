@@ -1,4 +1,4 @@
-"""The groups whose tracked items wait for an update, since a memory was corrected, forgotten, erased or restored."""
+"""The groups whose tracked items wait for an update, since a memory or a language model's reading has changed."""
 
 import threading
 from collections.abc import Iterable, Sequence, Set
@@ -13,18 +13,18 @@ from engine.model.record_format import Record
 from engine.model.references import DOMAINS
 from engine.projections.columns.visibility import Columns
 from engine.text.gazetteer import ORGANIZATION
+from memql.catalog.catalog import READING_KIND
 
 
 def find_changed_memories(record: Record) -> list[int]:
-    """Return the roots of the memories that a record corrects, forgets, erases or restores."""
+    """Return the roots of the memories that a record corrects, forgets, erases or restores, and those of the
+    readings that it writes or removes."""
+    events = [event for event in record.events if isinstance(event, ItemRecorded | ItemRetired | ItemErased)]
+    readings = [event.root for event in events if event.id.startswith("reading_")]
     if record.actor == CONSOLIDATION_ID:
-        return []
-    return [
-        event.root
-        for event in record.events
-        if isinstance(event, ItemRetired | ItemErased) or (isinstance(event, ItemRecorded) and event.version > 1)
-        if event.id.startswith("mem_")
-    ]
+        return readings
+    changes = (event for event in events if not isinstance(event, ItemRecorded) or event.version > 1)
+    return [*readings, *(event.root for event in changes if event.id.startswith("mem_"))]
 
 
 class ChangedGroups:
@@ -54,13 +54,17 @@ class ChangedGroups:
         groups = owners.astype(np.int64) * len(DOMAINS) + domains
         updated_at = np.zeros(int(groups.max()) + 1, np.int64)
         np.maximum.at(updated_at, groups[list(updates)], np.array(list(updates.values()), np.int64))
-        changed_at = np.where(died <= position, died, np.where(versions > 1, born, 0))
+        is_reading = kinds == columns.codes.get(READING_KIND, -1)
+        changed_at = np.where(died <= position, died, np.where((versions > 1) | is_reading, born, 0))
         is_changed = (changed_at > updated_at[groups]) & (updated_at[groups] > 0)
-        self._add(np.flatnonzero(is_changed & (kinds == columns.codes.get("Memory", -1))).tolist(), position)
+        self._add(
+            np.flatnonzero(is_changed & (is_reading | (kinds == columns.codes.get("Memory", -1)))).tolist(), position
+        )
 
-    def _add(self, memories: Iterable[int], position: int) -> None:
-        streams, owners, domains = map(self._columns.column, ("stream", "owner", "domain"))
-        groups = {(int(owners[memory]), DOMAINS[domains[memory]]) for memory in memories if streams[memory]}
+    def _add(self, items: Iterable[int], position: int) -> None:
+        streams, owners, domains, kinds = map(self._columns.column, ("stream", "owner", "domain", "kind"))
+        reading = self._columns.codes.get(READING_KIND, -1)
+        groups = {(int(owners[it]), DOMAINS[domains[it]]) for it in items if streams[it] or kinds[it] == reading}
         with self._lock:
             for owner, domain in sorted(groups):
                 if domain != ORGANIZATION:

@@ -9,6 +9,7 @@ from dataclasses import dataclass
 import numpy as np
 
 from engine.lifecycle.insights.groups import GroupKey
+from engine.lifecycle.tracking.stored_readings import find_read_memories
 from engine.model.commands import StateInput
 from engine.model.references import DOMAINS
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked
@@ -23,8 +24,8 @@ POSITION_STATE = "tracked_position"
 @dataclass(frozen=True, slots=True)
 class Window:
     """The memories that have to be read, as versions in the order in which they were said. `new_count` of them were
-    recorded since the last update. `has_changes`: earlier ones were corrected, forgotten, erased or restored.
-    `progress` records that the group is up to date."""
+    recorded since the last update. `has_changes`: earlier ones were corrected, forgotten, erased or restored,
+    or read by a language model. `progress` records that the group is up to date."""
 
     versions: Numbers
     new_count: int
@@ -43,11 +44,12 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
     ends = column("died")[np.concatenate([memories, items[column("erased")[items]]])]
     ends = ends[(ends > position) & (ends <= view.position)]
     affected = _find_affected_items(view, items, ends, current) if len(ends) else new[:0]
-    has_changes = bool(reads_all or len(ends) or (column("version")[new] > 1).any())
+    read = current[np.isin(column("root")[current], find_read_memories(view, key.owner, position))]
+    has_changes = bool(reads_all or len(ends) or len(read) or (column("version")[new] > 1).any())
 
     times = column("valid_from")
     current = current[np.lexsort((column("root")[current], times[current]))]
-    is_due = np.isin(current, new) | (times[current] >= times[affected].min(initial=FOREVER))
+    is_due = np.isin(current, np.concatenate([new, read])) | (times[current] >= times[affected].min(initial=FOREVER))
     versions = current[int(is_due.argmax()) if is_due.any() else len(current) :]
     return Window(versions[-view.limits.tracked_memories :], len(new), has_changes, _mark_progress(view, streams))
 

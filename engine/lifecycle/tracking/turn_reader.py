@@ -11,6 +11,7 @@ from engine.context.messages import Message, MessageReader, read_sentence_vector
 from engine.embedding.contract import Embedder
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.tracking.progress import list_lasting_memories
+from engine.lifecycle.tracking.stored_readings import find_reading
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Numbers
@@ -99,12 +100,15 @@ class TurnReader:
         return versions[np.lexsort((roots, times))], int(is_earlier.sum())
 
     def _create_turns(self, items: Sequence[ItemState]) -> list[Turn]:
-        turns = {item.dense: turn for item in items if (turn := self._turns.get(item.dense))}
+        readings = {item.dense: find_reading(self._view, item) for item in items}
+        turns = {
+            dense: turn for dense in readings if (turn := self._turns.get(dense)) and turn.reading == readings[dense]
+        }
         for message in self._messages.read([item.dense for item in items if item.dense not in turns]):
             item = message.item
             turns[item.dense] = turn = Turn(
                 item.id, message, local_time(item), item.root, item.stream, message.is_by_person,
-                partial(self._read_previous, item), partial(self._read_vectors, message),
+                partial(self._read_previous, item), partial(self._read_vectors, message), readings[item.dense],
             )  # fmt: skip
             if _measure_turn(turn) <= _CACHED_CHARACTERS:
                 self._turns[item.dense] = turn

@@ -25,6 +25,8 @@ from engine.tracking.amounts.quantities import (
     is_currency,
     may_have_number,
 )
+from engine.tracking.readings import PlanEntry
+from engine.tracking.tasks.dates import Due
 from engine.tracking.turns import PhraseModel, Source, Turn
 
 _LIKELY, _SURE = 0.5, 0.8
@@ -41,6 +43,8 @@ _aims: WeakKeyDictionary[Turn, Sequence[_Aim]] = WeakKeyDictionary()
 
 def may_concern_goals(turn: Turn, model: PhraseModel) -> bool:
     """Return whether `track_goals` could make anything of a message."""
+    if turn.reading.plans is not None:
+        return any(each.sort == "goal" for each in turn.reading.plans)
     return bool(_read_aims(turn)) or any(
         _read_ending(*each) or _read_revision(*each) for each in _iterate_statements(turn)
     )
@@ -50,6 +54,10 @@ def track_goals(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedGoal]:
     """Return the goals of one person's turns, which are in order of time."""
     goals: list[TrackedGoal] = []
     for turn in turns:
+        if turn.reading.plans is not None:
+            for entry in (each for each in turn.reading.plans if each.sort == "goal"):
+                _apply_entry(turn, entry, goals)
+            continue
         aims = _read_aims(turn)
         for sentence, text in _iterate_statements(turn):
             own = [aim for aim in aims if sentence.start <= aim[3][0] < sentence.end]
@@ -60,6 +68,23 @@ def track_goals(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedGoal]:
             for title, due_at, target, span in own:
                 _set(TrackedGoal(title, "open", due_at, target, [Source(turn, *span)]), goals)
     return goals
+
+
+def _apply_entry(turn: Turn, entry: PlanEntry, goals: list[TrackedGoal]) -> None:
+    """Set the goal that a language model has read, or change the open one that it has named."""
+    source, due_at = Source(turn, entry.start, entry.end), Due(entry.day, entry.clock).resolve(turn.time)
+    figure = entry.target
+    target = Target(figure.value, figure.unit, figure.period, figure.is_maximum, [*figure.kinds]) if figure else None
+    if not entry.changes:
+        _set(TrackedGoal(entry.title, "open", due_at, target, [source]), goals)
+        return
+    for number, known in enumerate(goals):
+        if known.status == "open" and any(each.place == entry.changes for each in known.sources):
+            goals[number] = replace(
+                known, title=entry.title or known.title, status=entry.status, due_at=due_at or known.due_at,
+                target=target or known.target, sources=[*known.sources, source],
+            )  # fmt: skip
+            return
 
 
 def _iterate_statements(turn: Turn) -> Iterator[tuple[AnnotatedSentence, str]]:

@@ -70,6 +70,14 @@ _mentions: WeakKeyDictionary[Turn, Sequence[Mention]] = WeakKeyDictionary()
 
 def read_mentions(turn: Turn, model: PhraseModel) -> Sequence[Mention]:
     """Return the mentions of amounts in a message, in order. The unit of a bare price is `UNKNOWN_CURRENCY`."""
+    if turn.reading.amounts is not None:
+        return [
+            Mention(
+                it.value, it.unit, it.purpose, it.kinds, it.day, [(it.start, it.end)], is_new=not it.is_correction,
+                is_reference=False, is_another=it.is_another, is_correction=it.is_correction, old_value=it.old_value,
+            )
+            for it in turn.reading.amounts
+        ]  # fmt: skip
     if len(turn.text.text) > MAX_MESSAGE_LENGTH or not may_have_number(turn.text.text):
         return ()
     if turn not in _mentions:

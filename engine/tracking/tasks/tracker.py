@@ -14,10 +14,12 @@ from weakref import WeakKeyDictionary
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
 from engine.text.labels.labels import Act
+from engine.tracking.readings import PlanEntry
 from engine.tracking.tasks.appointments import find_appointments
 from engine.tracking.tasks.clauses import Clause, split_clauses
+from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.matching import Certainty, is_repetition, match_report
-from engine.tracking.tasks.matters import Matter, lower, read_matter
+from engine.tracking.tasks.matters import Matter, lower, read_matter, stem
 from engine.tracking.tasks.mentions import PLAUSIBLE, Outcome, Plan, Report
 from engine.tracking.tasks.reports import find_reports
 from engine.tracking.tasks.task import TrackedTask
@@ -50,6 +52,8 @@ def track_tasks(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedTask]:
         for mention in _find_mentions(turn):
             if isinstance(mention, Plan):
                 tasks.add(turn, mention)
+            elif isinstance(mention, PlanEntry):
+                tasks.change(turn, mention)
             else:
                 tasks.update(turn, mention)
     return [
@@ -58,11 +62,22 @@ def track_tasks(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedTask]:
     ]
 
 
-def _find_mentions(turn: Turn) -> Sequence[Plan | Report]:
+def _find_mentions(turn: Turn) -> Sequence[Plan | Report | PlanEntry]:
+    if turn.reading.plans is not None:
+        return [each if each.changes else _create_plan(each) for each in turn.reading.plans if each.sort != "goal"]
     if turn not in _mentions:
         is_chat = turn.is_by_person and len(turn.text.text) <= _MAX_CHARACTERS
         _mentions[turn] = _read_mentions(turn) if is_chat and any(map(_is_plausible, turn.text.sentences)) else ()
     return _mentions[turn]
+
+
+def _create_plan(entry: PlanEntry) -> Plan:
+    """Return a language model's entry as a plan, so that the rules can match later messages with it."""
+    verb = stem(lower(entry.title).partition(" ")[0]) if entry.sort == "todo" else ""
+    verb = verb if read_matter(entry.title, [verb]) else ""
+    category: Literal["todo", "appointment"] = "todo" if entry.sort == "todo" else "appointment"
+    matter, due = read_matter(entry.title, [verb]), Due(entry.day, entry.clock)
+    return Plan(category, entry.start, entry.end, entry.title, verb, matter, due)
 
 
 def _is_plausible(sentence: AnnotatedSentence) -> bool:
@@ -138,6 +153,8 @@ class _TaskList:
             if entry.status != "open" or entry.count_days_left(turn) < 0:
                 continue
             last = entry.sources[-1]
+            if last.turn is turn and turn.reading.plans:
+                continue  # A model has told them apart.
             if plan.category == "appointment" and last.turn is turn and last.start < plan.end and plan.start < last.end:
                 return  # These words have moved it.
             if entry.plan.category != plan.category or not is_repetition(entry.plan, plan, self.model):
@@ -168,6 +185,15 @@ class _TaskList:
             entry.status = (
                 "abandoned" if report.outcome is Outcome.ABANDONED and entry.plan.verb not in report.verbs else "done"
             )
+
+    def change(self, turn: Turn, change: PlanEntry) -> None:
+        """Change the open task that a language model has named."""
+        for entry in self.entries:
+            if entry.status == "open" and any(each.place == change.changes for each in entry.sources):
+                entry.sources.append(Source(turn, change.start, change.end))
+                entry.status = change.status
+                entry.due_at = Due(change.day, change.clock).resolve(turn.time, entry.due_at)
+                return
 
     def _find_entries(self, turn: Turn, report: Report) -> _Matches:
         candidates = [each for each in self.entries if each.can_change(turn, report)]

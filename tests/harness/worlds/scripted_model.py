@@ -62,7 +62,7 @@ class ScriptedWorld(World):
             quotes = ({"pair": pair["number"], "quote": pair["message"]["text"]} for pair in data["pairs"])
             reply = {"verdicts": [quote | {"reason": "So it says."} | self.pair_verdict for quote in quotes]}
         elif "events" in data:
-            known = [*data["known"], *data.get("entities", ()), *data.get("work", ())]
+            known = [*data["known"], *data.get("entities", ()), *data.get("work", ()), *data.get("plans", ())]
             ids = {each.get("text") or each.get("name") or each["title"]: each["id"] for each in known}
             for part, entries in self.reply.items():
                 reply[part] = [

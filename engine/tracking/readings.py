@@ -1,0 +1,60 @@
+"""The amounts, to-dos, appointments and goals that a language model has read in one message, as they are stored."""
+
+from datetime import date, time
+from typing import Literal, TypeAlias
+
+from pydantic import BaseModel, ConfigDict
+
+Place: TypeAlias = tuple[str, int]
+"""The id of a memory, and the character at which a task or goal begins in it."""
+
+
+class _Stored(BaseModel):
+    model_config = ConfigDict(frozen=True, allow_inf_nan=False)
+
+
+class AmountEntry(_Stored):
+    """The fields mean what those of a `Mention` do."""
+
+    start: int
+    end: int
+    value: float
+    unit: str
+    purpose: str
+    kinds: tuple[str, ...]
+    day: date | None
+    is_another: bool
+    is_correction: bool
+    old_value: float | None
+
+
+class TargetEntry(_Stored):
+    """The fields mean what those of a `Target` do."""
+
+    value: float
+    unit: str
+    period: Literal["day", "week", "month", "year"] | None
+    is_maximum: bool
+    kinds: tuple[str, ...]
+
+
+class PlanEntry(_Stored):
+    """A new to-do, appointment or goal, or what has become of the one that it `changes`. A change has a title only
+    together with a new target."""
+
+    start: int
+    end: int
+    sort: Literal["todo", "appointment", "goal"]
+    title: str
+    status: Literal["open", "done", "abandoned"]
+    day: date | None
+    clock: time | None
+    target: TargetEntry | None
+    changes: Place | None = None
+
+
+class Reading(_Stored):
+    """A part that is None is left to the rules."""
+
+    amounts: tuple[AmountEntry, ...] | None = None
+    plans: tuple[PlanEntry, ...] | None = None
