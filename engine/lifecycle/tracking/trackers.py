@@ -21,14 +21,14 @@ from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_sentence_links, read_tags
 from engine.text.time_expressions import DAY
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
-from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
+from engine.tracking.amounts.tracker import WINDOW, may_concern_amounts, track_amounts
 from engine.tracking.tasks.tracker import may_concern_tasks, track_tasks
 from engine.tracking.threads.thread import TrackedThread
 from engine.tracking.threads.tracker import extend_threads, find_related, may_concern_threads
 from engine.tracking.turns import PhraseModel, Source, Turn
 from memql.catalog.catalog import FINISHED_STATUSES
 
-_RECENT = 14 * DAY
+_RECENT = WINDOW.days * DAY
 """How long an amount may be repeated or corrected, and how long a finished task may be mentioned again."""
 _MAX_UNFINISHED = 100
 """The newest unfinished tasks, and goals, that a message can finish."""

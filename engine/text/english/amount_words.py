@@ -20,7 +20,8 @@ CURRENCIES = {
 
 UNITS: dict[str, dict[str, float]] = {
     "km": {"km kilometre kilometer": 1, "m metre meter": 0.001},
-    "miles": {"mile mi": 1, "yard yd": 0.000568182},
+    "miles": {"mile mi": 1},
+    "yards": {"yard yd": 1},
     "minutes": {"minute min": 1, "hour hr h": 60},
     "litres": {"litre liter l": 1, "ml": 0.001},
     "kg": {"kg kilo kilogram": 1},
@@ -45,6 +46,7 @@ UNIT_KINDS = {
 MEASURED_KINDS = {
     "km": {"exercise", "car"},
     "miles": {"exercise", "car"},
+    "yards": {"exercise"},
     "minutes": {"exercise", "sleep", "study", "practice", "work", "meditation", "reading", "writing"},
     "litres": {"water"},
     "kg": {"weight", "gym"},

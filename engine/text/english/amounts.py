@@ -35,7 +35,7 @@ WEIGHING = any_of(r"weigh\w*, scales?, lose, lost, gained, heavier, lighter, ben
 _MONTH = rf"{'|'.join(MONTHS)}|jan|feb|mar|apr|jun|jul|aug|sept?|oct|nov|dec"
 BEFORE_OTHER_NUMBER = re.compile(
     r"\b(?:at|by|till?|until|since|from|in|on|(?<!budget )(?<!total )of|before|after|than|aged?|turn\w*|number|no|x"
-    r"|page|chapter|day|week|level|room|size|gate|line|route|version|part|im|i'm|hes|shes"
+    r"|page|chapter|day|week|level|room|size|gate|line|route|version|part|im|i'm|s?he'?s|who'?s"
     rf"|{_MONTH})\.? \Z"
 )
 """What makes a number without a unit a time, a date, an age or a name."""
@@ -68,6 +68,7 @@ PAYING = any_of(
     "purchased, handed over, cost(?! of), came (?:out )?to, charged, billed, totall?ed, (?:set|ran) (?:me|us), "
     "ran to, ended up (?:pay|spend)ing"
 )
+CHARGING = any_of("charged, billed, took, cost, came to")
 BUYING = any_of(
     "got, grabbed, ordered, picked up, booked, renewed, had, topped, filled, treated, took, sent, was, were"
 )
@@ -77,12 +78,15 @@ AGENT = re.compile(
     r"|weigh(?:ed|s)|covered|raised|lost|gave|sent|managed)\b"
 )
 """The word before a verb of spending or doing, which is its subject if it is a noun."""
+OTHER_SUBJECT = re.compile(r"\W*(?:(?:and|but|so) )?(?:s?he(?:'?s)?|they(?:'?re|'?ve)?)\b(?!.{0,40}\b(?:me|us)\b)")
+"""A clause about what somebody else does, unless they do it to the speaker: "they charged me"."""
+FROM_SPEAKER = re.compile(r" (?:off|from|out)(?: of)? (?:me|us)\b")
 OTHER_PEOPLE = frozenset(["he", "she", "they", "you", "who"])
 FOR_OTHERS = any_of("(?:cost|charged|set) (?:him|her|them|you), (?:his|her|their) (?:treat|card|share), on the house")
 UNREAL = any_of(
     r"will, \w+'ll, would, \w+'d(?! (?:\w+ )?(?:spent|paid)), could, should, might, can, must, gonna, going to, "
-    r"about to, if, wants?, wanted, wanna, needs?, needed, (?:have|has|got) to, gotta, plan\w*, hop(?:e|ing), "
-    r"think(?:ing)?(?! i| it), considering, tempted, try(?:ing)?, aim\w*, let'?s, please, remind, expect\w*, "
+    r"about to, if, wants?, wanted, wanna, needs?, needed to, (?:have|has|got) to, gotta, plan\w*, hop(?:e|ing), "
+    r"think(?:ing)?(?! i| it), considering, tempted, tr(?:y|ying|ied), aim\w*, let'?s, please, remind, expect\w*, "
     r"suppos\w+, not, never, \w+n't, didnt, dont, wont, cant, (?:almost|nearly) (?:bought|paid|spent), used to, "
     r"(?<!scale )(?<!scales )(?<!watch )(?:says?|said), told, looking, looked, saw, quot\w+, ask\w+, offer\w*, "
     r"estimat\w+, priced?, worth, listed, budget\w*, target, goal, limit, cap, allocat\w+, under, max, up to, "
@@ -95,9 +99,9 @@ UNREAL = any_of(
 )
 """Before a number in its clause: it is planned, denied, quoted, usual, owed or received."""
 UNREAL_AFTER = re.compile(
-    r"\W{0,2}(?:\w+ )?(?:back\b(?! (?:then|in))|off\b|left\b|to (?:go|spend)|short\b|over\b(?! the)|under\b|away\b"
+    r"\W{0,2}(?:\w+ )?(?:back\b(?! (?:then|in))|off\b(?! (?:of )?(?:me|us)\b)|left\b|to (?:go|spend)|short\b|over\b(?! the)|under\b|away\b"
     r"|late\b|early\b|ago\b|before\b(?= \w+line)|long\b|wide\b|tall\b|deep\b|square|refund|budget|bonus|raise|cheaper"
-    r"|discount|profit|goal|target|limit|max\b|tops\b|in (?:the|my) (?:bank|account)|(?:in|into|to) (?:my )?savings"
+    r"|discount|profit|goal|(?<!at )target|limit|max\b|tops\b|in (?:the|my) (?:bank|account)|(?:in|into|to) (?:my )?savings"
     r"|came in|owed|(?:s?he|they|i) owes?|is\b|would|will|per (?:head|person|night)|a (?:head|night)|(?:an"
     "|per) (?:hour|second)|apparently|from here)"
 )
@@ -127,13 +131,17 @@ BEFORE_NO_LOG = re.compile(
 OWN_RELATIVE_CLAUSE = re.compile(r" (?:\w+ ){0,2}?(?:i|we) ")
 OWN_DEED = re.compile(rf"(?<!if )(?<!wish )(?<!like )\b(?:i|we) (?:(?:just|also|only|\w+ly) ){{0,2}}(?:{_PAST})\b")
 """It begins a clause even without a mark: "funny how I spent 40"."""
+SECOND_DEED = re.compile(rf"\band (?=(?:then )?(?:{_PAST})\b)")
+"""What comes before it is another deed, which tells only who did both: "looked around and walked 5 km"."""
+ASIDE = re.compile(r"\s*(?:while|because|cos|when|although)\b")
+"""The start of a clause whose subject and verb aren't those of the fragment after it."""
 BODY_OF_OTHERS = any_of(r"s?he, s?he's, him, her, his, mine, weighed (?:my|the|an?)(?= ), (?<!weight )its?, it's")
 WEIGHT_CHANGE = re.compile(r"\b(?:lost|lose|gained|put on|dropped|shed|down|up) (?:(?!to )\w+ )?\Z")
 RATE = re.compile(
     r"\b(?:(?:an?|per|every|each) |(?<=/))(day|night|week|wk|month|mo|year|yr)\b(?! ago)|/(day|week|wk|month|mo|year"
     r"|yr)\b|\b(dai|night|week|month|year)ly\b(?= (?:\w+ )?(?:goal|target|budget|limit|cap)|\W*\Z)"
 )
-THIS_PERIOD = re.compile(rf"\b(?:this|for the) (week|month|year)\b|\bfor ({_MONTH})\b(?! \w)")
+THIS_PERIOD = re.compile(rf"\b(?:this|for the) (week|month|year)\b|\b(?:for|in) ({_MONTH})\b(?! \d)")
 PERIOD_NAMES = {"dai": "day", "night": "day", "wk": "week", "mo": "month", "yr": "year", "day": "day", "week": "week"}
 PERIOD_NAMES |= {"year": "year"}
 """Any other word of the two patterns above means a month."""
@@ -144,6 +152,7 @@ PHRASE_END = any_of("i, we, it, that, to, so, as, is, was, today, yesterday, thi
 DEFINITE = re.compile(r"\b(?:the|that|those|this|my) (?:\w+est |best |worst )?\Z")
 ANOTHER = any_of("another, again, second, more, too, also, back, as well")
 DENIED = re.compile(r"\b(?:not|wasn'?t|instead of|rather than|said|wrote|put) \Z")
+DENIED_NUMBER = re.compile(r"\bnot \W?\d")
 _CORRECTING = any_of(
     "(?:was|were|cost|came to|it's|its) (?:actually|really|in fact), "
     r"actually\W+(?:it|that|they) (?:was|were|cost|came), actually (?:was|cost|came), (?:i )?meant(?! to), "
@@ -175,7 +184,7 @@ AIM = any_of(
     "committed to"
 )
 INTENTION = any_of(
-    "want(?:ed)? to, wanna, (?:like|love) to, try(?:ing)? (?:to|and), hop(?:e|ing) to, intend to, "
+    "want(?:ed)? to, wanna, (?:like|love) to, try(?:ing)? (?:to|and|for), hop(?:e|ing) to, intend to, "
     "plan(?:ning)? (?:to|on), (?:plan|intention) is to, intention to, going to, gonna, mean to, decided to, "
     "motivated to, let'?s, should, agreed, from now on, sticking to, rule"
 )

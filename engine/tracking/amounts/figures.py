@@ -31,7 +31,7 @@ from engine.tracking.turns import Turn
 
 MAX_LOG_WORDS = 25
 """A fragment in a longer sentence is an item of a list or an aside."""
-_SURE = 0.8
+_POSSIBLE, _LIKELY, _SURE = 0.05, 0.25, 0.8
 _TAG_CENTS = {*range(0, 100, 5), 49, 99}
 _MIN_DISTANCE = 0.2
 """In km or miles. Less is a size."""
@@ -76,8 +76,9 @@ class Figure:
             return self.tail
         if self.is_reference and english.RECENT_DAY.search(self.tail) and self.quantity.unit != UNKNOWN_CURRENCY:
             return self.leads[-1].split()[-1] + self.tail
-        finite = [number for number, clause in enumerate(self.leads) if english.FINITE.search(clause)]
-        words = ",".join(self.leads[finite[-1] if finite else 0 :])
+        clauses = [*(each for each in self.leads[:-1] if not english.ASIDE.match(each)), self.leads[-1]]
+        finite = [number for number, clause in enumerate(clauses) if english.FINITE.search(clause)]
+        words = ",".join(clauses[finite[-1] if finite else 0 :])
         return words[max((each.start() for each in english.OWN_DEED.finditer(words)), default=0) :]
 
     @property
@@ -100,6 +101,14 @@ class Figure:
         quantity = self.quantity
         is_odd = quantity.has_cents and round(quantity.value * 100) % 100 not in _TAG_CENTS
         return is_odd and is_currency(quantity.unit) and quantity.unit != UNKNOWN_CURRENCY
+
+    @property
+    def is_noted(self) -> bool:
+        """Whether it is a price in a short sentence that the classifier takes for an amount, whatever its grammar."""
+        is_price = self.quantity.has_cents or self.quantity.unit != UNKNOWN_CURRENCY
+        is_likely = self.sentence.labels[Act.AMOUNT] >= (_POSSIBLE if self.quantity.has_cents else _LIKELY)
+        is_short = len(self.text.split()) <= MAX_LOG_WORDS and not self.is_reference
+        return is_currency(self.quantity.unit) and is_price and is_likely and is_short
 
     @property
     def is_told(self) -> bool:
@@ -127,7 +136,8 @@ def _complete_unit(quantity: Quantity, text: str, sentence: AnnotatedSentence) -
         is_exercise = Subject.EXERCISE in sentence.labels or "exercise" in add_parents(find_kinds(text))
         if is_exercise:
             return replace(quantity, value=quantity.value / 1000, unit="km")
-    if english.AFTER_PRICE.match(text, quantity.end):
+    is_denial_near = english.DENIED_NUMBER.search(text, quantity.end) and Act.AMOUNT in sentence.labels
+    if english.AFTER_PRICE.match(text, quantity.end) or _is_till_figure(quantity, sentence) or is_denial_near:
         is_age = text[: quantity.start].endswith("(") and not quantity.has_cents
         if is_age or english.WEIGHING.search(text) or (quantity.is_spelled and (quantity.value < 10 or not is_paying)):
             return None
@@ -137,6 +147,13 @@ def _complete_unit(quantity: Quantity, text: str, sentence: AnnotatedSentence) -
     if noun and is_log and noun[1] not in english.UNCOUNTED_NOUNS and not quantity.is_spelled:
         return replace(quantity, end=noun.end(), unit=noun[1])
     return None
+
+
+def _is_till_figure(quantity: Quantity, sentence: AnnotatedSentence) -> bool:
+    """Return whether a number has cents that no time of day would have, outside of talk about software."""
+    cents = round(quantity.value * 100) % 100
+    is_time = quantity.value < 24 and cents < 60 and cents % 5 == 0 and sentence.labels[Act.AMOUNT] < 2 * _POSSIBLE
+    return quantity.has_cents and not is_time and sentence.labels.find_max(_NUMBERED_SUBJECTS[:2]) < MIN_PROBABILITY
 
 
 def _find_old_quantity(quantities: Sequence[Quantity], text: str) -> Quantity | None:
@@ -164,7 +181,8 @@ def is_real(figure: Figure) -> bool:
     is_question = figure.sentence.is_question or english.QUESTION.match(figure.text)
     if is_question and not (english.SPEAKER.search(lead) and figure.is_paid):
         return False
-    if english.UNREAL.search(lead) or english.UNREAL_AFTER.match(tail) or english.FOR_OTHERS.search(lead + tail):
+    deed = english.SECOND_DEED.split(lead)[-1] if not english.WISH.search(lead) else lead
+    if english.UNREAL.search(deed) or english.UNREAL_AFTER.match(tail) or english.FOR_OTHERS.search(lead + tail):
         return False
     rest = figure.text[figure.quantity.end :]
     if english.DECLINED.search(rest) or (english.OWN_SHARE.search(rest) and figure.end < len(figure.text)):
@@ -175,8 +193,11 @@ def is_real(figure: Figure) -> bool:
         return False
     if unit in READINGS and (english.BODY_OF_OTHERS.search(lead) or english.WEIGHT_CHANGE.search(lead)):
         return False
+    is_bill = figure.quantity.has_cents or english.CHARGING.search(lead)
+    if english.OTHER_SUBJECT.match(figure.leads[-1]) and not is_bill:
+        return False
     subjects = english.AGENT.findall(lead)
-    return not subjects or not _is_somebody_else(subjects[-1])
+    return not subjects or not _is_somebody_else(subjects[-1]) or bool(english.FROM_SPEAKER.match(tail))
 
 
 def _is_somebody_else(subject: str) -> bool:
@@ -214,6 +235,8 @@ def has_evidence(turn: Turn, figure: Figure, kinds: Sequence[str]) -> bool:
     if figure.is_paid:
         is_own = is_own or bool(english.PAYING.match(figure.lead.lstrip()))
         return is_labelled or (is_price and (is_own or bool(kinds))) or (is_own and bool(kinds))
+    if figure.is_noted and "rent" not in kinds:
+        return True
     if "rent" in kinds or (figure.is_reference and quantity.unit == UNKNOWN_CURRENCY):
         return False
     if not is_log:

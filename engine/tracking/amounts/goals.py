@@ -12,7 +12,14 @@ from engine.text.english import amounts as english
 from engine.text.labels.labels import Act, Ask, Subject
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.amounts.amount import Period, Target, TrackedGoal
-from engine.tracking.amounts.kinds import find_content_words, find_kinds, find_topic, find_unit_kinds, keep_distinct
+from engine.tracking.amounts.kinds import (
+    EXPENSE_KINDS,
+    find_content_words,
+    find_kinds,
+    find_topic,
+    find_unit_kinds,
+    keep_distinct,
+)
 from engine.tracking.amounts.mentions import MAX_MESSAGE_LENGTH, iterate_earlier_turns
 from engine.tracking.amounts.quantities import (
     MAX_SENTENCE_LENGTH,
@@ -169,7 +176,8 @@ def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, sta
         return Target(quantity.value, unit, period, is_maximum, kinds) if period or unit in READINGS else None
     if not is_maximum and english.SAVING.search(own):
         return Target(quantity.value, unit, period, is_maximum=False, kinds=["savings"])
-    if english.MINIMUM.search(own) or not (is_maximum or english.SPENDING.search(own)):
+    is_budget = is_maximum or english.SPENDING.search(own) or (period and not set(kinds).isdisjoint(EXPENSE_KINDS))
+    if english.MINIMUM.search(own) or not is_budget:
         return None
     is_lasting = period or (kinds and sentence.labels[Act.GOAL] >= _SURE and english.SPEAKER.search(text))
     kinds = kinds or [word[0] for word in find_content_words(clause) if find_topic(word[0])]

@@ -106,9 +106,8 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) 
         quantity, text, start = figure.quantity, figure.text, figure.start
         may_correct = bool(old or english.CORRECTING.search(text)) and not sentence.is_question
         is_correction = may_correct and not english.UNDECIDED.search(figure.lead)
-        may_be_new = (
-            not old and is_real(figure) and (figure.is_told or figure.is_off_receipt or is_log_entry(turn, figure))
-        )
+        is_plausible = figure.is_told or figure.is_off_receipt or figure.is_noted or is_log_entry(turn, figure)
+        may_be_new = not old and is_real(figure) and is_plausible
         if not (may_be_new or is_correction or figure.is_reference):
             continue
         purpose, spans = _find_purpose(figure)

@@ -11,7 +11,7 @@ UNKNOWN_CURRENCY = "MONEY"
 """The unit of a price whose speaker has named none."""
 READINGS = frozenset(["kg", "lb", "bpm"])
 """Units of a state, whose values can't be added."""
-DISTANCES = frozenset(["km", "miles"])
+DISTANCES = frozenset(["km", "miles", "yards"])
 MAX_SENTENCE_LENGTH = 600
 
 _SYMBOLS = {"USD": "$", "EUR": "€", "GBP": "£", "INR": "₹", "JPY": "¥", UNKNOWN_CURRENCY: ""}

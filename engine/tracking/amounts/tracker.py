@@ -4,7 +4,7 @@ a recent one."""
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
-from datetime import timedelta
+from datetime import date, timedelta
 
 from engine.text.english.amount_words import RECURRING_KINDS
 from engine.tracking.amounts.amount import TrackedAmount
@@ -13,10 +13,11 @@ from engine.tracking.amounts.mentions import Mention, cite_mention, iterate_earl
 from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, is_currency
 from engine.tracking.turns import PhraseModel, Turn
 
-WINDOW = timedelta(days=14)
+WINDOW = timedelta(days=31)
 """An older amount is final: no message repeats or corrects it."""
-CURRENCY_VOTES = 5
-"""A bare price has the commonest currency of so many amounts before it, so one purchase abroad changes nothing."""
+_SAME_SIZE = 1.5
+_REPEAT_DAYS = timedelta(days=14)
+_FEW_BARE_PRICES, _LONGER_THAN_TRIP = 4, timedelta(days=2)
 
 
 def may_concern_amounts(turn: Turn, model: PhraseModel) -> bool:
@@ -27,9 +28,8 @@ def may_concern_amounts(turn: Turn, model: PhraseModel) -> bool:
 def track_amounts(turns: Sequence[Turn], model: PhraseModel, earlier_units: Sequence[str] = ()) -> list[TrackedAmount]:
     """Return the amounts of one person's turns, which are in order of time.
 
-    A price without a currency has that of the amounts before it. If there are none, it has `UNKNOWN_CURRENCY` until an
-    amount within `WINDOW` names one. If the turns are only the end of a history, `earlier_units` are the units of the
-    amounts before them, in order: the message that named the currency may be long past."""
+    A price without a currency has the commonest one so far: people name a foreign currency each time, and their own
+    seldom. If the turns are only the end of a history, `earlier_units` are the units of the amounts before them."""
     amounts: list[TrackedAmount] = []
     for turn in turns:
         for mention in read_mentions(turn, model):
@@ -38,6 +38,7 @@ def track_amounts(turns: Sequence[Turn], model: PhraseModel, earlier_units: Sequ
 
 
 def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], earlier_units: Sequence[str]) -> None:
+    mention = _take_as_measurement(mention, amounts)
     recent = [number for number in reversed(range(len(amounts))) if turn.time.date() - amounts[number].day < WINDOW]
     comparable = [number for number in recent if _has_same_unit(mention, amounts[number])]
     for relates in (_corrects, _repeats):
@@ -49,19 +50,32 @@ def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], earlier_u
                 return
     if not mention.is_new:
         return
-    unit = mention.unit
+    unit, day = mention.unit, mention.day or turn.time.date()
+    currencies = Counter(each for each in (*earlier_units, *(each.unit for each in amounts)) if is_currency(each))
+    usual = max(currencies, key=currencies.__getitem__, default=UNKNOWN_CURRENCY)
     if unit == UNKNOWN_CURRENCY:
-        unit = _infer_currency([*earlier_units, *(each.unit for each in amounts)])
-    for number in recent if is_currency(unit) else ():
-        if amounts[number].unit == UNKNOWN_CURRENCY:
+        unit = usual
+    elif usual == UNKNOWN_CURRENCY and is_currency(unit) and _is_own(unit, day, currencies[usual], amounts):
+        for number in (number for number in recent if amounts[number].unit == UNKNOWN_CURRENCY):
             amounts[number] = replace(amounts[number], unit=unit)
-    day = mention.day or turn.time.date()
     amounts.append(TrackedAmount(mention.value, unit, mention.purpose, mention.kinds, day, cite_mention(turn, mention)))
 
 
-def _infer_currency(units: Sequence[str]) -> str:
-    currencies = [unit for unit in units if is_currency(unit) and unit != UNKNOWN_CURRENCY]
-    return Counter(currencies[-CURRENCY_VOTES:] or [UNKNOWN_CURRENCY]).most_common(1)[0][0]
+def _take_as_measurement(mention: Mention, amounts: Sequence[TrackedAmount]) -> Mention:
+    """Return a bare number with the unit in which its activity was measured before, if the two are of a size."""
+    if mention.unit == UNKNOWN_CURRENCY and mention.value.is_integer() and len(mention.purpose.split()) <= 2:
+        for known in reversed(amounts):
+            if mention.kinds and mention.kinds[0] in known.kinds and not is_currency(known.unit):
+                for value in (mention.value, mention.value / 1000) if known.unit == "km" else (mention.value,):
+                    if known.value / _SAME_SIZE <= value <= known.value * _SAME_SIZE:
+                        return replace(mention, value=value, unit=known.unit)
+    return mention
+
+
+def _is_own(currency: str, day: date, bare_count: int, amounts: Sequence[TrackedAmount]) -> bool:
+    """Return whether a currency is that of the bare prices so far. After many, the first that is named may be foreign."""
+    first_day = min((each.day for each in amounts if each.unit == currency), default=day)
+    return bare_count <= _FEW_BARE_PRICES or day - first_day >= _LONGER_THAN_TRIP
 
 
 def _has_same_unit(mention: Mention, known: TrackedAmount) -> bool:
@@ -84,12 +98,11 @@ def _corrects(mention: Mention, turn: Turn, known: TrackedAmount) -> bool:
         # A step counter shows the whole day so far.
         is_later_count = mention.unit == "steps" and mention.is_new and mention.value > known.value
         return is_later_count and not mention.is_another and (mention.day or turn.time.date()) == known.day
-    is_same_day = mention.day is None or abs(mention.day - known.day).days <= (6 if mention.old_value else 0)
+    is_same_day = mention.day is None or abs(mention.day - known.day).days <= (WINDOW.days if mention.old_value else 0)
     if mention.old_value is not None:
         is_other_thing = mention.kinds and known.kinds and set(mention.kinds).isdisjoint(known.kinds)
-        return (
-            mention.old_value == known.value and is_same_day and (not is_other_thing or _shares_words(mention, known))
-        )
+        is_old = mention.old_value in (known.value, int(known.value))  # "208.64, not 218"
+        return is_old and is_same_day and (not is_other_thing or _shares_words(mention, known))
     if mention.purpose and _shares_topic(mention, known):
         return is_same_day
     told_in = known.sources[-1].turn.id
@@ -107,4 +120,5 @@ def _repeats(mention: Mention, turn: Turn, known: TrackedAmount) -> bool:
     if is_same_day:
         return _shares_topic(mention, known) or not mention.purpose or not is_currency(known.unit)
     is_lasting = is_currency(known.unit) and RECURRING_KINDS.isdisjoint(known.kinds)
-    return is_lasting and mention.day is None and _shares_words(mention, known)
+    is_near = turn.time.date() - known.day <= _REPEAT_DAYS  # A month later, it is the next bill.
+    return is_lasting and is_near and mention.day is None and _shares_words(mention, known)

@@ -48,7 +48,7 @@ def test_a_sum_says_what_it_covers_and_leaves_out():
     assert dollars == [
         "coffee: $56 in 14 amounts that the user mentioned, 1 to 14 June 2025; "
         "not counted: 1 amount of no known kind and amounts in EUR",
-        "current goal: at most $25 a week",
+        "current goal: at most $25 a week; what is not counted may change that",
         "weeks from Monday: 1 Jun (part) $4 under so far, 2-8 Jun $28 over, 9-14 Jun (part) $24 under so far; "
         "current goal met in 0 of 1 whole",
         "7-day blocks: 1-7 Jun $28 over, 8-14 Jun $28 over; current goal met in 0 of 2 whole",

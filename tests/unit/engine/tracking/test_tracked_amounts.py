@@ -98,6 +98,17 @@ def test_a_bare_price_has_the_usual_currency():
     assert [each.unit for each in later] == ["INR"]
 
 
+def test_a_trip_does_not_give_its_currency_to_the_prices_at_home():
+    home = "lunch was 45\ntaxi 12.40\ngroceries 61.30\ncoffee 3.90\npetrol 52.10\n"
+    amounts = read_amounts(home + "# 2026-06-12\npaid 30 francs for the train\n# 2026-06-20\nlunch was 38")
+    assert [each.unit for each in amounts] == [*["MONEY"] * 5, "CHF", "MONEY"]
+
+
+def test_a_bare_number_has_the_unit_in_which_its_activity_was_measured():
+    amounts = read_amounts("swam 1200 yards\n# 2026-06-12\npool 1300\n# 2026-06-13\npaid 8 for the pool")
+    assert [(each.value, each.unit) for each in amounts] == [(1200, "yards"), (1300, "yards"), (8, "MONEY")]
+
+
 @pytest.mark.parametrize(
     "later",
     ["A Noted.\noops, 14", "A Noted.\n*14", "# 2026-06-13\nit was 14 not 12", "# 2026-06-13\nthe taxi was actually 14"],
