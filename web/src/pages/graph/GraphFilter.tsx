@@ -92,15 +92,17 @@ export function UserSelect({ search: { user }, onChange }: GraphFilterProps) {
   for (const { id, name } of users)
     options[`=${id}`] = name && name.toLowerCase() !== id ? `${name} (${id})` : (name ?? id);
   return (
-    <Select<string>
-      label={text.user}
-      isLabelHidden
-      options={options}
-      value={user ? `=${user}` : ALL_USERS}
-      onChange={(key) =>
-        onChange({ user: key === ALL_USERS ? undefined : key.slice(1), around: undefined, node: undefined })
-      }
-    />
+    <div className={styles.user}>
+      <Select<string>
+        label={text.user}
+        isLabelHidden
+        options={options}
+        value={user ? `=${user}` : ALL_USERS}
+        onChange={(key) =>
+          onChange({ user: key === ALL_USERS ? undefined : key.slice(1), around: undefined, node: undefined })
+        }
+      />
+    </div>
   );
 }
 
