@@ -17,6 +17,7 @@ from engine.lifecycle.tracking.derived_item import (
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
+from engine.read.amounts import read_amounts
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import read_sentence_links, read_tags
 from engine.text.time_expressions import DAY
@@ -90,11 +91,10 @@ def _derive_goals(update: Update, items: Sequence[ItemState]) -> Iterator[Derive
 
 
 def _derive_amounts(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
-    """The units of older amounts tell the currency of a bare number."""
+    """Older amounts tell the currency or the unit of a bare number."""
     roots = {item.root for item in items}
     earlier = (item for item in update.stored if item.root not in roots and item.valid_from <= update.start[0])
-    units = [str(item.properties.get("unit")) for item in earlier]
-    return map(describe_amount, track_amounts(update.read_all(items), update.reader.model, units))
+    return map(describe_amount, track_amounts(update.read_all(items), update.reader.model, read_amounts(earlier)))
 
 
 def _select_threads(update: Update) -> list[ItemState]:

@@ -5,7 +5,7 @@ from typing import NamedTuple
 from engine.text.english.times import MONTHS
 
 CURRENCIES = {
-    "USD": "$, us$, dollar, us dollar, buck", "EUR": "€, euro", "GBP": "£, pound, quid, sterling",
+    "USD": "$, us$, us, dollar, us dollar, buck", "EUR": "€, euro", "GBP": "£, pound, quid, sterling",
     "INR": "₹, rs, rs., rupee", "JPY": "¥, 円, yen", "CNY": "元, yuan, rmb, kuai", "KRW": "₩, won",
     "CAD": "c$, ca$, canadian dollar", "AUD": "a$, au$, australian dollar, aussie dollar", "NZD": "nz$", "SGD": "s$",
     "HKD": "hk$", "TWD": "nt$", "BRL": "r$, reais", "MXN": "mx$, peso", "ARS": "ar$", "CLP": "chilean peso",

@@ -23,7 +23,7 @@ SPELLED_NUMBER = (
 )
 IDIOMS = {"fiver": (5.0, "GBP"), "tenner": (10.0, "GBP"), "half an hour": (30.0, "minutes")}
 SMALL_COINS = {"p": ("GBP", 0.01), "pence": ("GBP", 0.01)}
-AMBIGUOUS_CODES = frozenset(["try", "cop", "ron", "php", "rub", "sar"])
+AMBIGUOUS_CODES = frozenset(["try", "cop", "ron", "php", "rub", "sar", "us"])
 """Codes of currencies that are also words. They count only after a number."""
 MORE = " more "
 """May stand between a number and its unit."""
@@ -45,7 +45,8 @@ AFTER_PRICE = re.compile(
     r"|instead|cash|lol|ugh|oops|btw|haha|\w{3,}ly)\b(?<!july))"
 )
 """What may follow a price without a currency. A noun would be what the number counts."""
-COUNTED_NOUN = re.compile(r" ([a-z]{2,20}[^\Wsu]s)\b")
+PLURAL_NOUN = re.compile(r" (?:\w+ )?(?!this)[a-z]{2,20}[^\Wsu]s\b")
+COUNTED_NOUN = re.compile(r" (?!this)([a-z]{2,20}[^\Wsu]s)\b")
 UNCOUNTED_NOUNS = frozenset("seconds days nights weeks months years times things others cents degrees".split())
 
 # Clauses
@@ -84,7 +85,7 @@ FROM_SPEAKER = re.compile(r" (?:off|from|out)(?: of)? (?:me|us)\b")
 OTHER_PEOPLE = frozenset(["he", "she", "they", "you", "who"])
 FOR_OTHERS = any_of("(?:cost|charged|set) (?:him|her|them|you), (?:his|her|their) (?:treat|card|share), on the house")
 UNREAL = any_of(
-    r"will, \w+'ll, would, \w+'d(?! (?:\w+ )?(?:spent|paid)), could, should, might, can, must, gonna, going to, "
+    r"will, \w+'ll, would, \w+'d(?! (?:\w+ )?(?:spent|paid)), could, should, might, can(?! of), must, gonna, going to, "
     r"about to, if, wants?, wanted, wanna, needs?, needed to, (?:have|has|got) to, gotta, plan\w*, hop(?:e|ing), "
     r"think(?:ing)?(?! i| it), considering, tempted, tr(?:y|ying|ied), aim\w*, let'?s, please, remind, expect\w*, "
     r"suppos\w+, not, never, \w+n't, didnt, dont, wont, cant, (?:almost|nearly) (?:bought|paid|spent), used to, "
@@ -93,18 +94,21 @@ UNREAL = any_of(
     r"at (?:least|most), (?:more|less) than, usually, normally, typically, always, averag\w+, owe[sd]?, owing, debt, "
     r"borrow\w*, lent, balance, refund\w*, reimburs\w+, sold, sell\w*, earn\w*, salary, income, wages?, bonus, "
     r"received, won, made(?= (?:\w+ )?\Z), saved?, saving, "
-    "(?:paid|paying|gave|given|sent|brought|tipped|left|got) (?:me|us), "
+    "(?:paid|paying|gave|given|handed|sent|brought|tipped|left|got) (?:me|us), "
     "came in(?! at), pension, got paid, payday, invoiced, revenue, profit, raised?, (?:took|brought) in, make it, "
     "(?:in )?total(?= (?:is|of|for|so))"
 )
 """Before a number in its clause: it is planned, denied, quoted, usual, owed or received."""
 UNREAL_AFTER = re.compile(
-    r"\W{0,2}(?:\w+ )?(?:back\b(?! (?:then|in))|off\b(?! (?:of )?(?:me|us)\b)|left\b|to (?:go|spend)|short\b|over\b(?! the)|under\b|away\b"
-    r"|late\b|early\b|ago\b|before\b(?= \w+line)|long\b|wide\b|tall\b|deep\b|square|refund|budget|bonus|raise|cheaper"
-    r"|discount|profit|goal|(?<!at )target|limit|max\b|tops\b|in (?:the|my) (?:bank|account)|(?:in|into|to) (?:my )?savings"
+    r"\W{0,2}(?:(?!of )\w+ )?(?:back\b(?! (?:then|in))|off\b(?! (?:of )?(?:me|us)\b)|left\b|to (?:go|spend)"
+    r"|short\b|over\b(?! the)|under\b|away\b"
+    r"|ago\b|before\b(?= \w+line)|long\b|wide\b|tall\b|deep\b|square|refund|budget|bonus|raise|cheaper"
+    r"|discount|profit|goal|(?<!at )target|limit|max\b|tops\b|in (?:the|my) (?:bank|account)"
+    r"|(?:in|into|to) (?:my )?savings"
     r"|came in|owed|(?:s?he|they|i) owes?|is\b|would|will|per (?:head|person|night)|a (?:head|night)|(?:an"
     "|per) (?:hour|second)|apparently|from here)"
 )
+DELAY = re.compile(r" (?:\w+ )?(?:late|early)\b")
 DECLINED = any_of(
     r"(?:didn'?t|did not|haven'?t|won'?t) (?:buy|bought|get|pay|paid|take|book), put (?:it|them) back, no thanks"
 )
@@ -128,6 +132,8 @@ SUBJECT_START = re.compile(r"\W*(?:the|an?|my|our|his|her|their|some|most|all) (
 BEFORE_NO_LOG = re.compile(
     r"\b(?:an?|or|about|around|like|after|(?<!came )(?<!down )to|(?<!in )(?<!s )at|every|vs) \Z|[→=<>]"
 )
+NEW_SUBJECT = re.compile(r"\b(?=(?:i|we|s?he|they|it|that)(?:'\w+)? )")
+"""Where a clause may begin in a message without punctuation."""
 OWN_RELATIVE_CLAUSE = re.compile(r" (?:\w+ ){0,2}?(?:i|we) ")
 OWN_DEED = re.compile(rf"(?<!if )(?<!wish )(?<!like )\b(?:i|we) (?:(?:just|also|only|\w+ly) ){{0,2}}(?:{_PAST})\b")
 """It begins a clause even without a mark: "funny how I spent 40"."""
@@ -138,10 +144,11 @@ ASIDE = re.compile(r"\s*(?:while|because|cos|when|although)\b")
 BODY_OF_OTHERS = any_of(r"s?he, s?he's, him, her, his, mine, weighed (?:my|the|an?)(?= ), (?<!weight )its?, it's")
 WEIGHT_CHANGE = re.compile(r"\b(?:lost|lose|gained|put on|dropped|shed|down|up) (?:(?!to )\w+ )?\Z")
 RATE = re.compile(
-    r"\b(?:(?:an?|per|every|each) |(?<=/))(day|night|week|wk|month|mo|year|yr)\b(?! ago)|/(day|week|wk|month|mo|year"
-    r"|yr)\b|\b(dai|night|week|month|year)ly\b(?= (?:\w+ )?(?:goal|target|budget|limit|cap)|\W*\Z)"
+    r"\b(?:(?:an?|per|every|each) |(?<=/))(day|night|week|wk|month|mo|mth|year|yr)\b(?! ago)"
+    r"|/(day|week|wk|month|mo|year|yr)\b"
+    r"|\b(dai|night|week|month|year)ly\b(?= (?:\w+ )?(?:goal|target|budget|limit|cap)|\W*\Z)"
 )
-THIS_PERIOD = re.compile(rf"\b(?:this|for the) (week|month|year)\b|\b(?:for|in) ({_MONTH})\b(?! \d)")
+THIS_PERIOD = re.compile(rf"\b(?:this|for the) (week|wk|month|mth|year)\b|\b(?:for|in) ({_MONTH})\b(?! \d)")
 PERIOD_NAMES = {"dai": "day", "night": "day", "wk": "week", "mo": "month", "yr": "year", "day": "day", "week": "week"}
 PERIOD_NAMES |= {"year": "year"}
 """Any other word of the two patterns above means a month."""
@@ -152,11 +159,10 @@ PHRASE_END = any_of("i, we, it, that, to, so, as, is, was, today, yesterday, thi
 DEFINITE = re.compile(r"\b(?:the|that|those|this|my) (?:\w+est |best |worst )?\Z")
 ANOTHER = any_of("another, again, second, more, too, also, back, as well")
 DENIED = re.compile(r"\b(?:not|wasn'?t|instead of|rather than|said|wrote|put) \Z")
-DENIED_NUMBER = re.compile(r"\bnot \W?\d")
 _CORRECTING = any_of(
     "(?:was|were|cost|came to|it's|its) (?:actually|really|in fact), "
     r"actually\W+(?:it|that|they) (?:was|were|cost|came), actually (?:was|cost|came), (?:i )?meant(?! to), "
-    "correction, typo, make that, my bad, turn(?:s|ed) out, "
+    r"(?:was|were|cost) \W?[\d.,]+ actually, correction, typo, make that, my bad, turn(?:s|ed) out, "
     r"(?:sorry|oops|wait|no)\W+(?:it was |that was )?(?=\W?\d)\W?\d+"
 )
 CORRECTING = re.compile(rf"{_CORRECTING.pattern}|\A\*\W?\d|\A\W?[\d.,]+\*")
@@ -179,12 +185,13 @@ def spell_out_days(text: str) -> str:
 
 AIM = any_of(
     r"(?:my|our|new|the|a) (?:\w+ ){0,2}(?:goal|aim|target|ambition|resolution), (?:goal|target|aim)(?= is|:), "
+    "as (?:goal|target), "
     "aim(?:ing)?, (?:training|saving|saving up|studying|shooting|going) for, working towards?, "
     "(?:work|build)ing up to, resolved, determined to, set (?:myself|ourselves|on), signed up for, challenge myself, "
     "committed to"
 )
 INTENTION = any_of(
-    "want(?:ed)? to, wanna, (?:like|love) to, try(?:ing)? (?:to|and|for), hop(?:e|ing) to, intend to, "
+    "want(?:ed)? to, wann?a, wna, (?:like|love) to, try(?:ing)? (?:to|and|for), hop(?:e|ing) to, intend to, "
     "plan(?:ning)? (?:to|on), (?:plan|intention) is to, intention to, going to, gonna, mean to, decided to, "
     "motivated to, let'?s, should, agreed, from now on, sticking to, rule"
 )
@@ -223,7 +230,7 @@ REVISING = any_of(
     r"make (?:it|that), rais\w+, lower\w*, bump\w*, chang\w+, drop\w*, (?:up|down) to, now, instead, upp\w+"
 )
 ABANDONING = any_of(
-    r"g[ai]v(?:e|en|ing) up, (?:pull|dropp?|back)(?:ed|ing) out, scrap\w*, abandon\w*, ditch\w*, shelv\w+, "
+    r"g[ai]v(?:e|en|ing) up, (?:pull|dropp?|back)(?:ed|ing) out, scrap\w*, abandon\w*, ditch\w*, shelv(?:ed|ing), "
     r"withdr[ae]wn?, quit(?:ting)?, no longer, not \w+ing (?:\w+ ){0,5}any ?more, call(?:ed|ing) off, cancel\w*, "
     "dropp(?:ed|ing) (?:the|my), forget (?:about )?(?:the|my), binn(?:ed|ing)"
 )
@@ -240,13 +247,27 @@ PROGRESS = any_of(
 
 SUMMING = any_of(
     r"how (?:much|many|far|long), total\w*, sum, add up, average, spen[dt]\w*, expenses?, budgets?, goals?, targets?, "
-    "limit, cap, afford, on track, (?:stay\\w*|went|go|gone) (?:under|over), paid, cost me, progress, trend, tally"
+    "limit, cap, afford, on track, (?:stay\\w*|went|go|gone) (?:under|over), paid, cost me, progress, trend, tally, "
+    "c[ao]me to, r[ua]n me, damage, altogether"
 )
-DAYS_OF_MONTH = re.compile(
-    rf"\b(?:from|since|between) (?:the )?(\d\d?)(?:st|nd|rd|th)\b(?! (?:of )?(?:{_MONTH})\b)"
-    rf"(?: (?:to|till|until|and) (?:the )?(\d\d?)(?:st|nd|rd|th)\b)?"
+_WEEKDAY = rf"(?:(?:{'|'.join(WEEKDAYS)}) )?(?:the )?"
+_ORDINAL = "(?:st|nd|rd|th)"
+DAY_RANGE = re.compile(
+    rf"\b(\d\d?){_ORDINAL}? ?(?:to|till?|until|thr(?:u|ough)|-|–|(?<=[a-z] )and) ?{_WEEKDAY}(\d\d?){_ORDINAL}?\b"
+    rf"(?: (?:of )?({_MONTH})\b)?"
 )
-SPENDING = any_of(r"spen[dt]\w*, expenses?, costs?, paid, pay, money, budgets?, afford, (?:went|gone|go) on")
+FIRST_DAY = re.compile(
+    rf"\b(?:from|since) {_WEEKDAY}(\d\d?)(?:{_ORDINAL}\b|(?= (?:{_MONTH})\b))()(?: (?:of )?({_MONTH})\b)?"
+)
+"""Both have the first day, the last if it is named, and the month if it is named."""
+EXCLUSION = re.compile(
+    r"\b(?:not|don'?t|without|except|excluding|apart from|other than|leav(?:e|ing)(?= (?:\w+ ){0,3}out))\b"
+    r"(?: \w+){1,4}|[,.?] (?:\w+ ){1,2}(?:not included|excluded|aside)\b"
+)
+"""Words of a request that say what it doesn't want."""
+SPENDING = any_of(
+    r"spen[dt]\w*, expenses?, costs?, paid, pay, money, budgets?, afford, (?:went|gone|go) on, c[ao]me to, r[ua]n me"
+)
 MEASURING = any_of("how (?:many|far|long|much time)")
 DISTANCE = any_of("how far, distance, mileage")
 GOALS = any_of("goals?, targets?, budgets?")

@@ -26,12 +26,14 @@ from engine.tracking.amounts.quantities import (
     find_quantities,
     fold,
     is_currency,
+    may_be_time,
 )
 from engine.tracking.turns import Turn
 
 MAX_LOG_WORDS = 25
 """A fragment in a longer sentence is an item of a list or an aside."""
 _POSSIBLE, _LIKELY, _SURE = 0.05, 0.25, 0.8
+_NEAR_WORDS = 7
 _TAG_CENTS = {*range(0, 100, 5), 49, 99}
 _MIN_DISTANCE = 0.2
 """In km or miles. Less is a size."""
@@ -136,8 +138,8 @@ def _complete_unit(quantity: Quantity, text: str, sentence: AnnotatedSentence) -
         is_exercise = Subject.EXERCISE in sentence.labels or "exercise" in add_parents(find_kinds(text))
         if is_exercise:
             return replace(quantity, value=quantity.value / 1000, unit="km")
-    is_denial_near = english.DENIED_NUMBER.search(text, quantity.end) and Act.AMOUNT in sentence.labels
-    if english.AFTER_PRICE.match(text, quantity.end) or _is_till_figure(quantity, sentence) or is_denial_near:
+    is_uncounted = sentence.labels[Act.AMOUNT] >= 2 * _LIKELY and not english.PLURAL_NOUN.match(text, quantity.end)
+    if english.AFTER_PRICE.match(text, quantity.end) or _is_till_figure(quantity, sentence) or is_uncounted:
         is_age = text[: quantity.start].endswith("(") and not quantity.has_cents
         if is_age or english.WEIGHING.search(text) or (quantity.is_spelled and (quantity.value < 10 or not is_paying)):
             return None
@@ -151,8 +153,7 @@ def _complete_unit(quantity: Quantity, text: str, sentence: AnnotatedSentence) -
 
 def _is_till_figure(quantity: Quantity, sentence: AnnotatedSentence) -> bool:
     """Return whether a number has cents that no time of day would have, outside of talk about software."""
-    cents = round(quantity.value * 100) % 100
-    is_time = quantity.value < 24 and cents < 60 and cents % 5 == 0 and sentence.labels[Act.AMOUNT] < 2 * _POSSIBLE
+    is_time = may_be_time(quantity.value) and sentence.labels[Act.AMOUNT] < _POSSIBLE / 2
     return quantity.has_cents and not is_time and sentence.labels.find_max(_NUMBERED_SUBJECTS[:2]) < MIN_PROBABILITY
 
 
@@ -184,6 +185,8 @@ def is_real(figure: Figure) -> bool:
     deed = english.SECOND_DEED.split(lead)[-1] if not english.WISH.search(lead) else lead
     if english.UNREAL.search(deed) or english.UNREAL_AFTER.match(tail) or english.FOR_OTHERS.search(lead + tail):
         return False
+    if unit == "minutes" and english.DELAY.match(tail):
+        return False
     rest = figure.text[figure.quantity.end :]
     if english.DECLINED.search(rest) or (english.OWN_SHARE.search(rest) and figure.end < len(figure.text)):
         return False
@@ -198,6 +201,33 @@ def is_real(figure: Figure) -> bool:
         return False
     subjects = english.AGENT.findall(lead)
     return not subjects or not _is_somebody_else(subjects[-1]) or bool(english.FROM_SPEAKER.match(tail))
+
+
+def is_plausible(figure: Figure) -> bool:
+    """Return whether the figure looks like an amount, and the words next to it say nothing else. That is enough from
+    somebody who keeps telling their amounts, in whatever grammar."""
+    labels, quantity = figure.sentence.labels, figure.quantity
+    is_exact = quantity.value % 1 > 0 or quantity.unit in DISTANCES
+    least = 0 if is_exact else _LIKELY if quantity.unit == UNKNOWN_CURRENCY else 2 * _POSSIBLE
+    if quantity.is_spelled or figure.is_reference or labels[Act.AMOUNT] < least:
+        return False
+    if labels.find_max(_NO_LOG) > max(0.5, labels[Act.AMOUNT]) or figure.sentence.is_question:
+        return False
+    clause = figure.leads[-1] if find_content_words(figure.leads[-1]) else " ".join(figure.leads[-2:])
+    before = " ".join(english.NEW_SUBJECT.split(clause)[-1].split()[-_NEAR_WORDS:]) + " "
+    after = " " + " ".join(english.NEW_SUBJECT.split(figure.tail)[0].split()[:_NEAR_WORDS])
+    is_run_on = len(figure.text.split()) > MAX_LOG_WORDS
+    if not (is_run_on or quantity.has_cents or is_real(figure)):
+        return False
+    if english.UNREAL.search(before) or english.UNREAL_AFTER.match(after) or english.PRESENT.search(before):
+        return False
+    if english.RATE.search(after) or english.FOR_OTHERS.search(before + after):
+        return False
+    if english.TOTAL.search(before + after) and not quantity.has_cents:
+        return False
+    if english.OTHER_SUBJECT.match(before) or any(map(_is_somebody_else, english.AGENT.findall(before))):
+        return False
+    return not english.DECLINED.search(figure.text, quantity.end)
 
 
 def _is_somebody_else(subject: str) -> bool:
@@ -223,11 +253,14 @@ def has_evidence(turn: Turn, figure: Figure, kinds: Sequence[str]) -> bool:
     """Return whether something says that the figure was spent or measured."""
     quantity, is_labelled = figure.quantity, Act.AMOUNT in figure.sentence.labels
     is_log, is_own = is_log_entry(turn, figure), bool(english.SPEAKER.search(figure.lead))
+    if (quantity.has_cents or quantity.unit in DISTANCES) and is_labelled and is_plausible(figure):
+        return True
     if not is_currency(quantity.unit):
         if quantity.unit in DISTANCES and quantity.value < _MIN_DISTANCE:
             return False
         if quantity.unit in MEASURED_KINDS and MEASURED_KINDS[quantity.unit].isdisjoint(kinds):
-            return quantity.unit in DISTANCES and is_log and (is_labelled or not figure.is_told)
+            is_sure = figure.sentence.labels[Act.AMOUNT] >= _SURE
+            return is_log and (is_sure or (quantity.unit in DISTANCES and (is_labelled or not figure.is_told)))
         return is_log or (is_own and is_labelled)
     is_price = quantity.unit != UNKNOWN_CURRENCY or quantity.has_cents
     if figure.is_reference and not english.RECENT_DAY.search(figure.tail):

@@ -9,11 +9,14 @@ from weakref import WeakKeyDictionary
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import amounts as english
+from engine.text.english.amount_words import MEASURED_KINDS
 from engine.text.labels.labels import Act, Ask, Subject
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.amounts.amount import Period, Target, TrackedGoal
+from engine.tracking.amounts.figures import MAX_LOG_WORDS
 from engine.tracking.amounts.kinds import (
     EXPENSE_KINDS,
+    add_parents,
     find_content_words,
     find_kinds,
     find_topic,
@@ -171,7 +174,8 @@ def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, sta
     earlier = sentence.message.sentences[max(0, sentence.number - 1) : sentence.number]
     clause = english.CLAUSE_BREAK.split(text[start : quantity.start])[-1] + " " + tail
     texts = [clause, text[start:], *(fold(each.sincere_words) for each in earlier)]
-    kinds = keep_distinct(find_unit_kinds(unit) or next(filter(None, map(_find_aimed_kinds, texts)), []))
+    named = (_find_aimed_kinds(each, unit) for each in texts)
+    kinds = keep_distinct(find_unit_kinds(unit) or next(filter(None, named), []))
     if not is_currency(unit):
         return Target(quantity.value, unit, period, is_maximum, kinds) if period or unit in READINGS else None
     if not is_maximum and english.SAVING.search(own):
@@ -180,13 +184,17 @@ def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, sta
     if english.MINIMUM.search(own) or not is_budget:
         return None
     is_lasting = period or (kinds and sentence.labels[Act.GOAL] >= _SURE and english.SPEAKER.search(text))
-    kinds = kinds or [word[0] for word in find_content_words(clause) if find_topic(word[0])]
+    is_lasting = is_lasting or (kinds and english.LIMIT.search(own) and english.JOINT.match(text))
+    for words in (clause, *texts[1:]):  # "Taxis are ruining me. Cap it at 100."
+        kinds = kinds or [word[0] for word in find_content_words(words) if find_topic(word[0])]
     return Target(quantity.value, unit, period, is_maximum=True, kinds=kinds) if is_lasting else None
 
 
-def _find_aimed_kinds(text: str) -> list[str]:
+def _find_aimed_kinds(text: str, unit: str) -> list[str]:
     """Return the kinds of a target. Saving is why there is a budget, not what it is for."""
-    return [kind for kind in find_kinds(text) if kind != "savings"]
+    wanted = MEASURED_KINDS.get(unit)
+    kinds = (kind for kind in find_kinds(english.EXCLUSION.sub("", text)) if kind != "savings")
+    return [kind for kind in kinds if not wanted or wanted.intersection(add_parents([kind]))]
 
 
 def _is_aimed_at(sentence: AnnotatedSentence, text: str, lead: str) -> bool:
@@ -201,8 +209,10 @@ def _is_aimed_at(sentence: AnnotatedSentence, text: str, lead: str) -> bool:
     has_cue = english.AIM.search(text) or english.LIMIT.search(text)
     is_intended, is_bounded = english.INTENTION.search(clause), english.MAXIMUM.search(lead)
     is_resolved = (is_intended and english.SPEAKER.search(clause)) or (is_bounded and english.INTENTION.search(text))
-    if _find_period(text) and (is_resolved or english.AIM.search(lead)):
-        return likelihood >= 0.01
+    if _find_period(text) and is_resolved:
+        return likelihood >= 0.01 or len(text.split()) > MAX_LOG_WORDS  # Its other clauses dilute the label.
+    if _find_period(text) and (has_cue or is_intended or is_bounded):
+        return likelihood >= (0.01 if english.AIM.search(lead) else 0.05)
     return likelihood >= (0.1 if has_cue else 0.3 if is_intended or is_bounded else _SURE)
 
 
@@ -243,7 +253,8 @@ def _is_same(goal: TrackedGoal, known: TrackedGoal) -> bool:
     if goal.target and known.target:
         new, old = goal.target, known.target
         is_same_unit = new.unit == old.unit or (is_currency(new.unit) and is_currency(old.unit))
-        is_same_kind = new.kinds[:1] == old.kinds[:1] or not (is_currency(new.unit) or (new.kinds and old.kinds))
+        is_unnamed = not (is_currency(new.unit) or (new.kinds and old.kinds)) and new.period == old.period
+        is_same_kind = new.kinds[:1] == old.kinds[:1] or is_unnamed
         return is_same_unit and is_same_kind
     topic, known_topic = find_topic(fold(goal.title)), find_topic(fold(known.title))
     return len(topic & known_topic) > min(len(topic), len(known_topic)) / 2
@@ -257,7 +268,7 @@ def _read_revision(sentence: AnnotatedSentence, text: str) -> Quantity | None:
     if sentence.is_question or not may_have_number(text) or not english.REVISING.search(text):
         return None
     quantities = [each for each in find_quantities(text) if not english.FORMER_VALUE.search(text[: each.start])]
-    return quantities[-1] if quantities and not english.PROJECT.search(text) else None
+    return quantities[-1] if quantities and not (quantities[-1].has_cents or english.PROJECT.search(text)) else None
 
 
 def _revise(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[TrackedGoal]) -> bool:
@@ -317,7 +328,7 @@ def _end(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[Tracked
             continue
         shared = len(topic & find_topic(fold(known.title)))
         is_same_kind = known.target and kinds.intersection(known.target.kinds)
-        if shared or is_same_kind:
+        if shared or (is_same_kind and sentence.labels.find_max((Act.GOAL, Act.CHANGE, Act.DONE)) >= 0.1):
             matches[number] = max(shared, 1) + bool(english.GOALS.search(text))
     best = [number for number, shared in matches.items() if shared == max(matches.values())]
     for number in best:

@@ -9,6 +9,7 @@ from weakref import WeakKeyDictionary
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import amounts as english
 from engine.text.english.amount_words import MEASURED_KINDS
+from engine.text.labels.labels import Act
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.amounts.figures import (
     MAX_LOG_WORDS,
@@ -17,6 +18,7 @@ from engine.tracking.amounts.figures import (
     find_figures,
     has_evidence,
     is_log_entry,
+    is_plausible,
     is_real,
 )
 from engine.tracking.amounts.kinds import (
@@ -41,7 +43,7 @@ MAX_MESSAGE_LENGTH = 5_000
 """A longer message is a document, and its figures are not its sender's."""
 MAX_MENTIONS = 40
 """Of one message. Each is read against the whole message, so their number bounds the work."""
-_MAX_PURPOSE_WORDS = 6
+_MAX_PURPOSE_WORDS = 7
 _MAX_AGE = timedelta(days=62)
 
 
@@ -50,7 +52,8 @@ class Mention:
     """An amount as one message has it. `spans` are its characters, and then those of its purpose if they are apart.
 
     `is_new`: it can be an amount by itself. `is_reference`: it points to a known one ("that 40"). `is_another`: it says
-    that it is no repetition. `is_correction`: it replaces one, whose value is `old_value` if it says so."""
+    that it is no repetition. `is_correction`: it replaces one, whose value is `old_value` if it says so.
+    `is_possible`: it can be an amount of somebody who often tells such. `is_price`: it has cents or was paid."""
 
     value: float
     unit: str
@@ -63,6 +66,8 @@ class Mention:
     is_another: bool
     is_correction: bool
     old_value: float | None
+    is_possible: bool = False
+    is_price: bool = False
 
 
 _mentions: WeakKeyDictionary[Turn, Sequence[Mention]] = WeakKeyDictionary()
@@ -106,19 +111,23 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) 
         quantity, text, start = figure.quantity, figure.text, figure.start
         may_correct = bool(old or english.CORRECTING.search(text)) and not sentence.is_question
         is_correction = may_correct and not english.UNDECIDED.search(figure.lead)
-        is_plausible = figure.is_told or figure.is_off_receipt or figure.is_noted or is_log_entry(turn, figure)
-        may_be_new = not old and is_real(figure) and is_plausible
-        if not (may_be_new or is_correction or figure.is_reference):
+        is_report = figure.is_told or figure.is_off_receipt or figure.is_noted or is_log_entry(turn, figure)
+        may_be_new = not old and is_real(figure) and (is_report or Act.AMOUNT in sentence.labels)
+        is_possible = not old and is_plausible(figure)
+        if not (may_be_new or is_possible or is_correction or figure.is_reference):
             continue
         purpose, spans = _find_purpose(figure)
         kinds = _choose_kinds(turn, figure, purpose, model)
         day = _find_day(turn, figure)
-        is_new = may_be_new and has_evidence(turn, figure, kinds) and (not day or turn.time.date() - day <= _MAX_AGE)
-        if is_new or is_correction or figure.is_reference:
+        is_recent = not day or turn.time.date() - day <= _MAX_AGE
+        is_new = may_be_new and is_recent and has_evidence(turn, figure, kinds)
+        is_possible = is_possible and is_recent and "rent" not in kinds
+        if is_new or is_possible or is_correction or figure.is_reference:
             is_another = bool(english.ANOTHER.search(text[start : quantity.end] + figure.tail))
             yield Mention(
                 quantity.value, quantity.unit, purpose, kinds, day, spans,
-                is_new, figure.is_reference, is_another, is_correction, old.value if old else None,
+                is_new, figure.is_reference, is_another, is_correction, old.value if old else None, is_possible,
+                quantity.has_cents or figure.is_paid,
             )  # fmt: skip
 
 
@@ -137,11 +146,17 @@ def _find_purpose(figure: Figure) -> tuple[str, list[tuple[int, int]]]:
     purposes = [each for clause in candidates if (each := _shorten(clause, sentence))]
     if not is_currency(figure.quantity.unit):
         return _name_activity(figure, purposes), spans
-    if purposes:
-        return next(filter(_find_expense_kinds, purposes[:3]), purposes[0]), spans
+    if named := next(filter(_find_expense_kinds, purposes[:3]), None):
+        return named, spans
+    if purposes:  # Nothing tells which words matter, so a reader gets all that are near.
+        return " ".join(
+            filter(None, (_shorten(before, sentence, is_end=True), _shorten(figure.tail, sentence)))
+        ) or purposes[0], spans
     for earlier in sentence.message.sentences[max(0, sentence.number - 1) : sentence.number]:
         text = fold(earlier.sincere_words)
-        if not may_have_number(text) and (purpose := _shorten(english.CLAUSE_BREAK.split(text)[0], earlier)):
+        if not any(each.unit for each in find_quantities(text)) and (
+            purpose := _shorten(english.CLAUSE_BREAK.split(text)[0], earlier)
+        ):
             return purpose, [*spans, (earlier.start, earlier.end)]
     return "", spans
 
@@ -153,12 +168,15 @@ def _name_activity(figure: Figure, purposes: Sequence[str]) -> str:
     return next((word for word in words if wanted.intersection(add_parents(find_kinds(word)))), "")
 
 
-def _shorten(clause: str, sentence: AnnotatedSentence) -> str:
-    """Return the words from the first that has content to the last, or as many as a purpose may have."""
+def _shorten(clause: str, sentence: AnnotatedSentence, *, is_end: bool = False) -> str:
+    """Return the words from the first that has content to the last, or as many as a purpose may have. `is_end`: of too
+    many, the last ones matter."""
     words = find_content_words(clause)
     if not words:
         return ""
-    if len(clause.split()) > _MAX_PURPOSE_WORDS:
+    if is_end:
+        words = [word for word in words if len(clause[word.start() : words[-1].end()].split()) <= _MAX_PURPOSE_WORDS]
+    elif len(clause.split()) > _MAX_PURPOSE_WORDS:
         named = next((number for number, word in enumerate(words) if _find_expense_kinds(word[0])), 0)
         words = words[named:] if named > 1 else words
     kept = [word for word in words if len(clause[words[0].start() : word.end()].split()) <= _MAX_PURPOSE_WORDS]

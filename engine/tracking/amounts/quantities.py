@@ -67,6 +67,12 @@ def may_have_number(text: str) -> bool:
     return bool(_DIGIT.search(text)) or not _SPELLED.isdisjoint(_WORD.findall(text.lower()))
 
 
+def may_be_time(value: float) -> bool:
+    """Return whether a number with two decimals is like a time of day, as "7.45" is."""
+    minutes = round(value * 100) % 100
+    return value < 24 and minutes < 60 and minutes % 5 == 0
+
+
 def is_currency(unit: str) -> bool:
     return unit.isupper()
 
@@ -105,13 +111,14 @@ def _read_quantity(match: re.Match[str], text: str) -> Quantity | None:
     elif factor == 60 and (minutes := english.MINUTES_AFTER_HOURS.match(text, end)):
         value, end = value + int(minutes[1]) / 60, minutes.end()
     is_rate = english.RATE.match(text, end + 1) or english.EACH.match(text, end)
-    if not (unit or is_rate) and english.BEFORE_OTHER_NUMBER.search(text, max(0, start - 12), start):
+    has_cents = (match["digits"] or "")[-3:-2] in (".", ",") and not match["scale"]
+    is_price = has_cents and not may_be_time(value)
+    if not (unit or is_rate or is_price) and english.BEFORE_OTHER_NUMBER.search(text, max(0, start - 12), start):
         return None
-    if match["prefix"] == "r" and value < 10:  # "R2"
+    if match["prefix"] == "r" and (value < 10 or text[start + 1] == " "):  # "R2", "we r 30"
         return None
     if english.EACH.match(text, end) and (count := english.COUNT_OF_THINGS.search(text, max(0, start - 40), start)):
         value *= english.NUMBER_WORDS.get(count[1]) or int(count[1])
-    has_cents = (match["digits"] or "")[-3:-2] in (".", ",") and not match["scale"]
     return Quantity(start, end, round(value * factor, 4), unit, has_cents, bool(match["spelled"]))
 
 
@@ -133,7 +140,7 @@ def _read_spelled(words: str) -> float:
             thousands, rest = (rest or 1) * scale, 0
         else:
             rest += english.NUMBER_WORDS.get(word, 0)
-    return thousands + rest or 1
+    return thousands + rest or 1.0
 
 
 def format_number(value: float, unit: str) -> str:

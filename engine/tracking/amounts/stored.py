@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from datetime import date
 
 from engine.tracking.amounts.amount import Target
-from engine.tracking.amounts.kinds import find_stems, stem
+from engine.tracking.amounts.kinds import find_kinds, find_stems, stem
 from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, is_currency
 
 
@@ -29,6 +29,11 @@ class StoredGoal:
     id: str
     title: str
     target: Target
+
+
+def has_doubtful_kinds(amounts: Sequence[StoredAmount]) -> bool:
+    """Return whether a good part of some expenses have purposes that name no kind, which is then only guessed."""
+    return 5 * sum(is_currency(each.unit) and not find_kinds(each.purpose) for each in amounts) > len(amounts)
 
 
 def count_towards(target: Target, amounts: Sequence[StoredAmount]) -> list[StoredAmount]:

@@ -9,10 +9,15 @@ from math import fsum
 from engine.text.english.times import MONTHS
 from engine.tracking.amounts.amount import Period, Target
 from engine.tracking.amounts.quantities import READINGS, UNKNOWN_CURRENCY, format_amount, format_number, is_currency
-from engine.tracking.amounts.stored import StoredAmount, StoredGoal
+from engine.tracking.amounts.stored import StoredAmount, StoredGoal, has_doubtful_kinds
 
 MAX_LISTED = 8
 """So many amounts are listed one by one, and so many parts are named."""
+MAX_DOUBTFUL = 60
+"""So many are listed if their kinds are in doubt: the reader may know what "laksa" is."""
+_ROW_LENGTH = 12
+_FEW_MISSED = 3
+"""With more amounts that may belong to a sum, it isn't compared with a goal or split into weeks."""
 MAX_PERIODS = 5
 """Of more weeks or months, only the latest are shown."""
 _DAY = timedelta(days=1)
@@ -48,24 +53,35 @@ def write_sum(
     amounts: Sequence[StoredAmount],
     days: Days,
     goals: Sequence[StoredGoal],
-    unknown_count: int,
+    missed: Sequence[StoredAmount],
     other_units: Sequence[str],
 ) -> str:
-    """Return the lines for amounts of one unit, which are in order of their days. The sum leaves out `unknown_count`
-    amounts of no known kind, and those in `other_units`."""
+    """Return the lines for amounts of one unit, which are in order of their days. The sum leaves out the `missed`
+    amounts, which may belong to it, and those in `other_units`."""
     name = name or ("all spending" if is_currency(unit) else unit)
-    gaps = [f"{_count(unknown_count, 'amount')} of no known kind"] * bool(unknown_count)
+    gaps = [f"{_count(len(missed), 'amount')} of uncertain kind"] * bool(missed)
     gaps += [f"amounts in {', '.join(other_units)}".replace(UNKNOWN_CURRENCY, "no currency")] * bool(other_units)
     headline = f"{name}: {_write_total(unit, amounts, days)}" + f"; not counted: {' and '.join(gaps)}" * bool(gaps)
     caveat = "; what is not counted may change that" * bool(gaps and amounts)
-    lines = [headline, *(_write_goal(goal.target, unit, amounts, days) + caveat for goal in goals)]
-    if 0 < len(amounts) <= MAX_LISTED:
-        lines.append("each: " + "; ".join(_write_amount(each) for each in amounts))
-    elif amounts and unit not in READINGS:
+    is_open = len(missed) > _FEW_MISSED
+    targets, compared = [goal.target for goal in goals], [] if is_open else amounts
+    lines = [headline, *(_write_goal(each, unit, compared, days) + caveat * (not is_open) for each in targets)]
+    is_listed = len(amounts) <= (MAX_DOUBTFUL if is_open or has_doubtful_kinds(amounts) else MAX_LISTED)
+    if is_listed:
+        lines += _write_each(amounts)
+    elif unit not in READINGS:
         lines.append(_write_parts(name, unit, amounts))
-    if len(amounts) > 1 and unit not in READINGS:
-        lines += _write_periods(unit, amounts, days, [goal.target for goal in goals])
+    if len(amounts) > 1 and unit not in READINGS and not is_open:
+        lines += _write_periods(unit, amounts, days, targets)
     return "\n".join(filter(None, lines))
+
+
+def write_rest(name: str, unit: str, amounts: Sequence[StoredAmount], days: Days) -> str:
+    """Return the lines for the amounts that may belong to a sum. Their own total would only mislead."""
+    named_unit = f" in {unit}" * (unit != UNKNOWN_CURRENCY)
+    headline = f"{_count(len(amounts), 'amount')}{named_unit} that may be {name} too, {days.write(is_short=False)}"
+    rows = _write_each(amounts) if len(amounts) <= MAX_DOUBTFUL else [_write_parts(name, unit, amounts)]
+    return "\n".join(filter(None, [headline, *rows]))
 
 
 def _add(amounts: Sequence[StoredAmount]) -> float:
@@ -93,6 +109,14 @@ def _write_total(unit: str, amounts: Sequence[StoredAmount], days: Days) -> str:
     if not is_currency(unit) and (count := len({each.day for each in amounts})) > 1:
         text += f"; mean {format_number(_add(amounts) / count, unit)} a day on the {count} days with an amount"
     return text
+
+
+def _write_each(amounts: Sequence[StoredAmount]) -> Iterator[str]:
+    """Iterate over rows that list the amounts. Each tells its share, since a context may have room for only some."""
+    for first in range(0, len(amounts), _ROW_LENGTH):
+        row = amounts[first : first + _ROW_LENGTH]
+        share = f" ({first + 1} to {first + len(row)} of {len(amounts)})" * (len(row) < len(amounts))
+        yield f"each{share}: " + "; ".join(map(_write_amount, row))
 
 
 def _write_amount(amount: StoredAmount) -> str:

@@ -5,23 +5,26 @@ from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
 
 from engine.text.english import amounts as english
+from engine.text.english.times import MONTHS
 from engine.text.labels.labels import Ask, Labels
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.amounts.kinds import find_topic
 from engine.tracking.amounts.quantities import (
     MAX_SENTENCE_LENGTH,
+    find_units,
     fold,
     format_amount,
     is_currency,
 )
 from engine.tracking.amounts.stored import StoredAmount, StoredGoal, count_towards, find_target_unit
-from engine.tracking.amounts.sum_text import Days, write_sum
-from engine.tracking.amounts.topics import Topic, find_related_topics, find_topics
+from engine.tracking.amounts.sum_text import Days, write_rest, write_sum
+from engine.tracking.amounts.topics import Topic, find_missed_topic, find_topics
 
 __all__ = ["StoredAmount", "StoredGoal", "Sum", "count_towards", "format_amount", "summarize_amounts"]
 
 MAX_SUMS = 6
 _MAX_PERIODS = 2
+_POSSIBLE = 0.1
 _MAX_UNKNOWN_WORDS = 2
 """A request with more words that match no amount only mentions money, and doesn't want all spending."""
 _DAY = timedelta(days=1)
@@ -47,7 +50,7 @@ def summarize_amounts(
 ) -> list[Sum]:
     """Return the sums that answer a request, the best first; none if it isn't about any. Without `today`, times in the
     request are relative to the latest amount."""
-    text = fold(request[-MAX_SENTENCE_LENGTH:])
+    text = english.EXCLUSION.sub(",", fold(request[-MAX_SENTENCE_LENGTH:]))
     is_impersonal = labels[Ask.GENERAL] > max(0.5, labels[Ask.AMOUNT]) and not english.SPEAKER.search(text)
     if not amounts or is_impersonal or not (Ask.AMOUNT in labels or english.SUMMING.search(text)):
         return []
@@ -55,12 +58,12 @@ def summarize_amounts(
     today = today or amounts[-1].day
     periods = _find_periods(text, today, amounts[0].day) or [Days(amounts[0].day, max(today, amounts[-1].day))]
     topics = find_topics(text, amounts, goals)
-    if Ask.AMOUNT not in labels and len(find_topic(text)) > _MAX_UNKNOWN_WORDS:
+    is_own_money = english.SPEAKER.search(text) and any(map(is_currency, find_units(text)))
+    if labels[Ask.AMOUNT] < _POSSIBLE and not is_own_money and len(find_topic(text)) > _MAX_UNKNOWN_WORDS:
         topics = [each for each in topics if each.name or not is_currency(each.unit)]
     sums: list[Sum] = []
-    for topic in dict.fromkeys(
-        [*topics, *(other for each in topics[:1] for other in find_related_topics(each, amounts))]
-    ):
+    missed = [other for each in topics[:1] if (other := find_missed_topic(each, amounts))]
+    for topic in dict.fromkeys([*topics[:1], *missed, *topics[1:]]):
         for days in periods:
             each = _create_sum(topic, days, amounts, goals, topics)
             if not sums or (each.amounts and all(each.amounts != other.amounts for other in sums)):
@@ -70,7 +73,8 @@ def summarize_amounts(
 
 def _find_periods(text: str, today: date, earliest: date) -> list[Days]:
     """Return the days that the request names. "This week" may also mean the last seven days."""
-    if (days := english.DAYS_OF_MONTH.search(text)) and (named := _resolve_days(days[1], days[2], today)):
+    days = english.DAY_RANGE.search(text) or english.FIRST_DAY.search(text)
+    if days and (named := _resolve_days(*days.groups(), today=today)):
         return [named]
     periods = []
     noon = datetime.combine(today, time(12), UTC)
@@ -87,12 +91,15 @@ def _find_periods(text: str, today: date, earliest: date) -> list[Days]:
     return list(dict.fromkeys(periods))[:_MAX_PERIODS]
 
 
-def _resolve_days(first: str, last: str | None, today: date) -> Days | None:
+def _resolve_days(first: str, last: str | None, month: str | None, today: date) -> Days | None:
     """Return the latest days from one day of a month to another, or to today."""
-    recent = [today - count * _DAY for count in range(62)]
-    start = next((day for day in recent if day.day == int(first)), None)
-    ends = (day for day in reversed(recent) if start and last and day >= start and day.day == int(last))
-    return Days(start, next(ends, today)) if start else None
+    recent = [today - count * _DAY for count in range(366)]
+    in_month = [day for day in recent if not month or MONTHS[day.month - 1].startswith(month[:3])]
+    end = next((day for day in in_month if day.day == int(last)), None) if last else today
+    start = next((day for day in (recent if last else in_month) if day.day == int(first) and end and day <= end), None)
+    if start and end and last and (later := next((day for day in recent if day.day == int(first)), start)) > end:
+        return Days(start, end) if month else Days(later, today)  # The range has begun and isn't over.
+    return Days(start, end) if start and end else None
 
 
 def _create_sum(
@@ -106,12 +113,16 @@ def _create_sum(
         and count_towards(goal.target, amounts) == selected
         and (selected or set(goal.target.kinds) == set(topic.kinds))
     ]
-    unknown_count = sum(each.unit == topic.unit and not each.kinds and not topic.includes(each) for each in within)
+    other = None if topic.is_rest else find_missed_topic(topic, amounts)
     units = dict.fromkeys(each.unit for each in within if each.unit != topic.unit and topic.includes(each))
     if is_currency(topic.unit):
         other_units = list(filter(is_currency, units))
     else:
         other_units = [unit for unit in units if not is_currency(unit) and any(each.unit == unit for each in topics)]
     summed = days.select(selected)
-    text = write_sum(topic.name, topic.unit, summed, days, own_goals, unknown_count, other_units)
+    if topic.is_rest:
+        text = write_rest(topic.name, topic.unit, summed, days)
+    else:
+        missed = other.select(within) if other else []
+        text = write_sum(topic.name, topic.unit, summed, days, own_goals, missed, other_units)
     return Sum(text, summed, own_goals, topic.unit, topic.kinds, sorted(topic.purposes), days.first, days.last)

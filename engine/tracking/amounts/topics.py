@@ -1,7 +1,7 @@
 """Find what a request wants summed: which kinds or purposes, in which units."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from engine.text.english import amounts as english
@@ -15,18 +15,20 @@ from engine.tracking.amounts.kinds import (
     remove_kinds,
     stem,
 )
-from engine.tracking.amounts.quantities import DISTANCES, find_units, is_currency
-from engine.tracking.amounts.stored import StoredAmount, StoredGoal, count_towards, find_target_unit
+from engine.tracking.amounts.quantities import DISTANCES, UNKNOWN_CURRENCY, find_units, is_currency
+from engine.tracking.amounts.stored import StoredAmount, StoredGoal, count_towards, find_target_unit, has_doubtful_kinds
 
 
 @dataclass(frozen=True, slots=True)
 class Topic:
-    """What is summed. Without kinds and purposes, it is everything of the unit."""
+    """What is summed. Without kinds and purposes, it is everything of the unit. `is_rest`: it has the amounts that
+    may belong to the topic `name`."""
 
     name: str
     unit: str = ""
     kinds: tuple[str, ...] = ()
     purposes: frozenset[str] = frozenset()
+    is_rest: bool = False
 
     def includes(self, amount: StoredAmount) -> bool:
         """Return whether an amount is about this, whatever its unit."""
@@ -52,26 +54,30 @@ def find_topics(text: str, amounts: Sequence[StoredAmount], goals: Sequence[Stor
     aimed = [_find_goal_topic(goal, amounts) for goal in goals if set(topic.kinds).intersection(goal.target.kinds)]
     aimed = [each for each in aimed if not asked or each.unit in asked]
     topics = [*aimed, *found] if is_about_goals else [*found, *aimed]
-    return topics or [Topic("", unit) for unit in asked[:1] if is_currency(unit)]
+    return topics or [Topic("", unit) for unit in asked[:2] if is_currency(unit)]
 
 
-def find_related_topics(topic: Topic, amounts: Sequence[StoredAmount]) -> Iterator[Topic]:
-    """Iterate over the amounts that a topic may have missed: those of only a more general kind, or of none."""
+def find_missed_topic(topic: Topic, amounts: Sequence[StoredAmount]) -> Topic | None:
+    """Return what a topic may have missed: the amounts of only a more general kind, of a guessed one, or of none."""
     general = {parent for kind in topic.kinds for parent in iterate_parents(kind)}
-    missed = [each for each in amounts if each.unit == topic.unit and each.purpose and not topic.includes(each)]
-    if purposes := frozenset(each.purpose for each in missed if general.intersection(each.kinds[:1])):
-        yield Topic(f"not known to be {topic.name}", topic.unit, (), purposes)
-    if purposes := frozenset(each.purpose for each in missed if not each.kinds):
-        yield Topic("of no known kind", topic.unit, (), purposes)
+    missed = [each for each in amounts if each.unit == topic.unit and not topic.includes(each)]
+    is_guessing = has_doubtful_kinds([each for each in amounts if each.unit == topic.unit])
+    purposes = frozenset(
+        each.purpose
+        for each in missed
+        if not each.kinds or general.intersection(each.kinds[:1]) or (is_guessing and not find_kinds(each.purpose))
+    )
+    purposes -= {each.purpose for each in topic.select(amounts)}
+    return Topic(topic.name, topic.unit, (), purposes, is_rest=True) if purposes else None
 
 
 def _read_topic(text: str, amounts: Sequence[StoredAmount]) -> Topic:
     """Return the kinds that a request names, and the purposes that have its other words. Beside kinds, these only add
     what has none: "coffee at work" isn't about a lunch at work."""
+    text = english.SPENDING.sub(" ", text)
     kinds, rest = keep_distinct(find_kinds(text)), remove_kinds(text)
-    words = {
-        stem(word[0]): word[0] for word in find_content_words(rest) if find_topic(word[0]) and not find_units(word[0])
-    }
+    named = (word[0] for word in find_content_words(rest) if word[0] not in english.NUMBER_WORDS)
+    words = {stem(word): word for word in named if find_topic(word) and not find_units(word)}
     candidates = {each.purpose for each in amounts if words and is_currency(each.unit) and not (kinds and each.kinds)}
     purposes = frozenset(purpose for purpose in candidates if not words.keys().isdisjoint(find_stems(purpose)))
     used = set(find_stems(" ".join(purposes)))
@@ -82,6 +88,8 @@ def _find_asked_units(text: str, units: Sequence[str]) -> list[str]:
     """Return those of the units that a request names or implies."""
     named, stems = find_units(text), find_stems(text)
     asked = [unit for unit in units if unit in named or stem(unit) in stems]
+    if any(map(is_currency, named)) and units and units[0] == UNKNOWN_CURRENCY:
+        asked.append(UNKNOWN_CURRENCY)  # The bare prices may be in the named currency.
     if english.DISTANCE.search(text) or DISTANCES.intersection(named):
         return list(dict.fromkeys([*asked, *(unit for unit in units if unit in {*DISTANCES, "lengths", "laps"})]))
     if not asked and english.SPENDING.search(text) and not english.MEASURING.search(text):

@@ -1,23 +1,22 @@
 """Follow what a person spent or measured through their messages: each mention is a new amount, or repeats or corrects
 a recent one."""
 
-from collections import Counter
 from collections.abc import Sequence
 from dataclasses import replace
-from datetime import date, timedelta
+from datetime import timedelta
 
 from engine.text.english.amount_words import RECURRING_KINDS
 from engine.tracking.amounts.amount import TrackedAmount
+from engine.tracking.amounts.habits import Habits
 from engine.tracking.amounts.kinds import find_topic
 from engine.tracking.amounts.mentions import Mention, cite_mention, iterate_earlier_turns, read_mentions
 from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, is_currency
+from engine.tracking.amounts.stored import StoredAmount
 from engine.tracking.turns import PhraseModel, Turn
 
 WINDOW = timedelta(days=31)
 """An older amount is final: no message repeats or corrects it."""
-_SAME_SIZE = 1.5
 _REPEAT_DAYS = timedelta(days=14)
-_FEW_BARE_PRICES, _LONGER_THAN_TRIP = 4, timedelta(days=2)
 
 
 def may_concern_amounts(turn: Turn, model: PhraseModel) -> bool:
@@ -25,22 +24,23 @@ def may_concern_amounts(turn: Turn, model: PhraseModel) -> bool:
     return bool(read_mentions(turn, model))
 
 
-def track_amounts(turns: Sequence[Turn], model: PhraseModel, earlier_units: Sequence[str] = ()) -> list[TrackedAmount]:
-    """Return the amounts of one person's turns, which are in order of time.
-
-    A price without a currency has the commonest one so far: people name a foreign currency each time, and their own
-    seldom. If the turns are only the end of a history, `earlier_units` are the units of the amounts before them."""
+def track_amounts(
+    turns: Sequence[Turn], model: PhraseModel, earlier: Sequence[StoredAmount] = ()
+) -> list[TrackedAmount]:
+    """Return the amounts of one person's turns, which are in order of time. If these are only the end of a history,
+    `earlier` are the amounts before them, which tell the person's habits."""
     amounts: list[TrackedAmount] = []
     for turn in turns:
         for mention in read_mentions(turn, model):
-            _apply(mention, turn, amounts, earlier_units)
+            _apply(mention, turn, amounts, Habits([*earlier, *amounts]))
     return amounts
 
 
-def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], earlier_units: Sequence[str]) -> None:
-    mention = _take_as_measurement(mention, amounts)
+def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], habits: Habits) -> None:
+    mention = habits.complete(mention, turn.time.date())
     recent = [number for number in reversed(range(len(amounts))) if turn.time.date() - amounts[number].day < WINDOW]
     comparable = [number for number in recent if _has_same_unit(mention, amounts[number])]
+    comparable.sort(key=lambda number: not _shares_words(mention, amounts[number]))
     for relates in (_corrects, _repeats):
         for number in comparable:
             if relates(mention, turn, known := amounts[number]):
@@ -50,32 +50,11 @@ def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], earlier_u
                 return
     if not mention.is_new:
         return
-    unit, day = mention.unit, mention.day or turn.time.date()
-    currencies = Counter(each for each in (*earlier_units, *(each.unit for each in amounts)) if is_currency(each))
-    usual = max(currencies, key=currencies.__getitem__, default=UNKNOWN_CURRENCY)
-    if unit == UNKNOWN_CURRENCY:
-        unit = usual
-    elif usual == UNKNOWN_CURRENCY and is_currency(unit) and _is_own(unit, day, currencies[usual], amounts):
+    unit, day = habits.currency if mention.unit == UNKNOWN_CURRENCY else mention.unit, mention.day or turn.time.date()
+    if habits.reveals_currency(unit, day):
         for number in (number for number in recent if amounts[number].unit == UNKNOWN_CURRENCY):
             amounts[number] = replace(amounts[number], unit=unit)
     amounts.append(TrackedAmount(mention.value, unit, mention.purpose, mention.kinds, day, cite_mention(turn, mention)))
-
-
-def _take_as_measurement(mention: Mention, amounts: Sequence[TrackedAmount]) -> Mention:
-    """Return a bare number with the unit in which its activity was measured before, if the two are of a size."""
-    if mention.unit == UNKNOWN_CURRENCY and mention.value.is_integer() and len(mention.purpose.split()) <= 2:
-        for known in reversed(amounts):
-            if mention.kinds and mention.kinds[0] in known.kinds and not is_currency(known.unit):
-                for value in (mention.value, mention.value / 1000) if known.unit == "km" else (mention.value,):
-                    if known.value / _SAME_SIZE <= value <= known.value * _SAME_SIZE:
-                        return replace(mention, value=value, unit=known.unit)
-    return mention
-
-
-def _is_own(currency: str, day: date, bare_count: int, amounts: Sequence[TrackedAmount]) -> bool:
-    """Return whether a currency is that of the bare prices so far. After many, the first that is named may be foreign."""
-    first_day = min((each.day for each in amounts if each.unit == currency), default=day)
-    return bare_count <= _FEW_BARE_PRICES or day - first_day >= _LONGER_THAN_TRIP
 
 
 def _has_same_unit(mention: Mention, known: TrackedAmount) -> bool:
@@ -103,8 +82,9 @@ def _corrects(mention: Mention, turn: Turn, known: TrackedAmount) -> bool:
         is_other_thing = mention.kinds and known.kinds and set(mention.kinds).isdisjoint(known.kinds)
         is_old = mention.old_value in (known.value, int(known.value))  # "208.64, not 218"
         return is_old and is_same_day and (not is_other_thing or _shares_words(mention, known))
+    is_near = abs(mention.value - known.value) <= min(mention.value, known.value)
     if mention.purpose and _shares_topic(mention, known):
-        return is_same_day
+        return is_same_day and (is_near or _shares_words(mention, known))
     told_in = known.sources[-1].turn.id
     return not mention.kinds and any(each.id == told_in for each in (turn, *iterate_earlier_turns(turn, 2)))
 

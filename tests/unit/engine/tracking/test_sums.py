@@ -44,16 +44,32 @@ def summarize(request, amounts=(*COFFEES, *OTHERS), today=SATURDAY):
 
 
 def test_a_sum_says_what_it_covers_and_leaves_out():
-    dollars, euros, unknown = summarize("how much on coffee this month?")
+    dollars, unknown, euros = summarize("how much on coffee this month?")
     assert dollars == [
         "coffee: $56 in 14 amounts that the user mentioned, 1 to 14 June 2025; "
-        "not counted: 1 amount of no known kind and amounts in EUR",
+        "not counted: 1 amount of uncertain kind and amounts in EUR",
         "current goal: at most $25 a week; what is not counted may change that",
         "weeks from Monday: 1 Jun (part) $4 under so far, 2-8 Jun $28 over, 9-14 Jun (part) $24 under so far; "
         "current goal met in 0 of 1 whole",
         "7-day blocks: 1-7 Jun $28 over, 8-14 Jun $28 over; current goal met in 0 of 2 whole",
     ]
     assert (euros[1], unknown[1]) == ("each: 12 Jun espresso €3", "each: 11 Jun whatsit $9")
+
+
+def test_a_sum_with_many_doubtful_amounts_lists_them_and_gives_no_verdict():
+    doubtful = [store(day, "USD", f"zorp {day}", "", day) for day in range(3, 7)]
+    assert summarize("how much on coffee from the 2nd to the 6th, not counting taxis?", [*COFFEES[:3], *doubtful]) == [
+        [
+            "coffee: $8 in 2 amounts that the user mentioned, 2 to 6 June 2025; "
+            "not counted: 4 amounts of uncertain kind",
+            "current goal: at most $25 a week",
+            "each: 2 Jun coffee $4; 3 Jun coffee $4",
+        ],
+        [
+            "4 amounts in USD that may be coffee too, 2 to 6 June 2025",
+            "each: 3 Jun zorp 3 $3; 4 Jun zorp 4 $4; 5 Jun zorp 5 $5; 6 Jun zorp 6 $6",
+        ],
+    ]
 
 
 def test_a_general_kind_shows_its_parts():

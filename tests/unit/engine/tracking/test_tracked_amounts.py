@@ -6,6 +6,7 @@ import pytest
 
 from engine.tracking.amounts.amount import Target
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
+from engine.tracking.amounts.stored import StoredAmount
 from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
 from tests.harness.minilm_model import needs_model
 from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
@@ -94,7 +95,8 @@ def test_a_price_may_answer_a_question():
 def test_a_bare_price_has_the_usual_currency():
     script = "lunch was 450\ntaxi ₹200\npaid $6 for hosting\ndinner was 700"
     assert [each.unit for each in read_amounts(script)] == ["INR", "INR", "USD", "INR"]
-    later = track_amounts(read_turns("dinner was 700"), load_phrase_model(), ["INR", "km", "INR", "USD"])
+    earlier = [StoredAmount(unit, 9, unit, "", [], date(2026, 1, 5)) for unit in ("INR", "km", "INR", "USD")]
+    later = track_amounts(read_turns("dinner was 700"), load_phrase_model(), earlier)
     assert [each.unit for each in later] == ["INR"]
 
 
@@ -102,6 +104,17 @@ def test_a_trip_does_not_give_its_currency_to_the_prices_at_home():
     home = "lunch was 45\ntaxi 12.40\ngroceries 61.30\ncoffee 3.90\npetrol 52.10\n"
     amounts = read_amounts(home + "# 2026-06-12\npaid 30 francs for the train\n# 2026-06-20\nlunch was 38")
     assert [each.unit for each in amounts] == [*["MONEY"] * 5, "CHF", "MONEY"]
+
+
+def test_who_keeps_a_log_needs_no_verb_of_paying():
+    note = "# 2026-06-12\nthe hardware place wanted my life story as usual and the hinges were 7.35 in the end"
+    assert read_amounts(note) == []
+    assert [each.value for each in read_amounts("lunch £8.40\nbus £2.10\n" + note)] == [8.4, 2.1, 7.35]
+
+
+def test_a_shop_keeps_the_kind_that_was_named_with_it():
+    first, later = read_amounts("groceries at quillfeathers £41.20\n# 2026-06-12\nquillfeathers £18.75")
+    assert first.kinds == later.kinds == ("groceries", "food")
 
 
 def test_a_bare_number_has_the_unit_in_which_its_activity_was_measured():

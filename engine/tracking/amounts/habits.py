@@ -1,0 +1,92 @@
+"""What a person's earlier amounts tell about a new number: its currency or unit, and whether it is an amount at all."""
+
+from collections import Counter
+from collections.abc import Sequence
+from dataclasses import replace
+from datetime import date, timedelta
+from functools import cached_property
+
+from engine.tracking.amounts.amount import TrackedAmount
+from engine.tracking.amounts.kinds import EXPENSE_KINDS, find_kinds, find_topic
+from engine.tracking.amounts.mentions import Mention
+from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, is_currency
+from engine.tracking.amounts.stored import StoredAmount
+
+_NEWEST = 200
+_LOGGED_PRICES, _LOGGING_DAYS = 2, timedelta(days=7)
+"""Who has told so many prices in as many days keeps a log."""
+_LARGER_PRICE = 6
+"""The factor by which a doubtful price may exceed all of those."""
+_FEW_BARE_PRICES, _MANY_NAMING_DAYS = 4, 5
+_SAME_SIZE = 2.5
+"""The factor by which two measurements of one activity may differ."""
+
+
+class Habits:
+    """`amounts` are in the order in which they were told."""
+
+    def __init__(self, amounts: Sequence[StoredAmount | TrackedAmount]) -> None:
+        self._prices = [each for each in amounts[-_NEWEST:] if is_currency(each.unit)]
+        self._measurements = [each for each in amounts[-_NEWEST:] if not is_currency(each.unit)]
+
+    @cached_property
+    def currency(self) -> str:
+        """That of a bare price: the commonest. People name a foreign currency each time, and their own seldom."""
+        counts = Counter(each.unit for each in self._prices)
+        return max(counts, key=counts.__getitem__, default=UNKNOWN_CURRENCY)
+
+    def reveals_currency(self, unit: str, day: date) -> bool:
+        """Return whether a unit that is named on a day is that of the bare prices so far. After many of these, it may
+        be that of a trip."""
+        if self.currency != UNKNOWN_CURRENCY or not is_currency(unit):
+            return False
+        days = {day, *(each.day for each in self._prices if each.unit == unit)}
+        return len(self._prices) <= _FEW_BARE_PRICES or len(days) >= _MANY_NAMING_DAYS
+
+    def complete(self, mention: Mention, day: date) -> Mention:
+        """Return a mention of a day with the unit and the kinds of the measurement that it continues, and as a new
+        amount if it is only possible but fits the person's log."""
+        if like := self._find_like_measurement(mention):
+            value, known = like
+            kinds = mention.kinds if mention.unit == known.unit and mention.kinds else known.kinds
+            is_new = mention.is_new or mention.is_possible
+            purpose = mention.purpose if mention.unit == known.unit else ""
+            return replace(mention, value=value, unit=known.unit, purpose=purpose, kinds=kinds, is_new=is_new)
+        if is_currency(mention.unit) and not find_kinds(mention.purpose):
+            mention = replace(mention, kinds=self._recall_kinds(mention.purpose) or mention.kinds)
+        recent = [each.value for each in self._prices if day - each.day <= _LOGGING_DAYS]
+        fits_log = len(recent) >= _LOGGED_PRICES and mention.value <= _LARGER_PRICE * max(recent)
+        return (
+            replace(mention, is_new=True) if fits_log and mention.is_possible and is_currency(mention.unit) else mention
+        )
+
+    def _find_like_measurement(self, mention: Mention) -> tuple[float, StoredAmount | TrackedAmount] | None:
+        """Return the measurement of the same activity that is nearest in size, with the mention's value in its unit."""
+        pairs = []
+        for known in reversed(self._measurements):
+            if mention.unit == known.unit and (not mention.kinds or mention.kinds[0] in known.kinds):
+                pairs.append((mention.value, known))
+            elif mention.unit == UNKNOWN_CURRENCY and _may_lack_unit(mention, known):
+                factors = {"km": (1, 0.001), "minutes": (1, 60)}.get(known.unit, (1,))
+                pairs += [(round(mention.value * factor, 4), known) for factor in factors]
+        alike = (pair for pair in pairs if _compare_sizes(*pair) <= _SAME_SIZE)
+        return min(alike, key=lambda pair: _compare_sizes(*pair), default=None)
+
+    def _recall_kinds(self, purpose: str) -> Sequence[str]:
+        """Return the kinds that the person has named beside all words of a purpose before, such as a shop's name."""
+        words = find_topic(purpose)
+        named = (each for each in reversed(self._prices) if words and words <= find_topic(each.purpose))
+        return next((each.kinds for each in named if find_kinds(each.purpose)), ())
+
+
+def _compare_sizes(value: float, known: StoredAmount | TrackedAmount) -> float:
+    return max(value, known.value) / max(min(value, known.value), 1e-4)
+
+
+def _may_lack_unit(mention: Mention, known: StoredAmount | TrackedAmount) -> bool:
+    """Return whether a bare number names the activity of a measurement, or has one decimal and names nothing to buy."""
+    if mention.is_price:
+        return False
+    if not set(find_kinds(mention.purpose)).isdisjoint(known.kinds[:1]):
+        return len(mention.purpose.split()) <= 2 or mention.value % 1 > 0
+    return mention.value % 1 > 0 and set(mention.kinds).isdisjoint(EXPENSE_KINDS) and known.unit != "minutes"
