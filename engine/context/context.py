@@ -30,7 +30,7 @@ from engine.context.standing import (
     find_profile_statements,
     find_standing_lines,
 )
-from engine.context.state.answers import STATE_SHARE, add_state
+from engine.context.state.answers import add_state
 from engine.context.state.own_items import OwnItems
 from engine.context.state_lines import StateLine
 from engine.context.text import BYTES_PER_TOKEN
@@ -118,12 +118,11 @@ def write_context(
     for line in (each for each in statements if not each.is_always and portrait.keeps(each, draft)):
         if not (is_whole or line.sentence.terms <= line.terms) or not selection.add_statement(line, _PROFILE_SHARE):
             left.append(line)
-    if not request.is_overview:
-        own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request))
-        add_state(draft, own_items, request, int(STATE_SHARE * (max_bytes - len(remarks.encode()))))
+    own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request))
+    has_state = not request.is_overview and add_state(draft, own_items, request, max_bytes - len(remarks.encode()))
     for decision in find_decisions(history, profile) if request.is_overview else ():
         selection.add_sentence(decision, Cause(Reason.MATCH))
-    is_answered = portrait.add_tastes(selection, draft, candidates) or bool(draft.state)
+    is_answered = portrait.add_tastes(selection, draft, candidates) or has_state
     selection.add_candidates(_select_supplement(request, candidates) if is_answered else candidates)
     for line in left:
         if line.sentence not in draft.sentences:

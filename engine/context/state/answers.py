@@ -14,30 +14,38 @@ from engine.context.state_lines import StateLine
 from engine.text.english.questions import ABOUT_CALENDAR, ABOUT_GOALS, ABOUT_OWN_LIST
 from engine.text.labels.labels import MIN_PROBABILITY, Ask
 
-STATE_SHARE = 0.8
-"""The share of the budget that the text may take with computed lines. The rest is for sentences: the request may have
-been misread, and a task or an amount may have been missed."""
+_STATE_SHARE = 0.8
+"""The share of the budget that the text may take with lists and sums. The rest is for sentences: the request may have
+been misread, and a task or an amount may have been missed. A thread may take all, since its lines are sentences."""
+_SMALL_SUM_SHARE = 0.3
 _MAX_LISTED = 200
 _MIN_CUED = 0.01
 """The probability of asking for tasks from which a request that names the user's list or calendar does."""
 _MIN_SUMMED = 5
-"""Amounts from which the sentences of a sum are left out."""
+"""Amounts from which a sum stands for its sentences. Fewer can be quoted, and say more than their sum."""
 
 
-def add_state(draft: Draft, own: OwnItems, request: Request, max_bytes: int) -> None:
-    """Add the computed lines that the request asks for, and tell the draft which items they cover."""
+def add_state(draft: Draft, own: OwnItems, request: Request, budget: int) -> bool:
+    """Add the computed lines that the request asks for, and tell the draft which items they cover. Return whether they
+    answer it. `budget` is the size of the whole text in bytes."""
+    max_bytes, is_answered = int(_STATE_SHARE * budget), False
     for line in find_sum_lines(own, request):
-        if _add_shortened(draft, line, max_bytes) and len(line.items) >= _MIN_SUMMED:
+        is_large = len(line.items) >= _MIN_SUMMED
+        room = max_bytes if is_large or is_answered else int(_SMALL_SUM_SHARE * budget)
+        if _add_shortened(draft, line, room) and is_large:
             draft.cover(line.items)
+            is_answered = True
+    sum_count = len(draft.state)
     if request.labels[Ask.TASKS] >= (_MIN_CUED if _asks(request, ABOUT_OWN_LIST) else MIN_PROBABILITY):
         tasks = WorkLists(own, "Task")
         lists = [tasks.list_to_dos(), tasks.list_appointments()]
         for each in reversed(lists) if _asks(request, ABOUT_CALENDAR) else lists:
             _add_list(draft, each, max_bytes)
         draft.cover(tasks.finished if draft.state else ())
-    add_thread(draft, own, request, max_bytes)
+    add_thread(draft, own, request, budget)
     if Ask.PROFILE in request.labels or (not draft.state and _asks(request, ABOUT_GOALS)):
         _add_list(draft, WorkLists(own, "Goal").list_goals(), max_bytes)
+    return is_answered or len(draft.state) > sum_count
 
 
 def _asks(request: Request, cue: re.Pattern[str]) -> bool:

@@ -19,8 +19,6 @@ from memql.syntax.quoting import quote_string
 _CLAUSE_END = re.compile(r"[,;.!?] ")
 _MIN_NAMED_SHARE = 0.6
 """The share of a clause's words that a thread must have."""
-_WHOLE_SHARE = 1.24
-"""How much more than other computed lines a thread may take: nearly all, since its lines are sentences."""
 _MAX_SENTENCES, _MAX_FAILURES, _SENTENCES_BESIDE_SUMMARY = 120, 8, 8
 _LABEL_BYTES = len("[S10] \n\n")
 
@@ -33,7 +31,6 @@ def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) ->
         return
     links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))
     sentences = [sentence for link in links for sentence in own.read_sentences(link)]
-    max_bytes = int(_WHOLE_SHARE * max_bytes)
     for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")) if sentences else ():
         longest = _describe(own, thread, sentences, len(sentences) - 1, summary)
         if (room := max_bytes - len(longest.text.encode()) - _LABEL_BYTES) > draft.size:
