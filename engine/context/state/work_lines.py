@@ -21,7 +21,8 @@ _UNFINISHED = "NOT w.status IN ['done', 'abandoned']"
 
 @dataclass(frozen=True, slots=True)
 class WorkList:
-    """A list whose `lines` are sorted by urgency, so that its beginning is a shorter list."""
+    """A list whose `lines` are sorted by urgency, so that its beginning is a shorter list. What may already be done
+    comes last."""
 
     title: str
     lines: Sequence[StateLine]
@@ -53,7 +54,7 @@ class WorkLists:
         ]
         self._has_duplicates = len(distinct) < len(tracked)
         unfinished = (item for item in (*written, *distinct) if not _is_finished(item))
-        self._items = sorted(unfinished, key=lambda item: (_read_due(item), -self._find_last_mention(item)))
+        self._items = sorted(unfinished, key=self._rank)
 
     def list_to_dos(self) -> WorkList:
         items = [item for item in self._items if item.properties.get("category") != "appointment"]
@@ -69,6 +70,10 @@ class WorkLists:
 
     def list_goals(self) -> WorkList:
         return self._create_list("Goals that the user hasn't given up or reached", self._items, "")
+
+    def _rank(self, item: ItemState) -> tuple[bool, int, int]:
+        has_doubt = any(each.is_doubt for each in self._links.get(item.root, ()))
+        return has_doubt, _read_due(item), -self._find_last_mention(item)
 
     def _create_list(self, title: str, items: Sequence[ItemState], condition: str) -> WorkList:
         own = self._own

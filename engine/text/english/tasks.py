@@ -29,25 +29,27 @@ _ADVERBS = (
     r"|urgently|honestly|seriously|totally|already|even|desperately|then) ){0,3}"
 )
 _OPENING = (
-    r"\A\W*(?:(?:oh|ok|okay|k|ugh|right|well|so|and|but|also|anyway|btw|yeah|yes|yep|no wait|wait|hey|pls|please|plus"
+    r"\A\W*(?:(?:oh|ok|okay|k|ugh|right|well|so|and|n|but|also|anyway|btw|that reminds me|yeah|yes|yep|no wait|wait"
+    r"|hey|pls|please|plus"
     r"|lol|then|now|actually|finally|just|sorry|to(?! ?do))\b\W*){0,4}"
 )
 _LIST = r"(?:my|the|our) (?:(?:[\w-]+ ){0,2}?(?:to[- ]?dos?(?: list)?|tasks|calendar|diary|reminders)|(?:\w+ )??list)\b"
 _NOT = r"(?:not|never|\w+n't|(?:do|did|does|have|has|had|is|are|was|ca|wo|could)nt|cannot)"
 _PAST = rf"(?:\w+[^e\W]ed|{'|'.join(sorted(BASIC_FORMS))})"
+_WEEKDAY = r"(?:(?:mon|tues|wednes|thurs|fri|satur|sun)day|mon|tues?|weds?|thur?s?|fri|sat|sun)"
 _WE = r"(?:i|we)(?:'?(?:ve|m)|'ll|'d|'re| am| are| will| have)?"
 
 # Clauses
 
 SEPARATOR = re.compile(
-    r"[,;:](?!\d\d)|[()—…]|\.{2,9}| [-–+&](?= )|\b(?:and|but|so(?! (?:much|many|far|done))|then|plus|because|cos|coz"
+    r"[,;:](?!\d\d)|[()—…]|\.{2,9}| [-–+&n](?= )|\b(?:and|but|so(?! (?:much|many|far|done))|then|plus|because|cos|coz"
     r"|cuz"
     r"|since|(?:al)?though|which|when|while|if|unless|otherwise|once)\b(?!-)"
 )
-JOINT = re.compile(r"(?:[\s,;+&]|and\b|then\b|plus\b)*")
+JOINT = re.compile(r"(?:[\s,;+&]|(?:and|n)\b|then\b|plus\b)*")
 """What stands between the items of a list."""
-AND = re.compile(r"\band\b|[&+]")
-ADDITIVE = re.compile(r"\W*(?:oh )?(?:and|also|plus)\b")
+AND = re.compile(r"\b(?:and|n)\b|[&+]")
+ADDITIVE = re.compile(r"\W*(?:oh )?(?:and|n|also|plus)\b")
 CONDITION = re.compile(r"\b(?:if|unless|whether|suppose|imagine|in case)\b")
 SUBORDINATION = re.compile(r"\b(?:if|unless|when|once)\b")
 OPENING = re.compile(_OPENING)
@@ -65,10 +67,11 @@ REQUEST = re.compile(
     r"\b(?:(?:can|could|would|will) (?:you|u)\b(?! (?:please )?remind)|help\b|how (?:do|can|should|would|to)\b|assist"
     r"|any (?:tips|ideas|advice|suggestions)|(?:give|show|tell) me\b|what should\b|here(?:'s| is| are)\b)"
 )
-RELATIVE = re.compile(r"\b(?:that|which) \Z")
-ONLY_PRONOUN = re.compile(
-    r"\w+(?: and \w+)?(?: up| for| to)? (?:(?:it|them|him|her)(?: \w+ed)?|that|this|those|one|some|mine)(?: (?:up|off"
-    r"|out|in|back|again|done))?"
+RELATIVE = re.compile(r"\b(?:that|which|what) \Z")
+LACKS_OBJECT = re.compile(
+    r"\A\w+(?: \w+)?(?: up| for| to)? (?:it|them)\b|\A(?:take|bring|send|give|post|drop|return)(?: back)?(?: to\b|\Z)"
+    r"|\b(?:it|them|him|her|that|this|those|one|some|mine|more|there)(?: (?:up|off|out|in|back|again|\w+ed|done))?"
+    r"(?:\Z| to\b)"
 )
 """An action that can't be understood alone: "pick it up"."""
 ON_PRONOUN = re.compile(r"\w+ (?:it|them|that)\b(?: \w+)?\Z|\w+ (?:it|them)\b")
@@ -81,7 +84,8 @@ DETERMINER = re.compile(r"(?:the|an?|my|our|his|her|their|some)\b")
 # Things to do
 
 _MUST = (
-    r"(?:need to|need 2|(?:have |ve )?(?:still )?(?:got to|gotta)|have (?:yet )?to|hafta|must|(?:supposed|meant) to"
+    r"(?:need to|need 2|(?:have |ve )?(?:still )?(?:got to|gotta)|have (?:yet )?to|(?<=ve )to|hafta|must|(?:supposed"
+    r"|meant) to"
     r"|promised (?:\w+ ){0,2}?(?:to|i'?d|i would))"
 )
 OBLIGATION = re.compile(
@@ -99,14 +103,23 @@ REMINDER = re.compile(
 )
 ADDITION = re.compile(
     r"\b(?:add|put|stick|pop) (?P<item>.{1,80}?) (?:to|on|onto|in) "
-    r"(?:my|the|our) (?:list|(?:\w+ )?(?:to[- ]?dos?|tasks?|reminders))\b"
+    r"(?:my|the|our) (?:list|jobs|(?:\w+ )?(?:to[- ]?dos?|tasks?|reminders))\b"
 )
 PROMISE = re.compile(
-    rf"(?:\b(?:i|we)(?:'ll| will|(?:'?m| am) (?:going to|gonna|planning to)| plan to)|\bill|\Agonna) {_ADVERBS}"
+    rf"(?:(?:\b{_WE} |{_OPENING}(?=want|going|said))(?:(?!(?!said){_PAST}|was|were|them|him|her"
+    rf"|you)[\w']+ ){{0,5}}?(?:to|gonna|i'?d)|\b(?:i|we)(?:'ll| will)|\bill|\bit(?:'?s| is) time to"
+    rf"|\Agonna) {_ADVERBS}"
+)
+"""Any words by which the speaker may take something on. Only the label tells whether they do."""
+WANT = re.compile(rf"(?:\b{_WE} |{_OPENING}){_ADVERBS}(?=need (?!to\b|you|it\b|help))")
+OTHERS_DUTY = re.compile(
+    r"(?:\b(?:has|needs|wants|is|will|should)|s(?: got| supposed| meant| going)) to (?!be\b|go (?:out|in|back|off))"
 )
 NEED_OF_THING = re.compile(
-    rf"(?<=\w) {_ADVERBS}(?:needs? (?:to be |an? )?(?P<verb>\w+(?:ing|ed)(?<!thing)|(?<=a )(?:clean|wash|service))\b"
-    r"|(?:is |are )?due\b(?! to))"
+    rf"(?:(?<=\w) |\A){_ADVERBS}(?:(?:needs?|ha(?:s|ve)(?= to be)) (?:to be |an? |another )?"
+    r"(?P<verb>\w+(?:ing|ed)(?<!thing)|(?<=to be )\w+|(?:clean|wash|service|cut))\b|(?P<thing>needs) (?=an? |another "
+    r"|new )"
+    r"|(?:is |are )?due\b(?! to)|(?:has to|needs to|must) go (?:out|in|back|off)\b|(?:expires?|runs? out)\b)"
 )
 BACKLOG = re.compile(
     r"\b(?:i|we)(?:'?ve)? (?:still |also )?(?:have|got|have got) (?P<action>(?:\S+ ){1,4}?(?:left )?to (?P<verb>\w+).*)"
@@ -117,14 +130,28 @@ CAUSATIVE = re.compile(rf"\A(?:get|have) (?:\S+ ){{1,5}}?(?<!the )(?<!a )(?<!som
 """What somebody else is to do: "get the bike serviced"."""
 LIST_HEAD = re.compile(
     r"\b(?:to[- ]?dos?(?: list)?|(?:my|weekend|today'?s|this week'?s) (?:list|jobs|tasks)|chores|errands|reminders?"
-    r"|pending|outstanding|note to self|i (?:still )?(?:need|have|got) to)\b(?: [\w']+){0,3}\W*\Z|\A(?:tasks|jobs)\W*\Z"
+    r"|(?:jobs|tasks|things|list) for|pending|outstanding|note to self|i (?:still )?(?:need|have"
+    r"|got) to)\b(?: [\w']+){0,3}\W*\Z|\A(?:tasks|jobs|add)\W*\Z"
 )
 BULLET = re.compile(r"\s*(?:[-*•–]|\d{1,2}[.)])\s+(?:\[ ?\]\s*)?")
+NEW_DEADLINE = re.compile(
+    r"\A(?:(?:it|they|that) (?:ha(?:s|ve)|needs?) to be|(?:it'?s|it is|they'?re|they are) due"
+    r"|(?:the )?deadline(?: is)?)\b"
+    r"(?! \w+ed\b)"
+)
+"""The date of something that was just named."""
+NOTE = re.compile(
+    r"\b(?:add(?: that| it)?|put (?:that|it) down|(?:put|more) (?:that |it )?(?:for|on) (?:the |my )?list)(?: please"
+    r"| pls"
+    r"| too)?\W*\Z"
+)
+"""The end of a sentence that asks to keep what it says, or what follows."""
 DUE = re.compile(r"\bdue\b")
-DEADLINE = re.compile(r"\b(?:deadline|due|last (?:date|day)|closes|by|before)\b")
+DEADLINE = re.compile(r"\b(?:deadline|due|last (?:date|day)|closes|by|before|until|till)\b")
 TITLE_END = re.compile(
     r" (?:(?:that |as |before |after |until |where )?(?:i|im|ive|we|he|hes|she|shes|they)\b"
-    r"|(?:it's|its|it (?:still )?(?:is|has|was|keeps)|before (?:it|any\w+)|or else|at some point|as well|asap|btw|tbh"
+    r"|(?:it's|its|it (?:still )?(?:is|has|was|keeps)|before (?:it|any\w+)|or (?:else|it)|at some (?:point|stage)"
+    r"|as well|asap|btw|tbh"
     r"|lol"
     r"|obvs|obviously|pls|please|tho|soon|sometime|eventually|in order to|to (?:make sure|ensure|see if)|instead)\b"
     r"|(?:next time|anyway|for (?:ages|weeks|months|a while))\b)"
@@ -137,13 +164,15 @@ IDIOM = re.compile(
     r"|.*\bnow\Z"
     r"|get (?:started|organi[sz]ed|an? (?:\w+ )?(?:sense|idea|feel|grip|handle)|back to|ready|on with|better|used"
     r"|over|through|to|up|my (?:act|head|life)|(?:some|more) (?:sleep|rest))\b"
-    r"|make (?:sure|it|an effort|peace)|take (?:a (?:break|breath|step|moment|look)|care of my|things)|work on"
+    r"|make (?:sure|it|an effort|peace)|pick this up|take (?:a (?:break|breath|step|moment|look)|care of my|things)"
+    r"|work on"
     r"|give (?:it|that|this|them)\b(?! back)|(?:check|look into) (?:it|that|this|them|those)\b|start \w+ing"
     r"|find (?:a (?:way|balance)|ways|out)|do (?:it|that|this|more|better|something)\b|see (?:it|that|if|how|what)"
 )
 GENERALITY = re.compile(
-    r"\b(?:every|each|always|usually|often|sometimes|daily|regularly|whenever|someday|one day|these days|your?)\b"
-    r"|\b(?:more|less)\Z"
+    r"\b(?:every|each|always|usually|often|sometimes|daily|regularly|whenever|someday|one day|these days"
+    r"|(?<!thank )your?)\b"
+    r"|(?<!order)(?<!buy)(?<!get) (?:more|less)\Z"
 )
 """A habit, a wish, or words to the assistant."""
 
@@ -153,35 +182,46 @@ APPOINTMENT_HEAD = re.compile(
     rf"(?:.* that (?=the |my )|{_OPENING})(?:{_WE} |there(?:'?s| is) )?{_ADVERBS}(?:(?:(?:need to "
     r"|must )?remember(?: that)?|have got|have|got"
     r"|(?:been|going|off) to|(?:(?:s?he|they) )?\w+(?: (?:up )?(?:for|to))?(?= an? )|signed up for|booked|scheduled"
-    r"|moved) "
+    r"|moved|(?:\w+ (?:asked|had) to )?(?:move|push)|set(?! up)) "
     r"(?!it\b|them\b|one\b))?(?:(?:an?|the|my|our) )?"
 )
 APPOINTMENT_TAIL = re.compile(
     r"(?:'s)?(?: (?:is|are|was|has|have|been|will|be|now|all|got|booked|set|planned|fixed|confirmed|coming up|happening"
     r"|on|for|at|in|to|from|the|of|beginning|starting|(?:re)?scheduled|moved|pushed|postponed|shifted"
-    r"|starts?)){0,7}\s*\Z"
+    r"|starts?|tmrw?)){0,7}\s*\Z"
 )
-BOOKING = re.compile(r"\b(?:booked|scheduled|arranged|confirmed|invited|signed up|registered|(?:got|made|took) an?)\b")
+BOOKING = re.compile(
+    r"\b(?:booked|set|scheduled|arranged|confirmed|invited|signed up|registered|(?:got|made|took) an?)\b"
+)
 MOVE = re.compile(
     r"\b(?:moved|pushed|postponed|rescheduled|rebooked|shifted|shoved|bumped|changed|switched|updated|deferred|delayed"
+    r"|(?:move|push|postpone|reschedule|shift)(?= .*\bto\b)"
     r"|extended|brought forward|put back|make (?:it|that)|i meant|now|instead)\b"
 )
-NO_NAME = re.compile(rf"{MOVE.pattern}|\b(?:coming|starts?|starting|booked|scheduled|due|same)\b")
+FORMER_DATE = re.compile(r"(?<!now )\bfrom (?:\S+ ){1,4}?(?=to )")
+PRONOUN_SUBJECT = re.compile(r"(?:it|they|that|this)(?:'?s|'?re)?\b")
+NO_NAME = re.compile(rf"{MOVE.pattern}|\b(?:plan|deadline|coming|starts?|starting|booked|scheduled|due|same)\b")
+SEQUEL = re.compile(r"follow[- ]?up|review|check[- ]?up|results?|call|next \w+")
+"""The name of an appointment that doesn't say with whom."""
 COPULA = re.compile(r"\s*(?:is (?=the |my |our ))?")
 SUBJECT_OR_DETERMINER = re.compile(rf"{_WE}\b|{DETERMINER.pattern}")
 BARE_SUBJECT = re.compile(rf"\b{_WE} {_ADVERBS}\Z")
 INTRODUCTION = re.compile(r"\b(?:an?|to|for the) \Z")
 """The end of a head that brings up a new matter."""
+NOUN_PHRASE = re.compile(r".*\b(?:an?|(?:for|about|into|with|got|has|have) the|my|our) (?=\w)")
+"""What comes before the last thing that a clause brings up: "she talked me into a" quiz."""
 FRAGMENT = re.compile(
-    rf"(?:{'|'.join(sorted(PREPOSITIONS))}|it|its|they|theyre|he|hes|she|shes|u|that|thats|there|is|be|needs?|try(?:ing)?|want"
-    r"|spend|getting)\b"
+    rf"(?:{'|'.join(sorted(PREPOSITIONS))}|it|its|they|theyre|he|hes|she|shes|u|that|thats|there|is|be|needs?"
+    rf"|try(?:ing)?|want"
+    r"|spend|getting|leav(?:e|ing)|com(?:e|ing)|back|home|change|mention|say|{_WEEKDAY})\b"
 )
+IMPERATIVE = re.compile(rf"(?!{_PAST}\b|{_WEEKDAY}\b|\w+(?:ing|ly|[^s]s)\b|half\b)[a-z]+ (?:the|my|our) (?!\d)")
 ORDER = re.compile(rf"\w+ (?:me|to|{DETERMINER.pattern})\b")
-SIMPLE_PAST = re.compile(rf"\b(?:was|were)\b|\b(?:i|we|he|she|they) {_ADVERBS}{_PAST}\b|\A{_PAST}\b")
+SIMPLE_PAST = re.compile(rf"\b(?:was|were)\b|\b(?:i|we) {_ADVERBS}{_PAST}\b|\A{_PAST}\b")
 
 # What becomes of them
 
-PAST = re.compile(rf"\b{_PAST}\b")
+PAST = re.compile(rf"(?<!the )(?<!\bmy )(?<!\ba )\b{_PAST}\b")
 COMPLETION = re.compile(
     r"\b(?:(?<!so )done|did|sorted|finished|completed|(?<=is )complete|handled|dealt with|t(?:aken|ook) care of"
     r"|got a?round to"
@@ -189,9 +229,14 @@ COMPLETION = re.compile(
     r"|check)(?:ed)? (?:\w+ ){0,3}off)\b"
     r"|[✓✔✅]"
 )
-RESULT = re.compile(r"(?:\b(?:is|are)|s) (?:now |finally |all )?(?:back|on its way|(?:in|on|here)\Z)\b")
+RESULT = re.compile(
+    r"(?:\b(?:is|are)|s) (?:now |finally |all )?(?:back|on its way|in the (?:post|mail)|(?:in|on|here)(?=\Z| and ))\b"
+)
+DISPATCH = re.compile(r"(?:(?<=is )|(?<=are )|\A)in the (?:post|mail)\b|\bon its way\b|\bgone (?:off|out)\b")
+"""States that say that something was sent."""
+SEND = "send"
 REMOVAL = re.compile(
-    rf"\b(?:off|(?:removed?|delete|drop)\b.{{0,80}}? from|no longer on) {_LIST}|\btake (?:that|it|this"
+    rf"\b(?:off|(?:removed?|delete|drop)\b.{{0,80}}? from|no longer on) {_LIST}|\boff my plate\b|\btake (?:that|it|this"
     r"|them)(?: one)? off\Z"
     r"|\b(?:tick|cross) (?:\w+ ){0,3}off\b"
 )
@@ -199,12 +244,13 @@ ABANDONMENT = re.compile(
     rf"(?:\b(?:{_WE}|to) |{_OPENING}){_ADVERBS}(?:pull|dropp?|back)(?:ed|ing)? out\b"
     r"|\b(?:call(?:ed|ing) (?:it )?off|cancell?(?:ed|ing)|had to cancel|fell through|(?:scrapp|binn|ditch|skipp"
     r"|abandon)(?:ed|ing)"
-    r"|g[ia]v(?:e|en|ing) up on|decided (?:against|not to)|no need (?:to|for)|changed my mind about|never ?mind"
+    r"|g[ia]v(?:e|en|ing) up(?: on|\Z)|decided (?:against|not to)|no need (?:to|for)|changed my mind about|never ?mind"
     r"|no longer (?:need|have to|want|plan|\w+ing)|not (?:bothering|happening|needed)"
     r"|(?:don'?t|do not|won'?t) (?:need|have to|bother))\b"
     rf"|{_OPENING}(?:(?:you can )?(?:forget|scrap|scratch|skip|ditch|bin|drop(?! .*\boff)|cancel)"
     rf"|(?:{_WE} )?not (?:gonna|doing|going|\w+ing(?= (?:the|my)\b)))\b"
-    rf"|(?:\b(?:is|are)|s) off(?=\Z| now| btw)|\b{_NOT} (?=.{{0,80}}\b(?:after all|any ?more)\b)"
+    rf"|(?:\b(?:is|are)|s) off(?=\Z| now| btw| to(?:night|day|morrow))|\b{_NOT} (?=.{{0,80}}\b(?:after all"
+    rf"|any ?more)\b)"
 )
 DOUBT = re.compile(
     r"\b(?:might|(?<!\d )(?<!of )(?<!in )may(?! \d)|maybe|perhaps|would|could|should|wish|hope|hoping|almost|nearly"
@@ -215,12 +261,13 @@ POSTPONEMENT = re.compile(
     r"\b(?:today|tonight|yet|for now|right now|this (?:week|weekend|morning|evening)|until|till)\b"
 )
 UNFINISHED = re.compile(
-    r"\b(?:will|\w+'ll|gonna|going to|needs?|needed|wants?|wanted|must|ha(?:ve|s|d) to|got to|gotta|yet|still|partly"
+    r"\b(?:will|\w+'ll|gonna|going to|went to (?=buy|get|pick|collect|pay)|needs?|needed|wants?|wanted|must|ha(?:ve|s"
+    r"|d) to|got to|gotta|yet|still|partly"
     r"|half(?:way| of| done| finished| the)|mostly|start(?:ed|ing)|began|tried|trying|forgot|failed|meant|supposed"
     r"|about to|waiting|being|getting|to be|to get|last (?:year|time)|years ago|used to|so done|wrong|(?:part|some"
     r"|most) of)\b"
 )
-OTHER_SUBJECT = re.compile(rf"{_OPENING}(?P<subject>(?:[\w']+ ){{0,3}}?){_PAST} (?:the|an?|his|her|their|me|us)\b")
+OTHER_SUBJECT = re.compile(rf"{_OPENING}(?P<subject>(?:[\w']+ ){{0,3}}?){_PAST} (?:the|an?|his|her|their|me|us|it)\b")
 SPEAKER = re.compile(r"\b(?:i|ive|we|weve)\b")
 FAILURE = re.compile(rf"(?:no|nobody)\b|(?:(?:it|they|he|she) )?{_NOT}\b")
 """How the clause after a vain attempt begins: "rang them, no answer"."""
@@ -235,9 +282,8 @@ ASKS_IF_DONE = re.compile(r"\b(?:did you|have you|were you able)\b")
 CUE = re.compile(
     r"\b(?:off|out of|list|to[- ]?dos?|tasks?|remind|forget|longer|any ?more|after all|no need|not (?:\w+ing|gonna)"
     r"|scrap\w*|scratch|ditch\w*|cancel\w*|never ?mind|don'?t need|moved|pushed|postponed|rescheduled|gotta|must"
-    r"|(?:need|have|got) to|needs \w+ing|done|did the|sorted|finished|completed|able to|managed|care of|booked|bought"
-    r"|ordered|paid|sent|rang|called|got|grabbed|picked|spoke|came|arrived|back from|(?:is|are) (?:in|on|back)(?! \w)"
-    r"|(?:pulled|dropped|backed) out|meant|time to)\b|[✓✔✅]"
+    r"|(?:need|have|got) to|needs \w+ing|done|did the|sorted|finished|completed|able to|care of|back from|meant"
+    r"|time to)\b|[✓✔✅]"
 )
 """Words after which a sentence is read whatever its labels, which miss much of what is typed in a hurry."""
 
@@ -245,7 +291,6 @@ CUE = re.compile(
 
 NUMBERS = {word: int(number) for word, number in NUMERALS.items()}
 _HOUR = r"(?:[01]?\d|2[0-3]|one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve)"
-_WEEKDAY = r"(?:(?:mon|tues|wednes|thurs|fri|satur|sun)day|mon|tues?|weds?|thur?s?|fri|sat|sun)"
 _MONTH = r"(?:jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)"
 CLOCK = re.compile(
     rf"(?<![\w$€£.:/-])(?P<at>(?:at|@|around|by) ?)?(?P<half>half (?:past )?)?(?P<hour>{_HOUR})"
@@ -254,6 +299,8 @@ CLOCK = re.compile(
 )
 EVENING = re.compile(r"\b(?:tonight|evening|night|dinner|supper|drinks|party|concert|gig|afternoon)\b")
 SAME_TIME = re.compile(r"\b(?:same time|meant)\b")
+BARE_WEEKDAY = re.compile(rf"(?<!next )(?<!this )(?<!on )\b{_WEEKDAY}\b")
+DATE = re.compile(rf"\d(?:st|nd|rd|th)\b|\d {_MONTH}|\b{_MONTH}\w* \d")
 MONTH_OF_DATE = re.compile(rf"(?<=\d ){_MONTH}|\b{_MONTH}(?=\w* \d)")
 """Beside a number, "may" and "march" are months even in lower case."""
 _UNITS = "first second third fourth fifth sixth seventh eighth ninth".split()

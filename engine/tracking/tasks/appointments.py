@@ -7,10 +7,12 @@ from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.tracking.tasks.clauses import Clause, is_statement, shorten
+from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.matters import lower, read_matter
-from engine.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Plan
+from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Plan
 
-_MAX_DISTANCE = 3
+_SURE = 0.75
+_MAX_DISTANCE = 4
 """Clauses between a date and the name that it belongs to."""
 _MAX_CLAUSE_WORDS = 10
 """Of a title that is a clause: "the landlord wants us at his office"."""
@@ -19,27 +21,46 @@ _MAX_CLAUSE_WORDS = 10
 def find_appointments(
     sentence: AnnotatedSentence, clauses: Sequence[Clause], before: Sequence[Clause]
 ) -> Iterator[Plan]:
-    """Iterate over the appointments in some clauses of a sentence. `before` are those of the sentence before it."""
+    """Iterate over the appointments in some clauses of a sentence. `before` are those of the sentences before it."""
     probability = sentence.labels[Act.APPOINTMENT]
-    if probability < (PLAUSIBLE if is_statement(sentence) else LIKELY):
+    if probability < (CONCEIVABLE if is_statement(sentence) else LIKELY):
         return
-    if sentence.labels.find_max((Ask.DRAFT, Ask.ADVICE, Ask.GENERAL)) > probability:
+    if sentence.labels.find_max((Ask.DRAFT, Ask.ADVICE, Ask.GENERAL)) > max(probability, LIKELY):
         return
     for index, clause in enumerate(clauses[:-1] if sentence.is_question else clauses):
         due, end = clause.find_due(), clause.end
-        if not due.day or due.is_vague or not _is_certain(clause):
-            continue
-        if probability < MIN_PROBABILITY and not (due.clock or english.BOOKING.search(clause.text)):
+        if not due.day or due.is_vague or not _is_certain(_cut_run_on(clause, due)):
             continue
         for following in clauses[index + 1 : index + 2]:
             if not due.clock and (later := following.find_due()).clock and not later.day:
                 due, end = replace(due, clock=later.clock), following.end
-        earlier = [*before, *clauses[:index]][-_MAX_DISTANCE:]
-        if named := _find_name(
-            clause, earlier, may_be_clause=probability >= LIKELY or english.BOOKING.search(clause.text) is not None
+        is_exact = bool(due.clock and english.DATE.search(clause.text))
+        is_booked = english.BOOKING.search(clause.text) is not None
+        if probability < (
+            CONCEIVABLE if is_exact else PLAUSIBLE if due.clock or is_booked else _find_threshold(clause)
         ):
+            continue
+        earlier = [*before, *clauses[:index]][-_MAX_DISTANCE:]
+        named = _find_name(clause, earlier, may_be_clause=probability >= LIKELY or is_booked or is_exact)
+        if named := named or (_find_last_thing(earlier) if is_exact else None):
             start, title = named
+            topic = next((each for each in earlier if read_matter(each.text)), None)
+            if topic and english.SEQUEL.fullmatch(lower(title)):
+                start, title = topic.start, f"{title} ({shorten(topic.skip(english.OPENING).quote())})"
             yield Plan("appointment", start, end, title[0].upper() + title[1:], "", read_matter(title), due)
+
+
+def _find_threshold(clause: Clause) -> float:
+    """Return the probability that a day without an hour needs. A bare weekday is mostly one of a trip or a habit."""
+    return (
+        _SURE if english.BARE_WEEKDAY.search(clause.text) and not english.DATE.search(clause.text) else MIN_PROBABILITY
+    )
+
+
+def _cut_run_on(clause: Clause, due: Due) -> Clause:
+    """Leave out the statement that follows a date without a comma."""
+    following = english.SPEAKER.search(clause.text, due.spans[-1][1]) if due.spans[0][0] else None
+    return clause.cut(0, following.start()) if following else clause
 
 
 def _is_certain(clause: Clause) -> bool:
@@ -67,7 +88,9 @@ def _find_name(clause: Clause, earlier: Sequence[Clause], *, may_be_clause: bool
     if name := _read_name(before):
         is_clause = english.FINITE.search(lower(name)) or english.PAST.match(lower(name))
         is_clear = may_be_clause and len(name.split()) <= _MAX_CLAUSE_WORDS
-        return (clause.start, name) if (is_clear or not is_clause) and _can_stand_alone(before, name) else None
+        if (is_clear or not is_clause) and _can_stand_alone(before, name):
+            return clause.start, name
+        return _find_last_thing([before]) if may_be_clause else None
     candidates = [after] if english.SUBJECT_OR_DETERMINER.match(after.text) or after.is_name else []
     for each in reversed(earlier):
         is_introduced = english.INTRODUCTION.search(each.text[: each.skip(english.APPOINTMENT_HEAD).start - each.start])
@@ -81,6 +104,15 @@ def _find_name(clause: Clause, earlier: Sequence[Clause], *, may_be_clause: bool
     for each in candidates:
         if (name := _read_name(each)) and not english.FINITE.search(lower(name)) and _can_stand_alone(each, name):
             return min(each.start, clause.start), name
+    return None
+
+
+def _find_last_thing(clauses: Sequence[Clause]) -> tuple[int, str] | None:
+    """Return the start of the last clause that brings up a thing, and its name: "she talked me into a quiz"."""
+    for each in reversed(clauses):
+        is_candidate = english.NOUN_PHRASE.match(each.text) and not each.find_due()
+        if is_candidate and (name := _read_name(each.skip(english.NOUN_PHRASE))):
+            return each.start, name
     return None
 
 

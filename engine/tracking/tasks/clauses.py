@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
 from engine.tracking.tasks.dates import Due, find_due
-from engine.tracking.tasks.matters import lower
+from engine.tracking.tasks.matters import lower, read_matter, stem_all
 from engine.tracking.turns import Turn
 
 _MAX_NAME_WORDS = 4
@@ -45,9 +45,13 @@ class Clause:
 
     @property
     def is_chore(self) -> bool:
-        """Whether it begins with the basic form of a verb such as "buy"."""
-        verb, *rest = self.skip(english.OPENING).text.split() or [""]
-        return verb in english.CHORE_VERBS and not any(map(english.FINITE.fullmatch, rest[:2]))
+        """Whether it begins with the basic form of a verb: one such as "buy", or any word before "the"."""
+        text = self.skip(english.OPENING).text
+        verb, *rest = text.split() or [""]
+        is_verb = verb not in english.NO_CHORE_VERBS and english.IMPERATIVE.match(text) and read_matter(verb)
+        return bool(verb in english.CHORE_VERBS or (is_verb and not english.FINITE.match(verb))) and not any(
+            map(english.FINITE.fullmatch, rest[:2])
+        )
 
     def cut(self, start: int, end: int | None = None) -> "Clause":
         """Return the part between these characters of `text`."""
@@ -86,6 +90,24 @@ def split_clauses(turn: Turn, sentence: AnnotatedSentence) -> Iterator[Clause]:
 
 def is_statement(sentence: AnnotatedSentence) -> bool:
     return not sentence.is_question and not english.QUESTION.match(lower(sentence.sincere_words))
+
+
+def find_topic(before: Sequence[Clause], clause: Clause, *, is_needed: bool) -> Clause | None:
+    """Return the words before a clause that say what it is about: "the tap is dripping". Unless they are needed, only
+    a statement about a thing will do, in the clause just before."""
+    for each in reversed(before):
+        topic = each.skip(english.OPENING)
+        if obligation := english.OBLIGATION.search(topic.text) or english.REMINDER.search(topic.text):
+            topic = topic.cut(0, obligation.start())
+        verbs = stem_all(english.PAST.findall(topic.text))
+        if not read_matter(shorten(topic.quote(topic.find_due().spans)), verbs) or english.PROMISE.search(topic.text):
+            continue
+        if english.PRONOUN_SUBJECT.match(topic.text) or english.QUESTION.match(each.text) or each.end > clause.start:
+            continue
+        is_about_thing = english.FINITE.search(topic.text) and not english.SPEAKER.search(topic.text)
+        is_near = not any(mark in clause.turn.text.text[each.end : clause.start] for mark in ".!?\n")
+        return topic if is_needed or (is_about_thing and is_near) else None
+    return None
 
 
 def shorten(words: str) -> str:

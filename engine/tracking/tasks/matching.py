@@ -1,24 +1,35 @@
-"""Decide whether later words are about a task: by the words that they share, and by their vectors where those leave it
-open. A task that is wrongly ended is lost, so anything short of certain is only a doubt."""
+"""Decide whether later words are about a task: by the words that they share, their vectors and their labels.
+A task that is wrongly ended is lost, so anything short of certain is only a doubt."""
 
 from enum import IntEnum
 
 from engine.text.english import tasks as english
-from engine.text.labels.labels import MIN_PROBABILITY
 from engine.tracking.tasks.matters import Matter, stem_all
-from engine.tracking.tasks.mentions import PLAUSIBLE, Outcome, Plan, Report
+from engine.tracking.tasks.mentions import CONCEIVABLE, PLAUSIBLE, Outcome, Plan, Report
 from engine.tracking.turns import PhraseModel
 
 # Cosines of two phrases
 _SAME = 0.8
-_CLOSE = 0.6
-_RELATED = 0.4
+_CLOSE = 0.7
+_RELATED = 0.37
+
+# The evidence of a report is its cosine, plus these shares of what else speaks for it
+_COVERAGE_WEIGHT = 0.1
+_LABEL_WEIGHT = 0.4
+_EXPLICIT_WEIGHT = 0.15
+_CERTAIN = 0.98
+_CERTAIN_BY_ITSELF = 1.08
+"""With neither a fitting verb nor the label `done`."""
+_DOUBTFUL = 0.65
+_SHARED_WORD_LEAD = 0.2
+"""Of a doubt with a word of the task over one that only resembles it."""
+_ENOUGH_WORDS = 3
+"""So many shared words name a matter, whatever stands beside them."""
 
 _ALIKE = [stem_all(group) for group in english.ALIKE_VERBS]
 _GROUPED_VERBS = frozenset[str]().union(*_ALIKE)
 _HANDOVERS, _FINISHING = stem_all(english.HANDOVER_VERBS), stem_all(english.FINISHING_VERBS)
-_VERBS = _GROUPED_VERBS | stem_all(english.CHORE_VERBS)
-_TELLING_VERBS = _VERBS - stem_all(english.EMPTY_WORDS)
+_TELLING_VERBS = _GROUPED_VERBS - stem_all(english.EMPTY_WORDS)
 
 
 class Certainty(IntEnum):
@@ -34,35 +45,38 @@ def is_repetition(known: Plan, plan: Plan, model: PhraseModel) -> bool:
         return False
     if known.verb and plan.verb and not _are_alike(known.verb, plan.verb):
         return not {known.verb, plan.verb} <= _GROUPED_VERBS and _compare(old, new, model) >= _SAME
-    is_part = (old.terms <= new.terms or new.terms <= old.terms) and not old.core.isdisjoint(new.core)
-    return is_part or _compare(old, new, model) >= _SAME
+    if new.terms <= old.terms and not old.core.isdisjoint(new.core):
+        return True
+    return _compare(old, new, model) >= (_CLOSE if old.terms <= new.terms else _SAME)
 
 
 def match_report(plan: Plan, report: Report, matter: Matter, model: PhraseModel) -> tuple[Certainty, float]:
-    """Return how certainly a report on a matter is about a plan, and a score by which equally certain ones compare."""
-    own = plan.matter
-    has_verb = any(_are_alike(plan.verb, each) for each in report.verbs) or plan.verb in matter.terms
-    if own.terms.isdisjoint(matter.terms):
-        is_telling = report.probability >= MIN_PROBABILITY or plan.verb in report.verbs
-        cosine = _compare(own, matter, model) if is_telling and not report.is_reference else 0
-        return (Certainty.DOUBTFUL if cosine >= _RELATED else Certainty.NONE), cosine - 1
-    shared, others = own.terms & (matter.terms | report.verbs), matter.core - own.terms - {plan.verb}
-    coverage = max(len(shared) / len(own.terms), len(shared & own.core) / len(own.core))
-    score = len(shared) / len(own.terms) + has_verb / 2 - len(others) / 100
-    is_named = not others or (coverage > 0.5 and (has_verb or len(shared) > 1))
-    if not is_named or (plan.category == "todo" and shared.isdisjoint(own.core) and not has_verb):
-        cosine = _compare(own, matter, model)
-        is_moved = report.outcome is Outcome.MOVED and plan.category == "appointment"  # Few things are.
-        is_named = cosine >= _RELATED or coverage == 1 if is_moved else cosine >= _CLOSE and coverage >= 0.5
-        if not (is_named or is_moved) and (
-            report.is_reference or (cosine < _RELATED and not has_verb and coverage < 1)
-        ):
-            return Certainty.NONE, score
-    if is_named and _is_whole(plan, report, matter) and _is_outcome(plan, report, matter, model):
-        return Certainty.CERTAIN, score
-    is_telling = has_verb or report.outcome is not Outcome.HAPPENED or report.probability >= PLAUSIBLE
-    is_telling |= coverage == 1 and report.verbs.isdisjoint(_TELLING_VERBS)
-    return (Certainty.DOUBTFUL if is_telling else Certainty.NONE), score
+    """Return how certainly a report on a matter is about a plan, and the evidence for it."""
+    own, matter = plan.matter, matter.spell_out(plan.matter)
+    shared = own.terms & (matter.terms | report.verbs)
+    has_verb = any(_are_alike(plan.verb, each) for each in report.verbs)
+    is_explicit = has_verb or report.outcome is not Outcome.HAPPENED
+    if not shared and (report.is_reference or not (is_explicit or report.probability >= CONCEIVABLE)):
+        return Certainty.NONE, 0
+    cosine, shares = _compare(own, matter, model), [len(shared & each) / len(each) for each in (own.terms, own.core)]
+    evidence = cosine + _COVERAGE_WEIGHT * (shares[0] + max(shares)) + _LABEL_WEIGHT * report.probability**0.5
+    evidence += _EXPLICIT_WEIGHT * is_explicit
+    if not shared:
+        return (Certainty.DOUBTFUL if cosine >= _RELATED and evidence >= _DOUBTFUL else Certainty.NONE), evidence
+
+    has_verb |= is_explicit and plan.verb in matter.terms
+    is_named = matter.core <= own.terms | {plan.verb} or (max(shares) > 0.5 and (has_verb or len(shared) > 1))
+    is_named &= plan.category == "appointment" or has_verb or shares[1] > 0
+    if report.outcome is Outcome.MOVED and (plan.category == "appointment" or report.is_reference):  # Few things are.
+        is_named |= cosine >= _RELATED or max(shares) >= 0.5
+    if _is_whole(plan, report, matter) and not _is_other_deed(plan, report, matter):
+        is_labelled = report.probability >= PLAUSIBLE
+        is_told = is_explicit or plan.category == "appointment" or (is_labelled and not plan.verb)
+        if (is_named and is_told) or evidence >= (_CERTAIN if is_explicit or is_labelled else _CERTAIN_BY_ITSELF):
+            return Certainty.CERTAIN, evidence + is_named
+    evidence += _SHARED_WORD_LEAD
+    is_doubtful = evidence >= _DOUBTFUL + _EXPLICIT_WEIGHT * (not is_explicit) or (is_named and is_explicit)
+    return (Certainty.DOUBTFUL if is_doubtful else Certainty.NONE), evidence
 
 
 def _is_whole(plan: Plan, report: Report, matter: Matter) -> bool:
@@ -70,26 +84,23 @@ def _is_whole(plan: Plan, report: Report, matter: Matter) -> bool:
     another thing of its sort."""
     own = plan.matter
     is_pair = plan.category == "todo" and english.AND.search(own.text)
-    if is_pair and 2 * len(own.terms & report.all_terms) <= len(own.terms):
+    if is_pair and 2 * len(own.terms & (report.all_terms | matter.terms)) <= len(own.terms):
         return False
     is_part = own.terms.isdisjoint(matter.core) and not matter.core <= {plan.verb}
-    return not (is_part or report.is_uncertain or own.conflicts_with(matter))
+    is_other = own.conflicts_with(matter) and len(own.terms & matter.terms) < _ENOUGH_WORDS
+    return not (is_part or is_other or report.is_uncertain)
 
 
-def _is_outcome(plan: Plan, report: Report, matter: Matter, model: PhraseModel) -> bool:
-    """Return whether what happened to the matter of a to-do ends it: a ferry that is booked isn't paid."""
-    if report.outcome in (Outcome.ABANDONED, Outcome.MOVED) or plan.category == "appointment":
-        return True
-    if any(_are_alike(plan.verb, verb) for verb in report.verbs):
-        return True
-    if report.outcome is Outcome.FINISHED:
-        if plan.verb in _HANDOVERS and report.verbs & _FINISHING and plan.verb not in matter.terms:
-            return False
-        named_verbs = (matter.terms - plan.matter.terms) & _GROUPED_VERBS
-        return plan.verb not in _GROUPED_VERBS or all(_are_alike(plan.verb, each) for each in named_verbs)
-    if report.probability < MIN_PROBABILITY:
+def _is_other_deed(plan: Plan, report: Report, matter: Matter) -> bool:
+    """Return whether something else than the task was done with its matter: a ferry that is booked isn't paid."""
+    if report.outcome in (Outcome.ABANDONED, Outcome.MOVED) or not plan.verb:
         return False
-    return not plan.verb or (report.verbs.isdisjoint(_VERBS) and _compare(plan.matter, matter, model) >= _CLOSE)
+    verbs = report.verbs | (matter.terms - plan.matter.terms if report.outcome is Outcome.FINISHED else frozenset())
+    if any(_are_alike(plan.verb, verb) for verb in verbs):
+        return False
+    if plan.verb in _HANDOVERS and verbs & _FINISHING:
+        return True
+    return plan.verb in _GROUPED_VERBS and not verbs.isdisjoint(_TELLING_VERBS)
 
 
 def _are_alike(verb: str, other: str) -> bool:

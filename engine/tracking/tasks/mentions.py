@@ -9,6 +9,8 @@ from typing import Literal
 from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.matters import Matter
 
+CONCEIVABLE = 0.02
+"""The probability of a label from which a sentence is read at all."""
 PLAUSIBLE = 0.1
 """The probability of a label that is enough if the grammar agrees."""
 LIKELY = 0.5

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from itertools import islice
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
@@ -9,13 +10,13 @@ from engine.text.labels.labels import Act
 from engine.tracking.tasks.clauses import Clause
 from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.matters import Matter, lower, read_matter, stem_all
-from engine.tracking.tasks.mentions import Outcome, Report
+from engine.tracking.tasks.mentions import CONCEIVABLE, Outcome, Report
 
-_MAX_ANTECEDENTS = 3
+_MAX_ANTECEDENTS = 4
 
 
 def find_reports(sentence: AnnotatedSentence, clauses: Sequence[Clause], before: Sequence[Clause]) -> Iterator[Report]:
-    """Iterate over the reports in the clauses of a sentence. `before` are those of the sentence before it."""
+    """Iterate over the reports in the clauses of a sentence. `before` are those of the sentences before it."""
     reports = [_read_clause(sentence, clauses, index, before) for index in range(len(clauses))]
     completed = [
         each for index, report in enumerate(reports) if (each := report or _share_report(clauses, reports, index))
@@ -32,21 +33,26 @@ def _read_clause(
 ) -> Report | None:
     clause, text, due = clauses[index], clauses[index].text, Due()
     outcome = _find_outcome(clause, is_question=sentence.is_question and index == len(clauses) - 1)
+    if outcome is Outcome.HAPPENED and not (english.PAST.search(text) or english.RESULT.search(text)):
+        # A state may tell of a deed too: "the van is spotless".
+        is_state = english.FINITE.search(text) and sentence.labels[Act.DONE] >= CONCEIVABLE and _read_matter(clause)
+        outcome = outcome if is_state else None
     if outcome is None or english.CONDITION.search(clauses[0].link):
         return None
     named, end = clause, clause.end
     if outcome is Outcome.MOVED:
-        due = clause.find_due()
-        named = clause.cut(0, due.spans[0][0]) if due.spans else clause
+        due = replace(clause, text=english.FORMER_DATE.sub(lambda former: " " * len(former[0]), text)).find_due()
+        named = clause.cut(0, due.spans[0][0]) if due.spans and due.spans[0][0] else clause
+        named = named.skip(english.NEW_DEADLINE)
         for following in clauses[index + 1 : index + 2]:  # "They moved it, 12th at 9", "…, same time"
             longer = clause.join(following).find_due()
-            if longer != due and due.day in (None, longer.day) and not _read_matter(following):
+            if longer != clause.find_due() and due.day in (None, longer.day) and not _read_matter(following):
                 due, end = longer, following.end
         if not due:
             if english.UNFINISHED.search(text) or not english.PAST.search(text):
                 return None
             outcome, end = Outcome.HAPPENED, clause.end
-    verbs = stem_all(english.PAST.findall(text))
+    verbs = stem_all([*english.PAST.findall(text), *(english.SEND for _ in english.DISPATCH.finditer(text))])
     matters = (
         [matter]
         if (matter := _read_matter(named, verbs)) and not english.ON_PRONOUN.match(named.skip(english.OPENING).text)
@@ -54,7 +60,9 @@ def _read_clause(
     )
     is_reference = not matters
     if is_reference:
-        matters = list(filter(None, map(_read_matter, reversed([*before, *clauses[:index]]))))[:_MAX_ANTECEDENTS]
+        matters = list(
+            islice(filter(None, map(_read_antecedent, reversed([*before, *clauses[:index]]))), _MAX_ANTECEDENTS)
+        )
     is_uncertain = _is_uncertain(outcome, clause, clauses[index + 1 : index + 2])
     return Report(
         outcome, clause.start, end, matters, is_reference, verbs, sentence.labels[Act.DONE], due, is_uncertain
@@ -76,6 +84,10 @@ def _read_matter(clause: Clause, verbs: frozenset[str] = frozenset()) -> Matter:
     return replace(read_matter(english.REPORTING_WORDS.sub(" the ", words), verbs), text=clause.quote())
 
 
+def _read_antecedent(clause: Clause) -> Matter:
+    return _read_matter(clause, stem_all(english.PAST.findall(clause.text)))
+
+
 def _find_outcome(clause: Clause, *, is_question: bool) -> Outcome | None:
     text = clause.text
     if clause.is_hypothetical:
@@ -91,13 +103,13 @@ def _find_outcome(clause: Clause, *, is_question: bool) -> Outcome | None:
         return None if is_open or english.REMINDER.search(text) else Outcome.ABANDONED
     if english.NEGATION.search(text):
         return None
-    if english.MOVE.search(text) and not english.COMPLETION.search(text):
+    if english.NEW_DEADLINE.match(text) or (english.MOVE.search(text) and not english.COMPLETION.search(text)):
         return Outcome.MOVED
     if english.UNFINISHED.search(text):
         return None
     if english.COMPLETION.search(text):
         return Outcome.FINISHED
-    return Outcome.HAPPENED if english.PAST.search(text) or english.RESULT.search(text) else None
+    return Outcome.HAPPENED
 
 
 def _share_report(clauses: Sequence[Clause], reports: Sequence[Report | None], index: int) -> Report | None:

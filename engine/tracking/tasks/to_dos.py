@@ -6,11 +6,11 @@ from dataclasses import replace
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
-from engine.text.labels.labels import Act, Ask, Labels, Subject
-from engine.tracking.tasks.clauses import Clause, is_statement, shorten
+from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Labels, Subject
+from engine.tracking.tasks.clauses import Clause, find_topic, is_statement, shorten
 from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.matters import Matter, lower, read_matter, stem, stem_all
-from engine.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Plan
+from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Plan
 
 _TEXTS = stem_all(english.TEXT_NOUNS)
 _EDITS = stem_all(english.EDITING_VERBS)
@@ -18,8 +18,11 @@ _BARELY_PLAUSIBLE = 0.01
 _MAX_TOPIC_CHARACTERS = 600
 
 
-def find_to_dos(sentence: AnnotatedSentence, clauses: Sequence[Clause], *, follows_to_do: bool) -> Iterator[Plan]:
-    """Iterate over the to-dos of a sentence. `follows_to_do`: the sentence before it has one."""
+def find_to_dos(
+    sentence: AnnotatedSentence, clauses: Sequence[Clause], before: Sequence[Clause], *, follows_to_do: bool
+) -> Iterator[Plan]:
+    """Iterate over the to-dos of a sentence. `before` are the clauses of the sentences before it, and `follows_to_do`
+    says whether the last of those has one."""
     if items := _find_list(sentence, clauses, follows_to_do=follows_to_do):
         yield from filter(None, (_create_plan(each) for each in items))
         return
@@ -31,7 +34,10 @@ def find_to_dos(sentence: AnnotatedSentence, clauses: Sequence[Clause], *, follo
             sentence, clause, clauses[index - 1] if index and clauses[index - 1].start >= end else None
         ):
             items = list(_group_items([action, *_take_items(clauses[index + 1 :])], is_list=False))
-            plans = list(filter(None, (_create_plan(each, clauses[:index], items[0]) for each in items)))
+            topics = [each for each in (*(() if follows_to_do else before), *clauses[:index]) if each.start >= end]
+            topics.append(clause.cut(0, max(0, action.start - clause.start)))
+            created = (_create_plan(each, topics if each is items[0] else (), items[0]) for each in items)
+            plans = list(filter(None, created))
             end = items[-1].end
             due = _find_shared_due(clauses, index, action, end)
             for plan in plans:  # The source of the first has the words that make it a to-do.
@@ -45,12 +51,15 @@ def find_to_dos(sentence: AnnotatedSentence, clauses: Sequence[Clause], *, follo
 def _find_list(sentence: AnnotatedSentence, clauses: Sequence[Clause], *, follows_to_do: bool) -> list[Clause]:
     """Return the items of "to do: a, b and c", of a line below such a head, or of several chores in a row."""
     colon = next((index for index, each in enumerate(clauses) if ":" in each.link), 0)
+    colon = colon or int(len(clauses) > 1 and "-" in clauses[1].link and _is_list_head(clauses[0].text))
     items, labels = clauses[colon:], sentence.labels
     if _is_technical(sentence) or not is_statement(sentence):
         return []
-    if not (_is_list_head(clauses[colon - 1].text) if colon else _is_below_head(sentence)):
+    is_labelled = Act.TO_DO in labels and not (labels.select(Ask) or _names_text(sentence.text))
+    is_labelled &= any(each.is_chore for each in items[:2]) or (labels[Act.TO_DO] >= LIKELY and len(items) > 2)
+    if not (is_labelled or _is_list_head(clauses[colon - 1].text) if colon else _is_below_head(sentence)):
         is_continued = follows_to_do and english.ADDITIVE.match(lower(sentence.text))
-        is_row = sum(each.is_chore for each in items) >= (2 if colon else 3) and labels[Act.TO_DO] >= PLAUSIBLE / 2
+        is_row = sum(each.is_chore for each in items) >= (2 if colon else 3) and _estimate(sentence) >= PLAUSIBLE / 2
         if (
             not (is_continued or is_row)
             or not items[0].is_chore
@@ -59,7 +68,11 @@ def _find_list(sentence: AnnotatedSentence, clauses: Sequence[Clause], *, follow
             return []
         return list(_group_items([items[0], *_take_items(items[1:])], is_list=False))
     items = [each.skip(english.OBLIGATION) for each in items if each is items[0] or each.is_joined]
-    return [each for each in _group_items(items, is_list=True) if each.is_chore or not english.FINITE.search(each.text)]
+    return [
+        each
+        for each in _group_items(items, is_list=True)
+        if each.is_chore or english.NEED_OF_THING.search(each.text) or not english.FINITE.search(each.text)
+    ]
 
 
 def _is_list_head(text: str) -> bool:
@@ -112,29 +125,61 @@ def _group_items(clauses: Sequence[Clause], *, is_list: bool) -> Iterator[Clause
 def _find_action(sentence: AnnotatedSentence, clause: Clause, previous: Clause | None) -> Clause | None:
     """Return the words that say what the person has to do, if a clause says that there is something."""
     text, labels = clause.text, sentence.labels
-    probability = labels[Act.TO_DO]
+    probability = _estimate(sentence)
     if match := english.ADDITION.search(text) or english.REMINDER.search(text):
         action = clause.cut(*match.span("item")) if match.re is english.ADDITION else clause.cut(match.end())
         if labels[Act.INSTRUCTION] > max(probability, LIKELY) or english.GENERALITY.search(text, match.start()):
             return None
         if read_matter(action.quote()):
             return action if probability >= PLAUSIBLE / 2 or action.is_chore else None
+        if english.OBLIGATION.search(text, 0, match.start()):
+            return _find_action(sentence, clause.cut(0, match.start()), previous)
         is_to_do = probability >= max(PLAUSIBLE, labels[Act.APPOINTMENT])  # "The form is late, don't let me forget."
         previous = previous and previous.skip(english.OBLIGATION)
         return previous if is_to_do and previous and not english.FINITE.match(previous.text) else None
+    if english.NOTE.match(text) and previous and probability >= LIKELY > labels[Act.APPOINTMENT]:
+        return None if _names_text(sentence.text) else previous.skip(english.PROMISE)
     is_asked = english.QUESTION.match(text) or (sentence.is_question and clause.end >= sentence.end - 2)
     if is_asked or _is_technical(sentence):
         return None
     if match := english.OBLIGATION.search(text):
         action = clause.cut(match.end())
         return action if _is_obliged(clause, match, labels) and _is_chore(action) else None
-    if match := english.PROMISE.search(text):
-        action = clause.cut(match.end())
-        is_dated = probability >= LIKELY and clause.find_due().day
-        return action if is_dated and action.is_chore and _is_chore(action) else None
+    return _find_labelled_action(sentence, clause, probability)
+
+
+def _find_labelled_action(sentence: AnnotatedSentence, clause: Clause, probability: float) -> Clause | None:
+    """Return the action of a clause whose words alone don't show a to-do, if the label does."""
+    text, labels = clause.text, sentence.labels
     if (match := english.BACKLOG.search(text)) and match["verb"] in english.CHORE_VERBS:
-        return clause.cut(match.start("action")) if probability >= LIKELY else None
-    return clause if (english.OMISSION.search(text) and probability >= LIKELY) or _is_needed(clause, labels) else None
+        return clause.cut(match.start("action")) if Act.TO_DO in labels else None
+    if (match := english.PROMISE.search(text)) and (action := clause.cut(match.end())).is_chore:
+        is_meant = probability >= max(MIN_PROBABILITY, labels.find_max(Ask)) and _is_firm(clause.cut(0, match.end()))
+        return action if is_meant and _is_chore(action) else None
+    if (english.OMISSION.search(text) and probability >= LIKELY) or _is_needed(clause, labels):
+        return clause
+    is_labelled = probability >= max(MIN_PROBABILITY, labels.find_max((*Ask, Act.APPOINTMENT, Act.DONE)))
+    if not is_labelled or not _is_firm(clause) or _names_text(sentence.text):
+        return None
+    if match := english.WANT.search(text):
+        return clause.cut(match.end())
+    action = clause.skip(english.OPENING)
+    is_order = action.is_chore and action.text.partition(" ")[0] not in english.DESK_VERBS
+    return action if is_order or (clause.find_due().is_vague and probability >= LIKELY) else None
+
+
+def _estimate(sentence: AnnotatedSentence) -> float:
+    """Return the probability that a sentence has a to-do. Beside "add that", a trace of the label is enough."""
+    probability = sentence.labels[Act.TO_DO]
+    nearby = sentence.message.sentences[max(0, sentence.number - 1) : sentence.number + 1]
+    is_noted = any(english.NOTE.search(lower(each.sincere_words)) and is_statement(each) for each in nearby)
+    return max(probability, LIKELY) if is_noted and probability >= CONCEIVABLE else probability
+
+
+def _is_firm(clause: Clause) -> bool:
+    """Return whether words are about the speaker's own business, and are neither denied, doubted nor a habit."""
+    obstacles = english.NEGATION, english.DOUBT, english.GENERALITY, english.OTHERS_DUTY, english.ABANDONMENT
+    return not any(each.search(clause.text) for each in (*obstacles, english.REMOVAL))
 
 
 def _is_obliged(clause: Clause, match: re.Match[str], labels: Labels) -> bool:
@@ -157,10 +202,14 @@ def _is_obliged(clause: Clause, match: re.Match[str], labels: Labels) -> bool:
 def _is_needed(clause: Clause, labels: Labels) -> bool:
     """Return whether a clause says that a thing needs work ("the gate needs painting") or is due on some day."""
     match = english.NEED_OF_THING.search(clause.text)
-    if not match or english.NEGATION.search(clause.text) or not read_matter(clause.text[: match.start()]):
+    if not match or english.NEGATION.search(clause.text) or english.NEW_DEADLINE.match(clause.text):
+        return False
+    if english.RELATIVE.search(clause.text[: match.start()] + " ") or not (match.start() or match["verb"]):
         return False
     if match["verb"]:
         return labels[Act.TO_DO] >= PLAUSIBLE and stem(match["verb"]) not in _EDITS
+    if match["thing"] or clause.find_due().is_vague:
+        return labels[Act.TO_DO] >= max(PLAUSIBLE / 2, labels.find_max(Ask))
     return (Act.TO_DO in labels or Act.APPOINTMENT in labels) and bool(clause.find_due())
 
 
@@ -212,13 +261,16 @@ def _create_plan(item: Clause, before: Sequence[Clause] = (), first: Clause | No
     if first and first.is_chore and english.DETERMINER.match(item.text):
         title = f"{first.quote().split()[0]} {title}"
     verb, matter = _split_verb(lower(title), is_action=first is not None)
-    if english.ONLY_PRONOUN.fullmatch(lower(title)):
-        topic = next((each for each in reversed(before) if read_matter(each.text)), None)
-        if topic is None or english.OBLIGATION.search(topic.text):
-            return None
-        name = shorten(topic.skip(english.OPENING).quote())
-        matter = read_matter(english.FINITE.split(lower(name))[0]) or read_matter(name)
+    lacks_object = english.LACKS_OBJECT.search(lower(title)) or matter.terms <= {verb}
+    if not read_matter(title) and len(title.split()) < 2:
+        return None
+    if (lacks_object or len(matter.terms) == 1) and (topic := find_topic(before, item, is_needed=bool(lacks_object))):
+        name = shorten(topic.quote())
+        if lacks_object and (matter.terms <= {verb} or english.ON_PRONOUN.match(lower(title))):
+            matter = read_matter(english.FINITE.split(lower(name))[0]) or read_matter(name)
         title, start = f"{title} ({name})", topic.start
+    elif lacks_object and matter.terms <= {verb}:
+        return None
     title = title[:1].upper() + title[1:]
     return Plan("todo", start, item.end, title, verb, replace(matter, text=title), due) if matter else None
 

@@ -4,23 +4,24 @@ A message changes the tasks only by becoming a source or a doubt of one, and is 
 it in its conversation. So the sources and doubts of the tasks alone give the same tasks again.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from itertools import islice
+from math import inf
 from typing import Literal, TypeAlias
 from weakref import WeakKeyDictionary
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
-from engine.text.labels.labels import Act
+from engine.text.labels.labels import Act, Ask
 from engine.tracking.readings import PlanEntry
 from engine.tracking.tasks.appointments import find_appointments
 from engine.tracking.tasks.clauses import Clause, split_clauses
 from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.matching import Certainty, is_repetition, match_report
 from engine.tracking.tasks.matters import Matter, lower, read_matter, stem
-from engine.tracking.tasks.mentions import PLAUSIBLE, Outcome, Plan, Report
+from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Outcome, Plan, Report
 from engine.tracking.tasks.reports import find_reports
 from engine.tracking.tasks.task import TrackedTask
 from engine.tracking.tasks.to_dos import find_to_dos
@@ -57,7 +58,7 @@ def track_tasks(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedTask]:
             else:
                 tasks.update(turn, mention)
     return [
-        TrackedTask(each.plan.title, each.plan.category, each.status, each.due_at, (*each.sources,), (*each.doubts,))
+        TrackedTask(each.plan.title, each.plan.category, each.status, each.due_at, (*each.sources,), each.doubts)
         for each in tasks.entries
     ]
 
@@ -82,9 +83,11 @@ def _create_plan(entry: PlanEntry) -> Plan:
 
 def _is_plausible(sentence: AnnotatedSentence) -> bool:
     labels = sentence.labels
-    if labels[Act.APPOINTMENT] >= PLAUSIBLE or labels.find_max((Act.TO_DO, Act.DONE)) >= PLAUSIBLE / 2:
+    if labels[Act.APPOINTMENT] >= PLAUSIBLE or labels.find_max((Act.TO_DO, Act.DONE)) >= CONCEIVABLE:
         return True
-    return english.CUE.search(lower(sentence.text)) is not None
+    text = lower(sentence.text)
+    is_remark = not sentence.is_question and Act.SMALLTALK not in labels and labels.find_max(Ask) < LIKELY
+    return bool(english.CUE.search(text) or (is_remark and (english.PAST.search(text) or english.RESULT.search(text))))
 
 
 def _read_mentions(turn: Turn) -> list[Plan | Report]:
@@ -95,11 +98,11 @@ def _read_mentions(turn: Turn) -> list[Plan | Report]:
     for sentence in turn.text.sentences:
         clauses = list(islice(split_clauses(turn, sentence), remaining)) if sentence.is_prose else []
         remaining -= len(clauses)
-        to_dos = list(find_to_dos(sentence, clauses, follows_to_do=bool(to_dos))) if clauses else []
+        to_dos = list(find_to_dos(sentence, clauses, before, follows_to_do=bool(to_dos))) if clauses else []
         rest = [each for each in clauses if not any(plan.start < each.end and each.start < plan.end for plan in to_dos)]
         reports = find_reports(sentence, rest, before) if _is_plausible(sentence) else ()
         mentions += [*reports, *to_dos, *find_appointments(sentence, rest, before)]
-        before = clauses
+        before += clauses
     return _tell_done_from_abandoned(mentions)
 
 
@@ -117,8 +120,19 @@ class _Entry:
     plan: Plan
     due_at: datetime | None
     sources: list[Source]
-    doubts: list[Source] = field(default_factory=list)
     status: Literal["open", "done", "abandoned"] = "open"
+    doubts: tuple[Source, ...] = ()
+    """Only the one with the most `evidence`."""
+    evidence: float = 0
+
+    def cite(self, source: Source) -> None:
+        """Add a source. It tells how things stand, so earlier doubts are settled."""
+        self.sources.append(source)
+        self.doubts, self.evidence = (), 0
+
+    def doubt(self, source: Source, evidence: float) -> None:
+        if evidence >= self.evidence and self.sources[-1].turn is not source.turn:
+            self.doubts, self.evidence = (source,), evidence
 
     def count_days_left(self, turn: Turn) -> int:
         """Return the days until an appointment, and 0 for a to-do, which stays current when it is overdue."""
@@ -126,8 +140,8 @@ class _Entry:
         return (self.due_at.date() - turn.time.date()).days if is_dated and self.due_at else 0
 
     def can_change(self, turn: Turn, report: Report) -> bool:
-        if self.status != "open":
-            return False
+        if self.status != "open":  # "The dentist cancelled. Now it's the 7th."
+            return report.outcome is Outcome.MOVED and self.status == "abandoned" and self.sources[-1].turn is turn
         if report.outcome in (Outcome.MOVED, Outcome.ABANDONED):
             return self.count_days_left(turn) >= -1
         if report.outcome is Outcome.HAPPENED and self.sources[0].turn is turn:
@@ -136,7 +150,8 @@ class _Entry:
         return is_told and -_DAYS_TO_REPORT <= self.count_days_left(turn) <= 0
 
 
-_Matches: TypeAlias = tuple[Certainty, Sequence[_Entry]]
+_Matches: TypeAlias = tuple[Certainty, Mapping[_Entry, float]]
+"""The tasks that a report may be about, each with the evidence for it."""
 
 
 @dataclass(slots=True)
@@ -161,10 +176,10 @@ class _TaskList:
                 continue
             if plan.category == "appointment" and due_at and entry.due_at and due_at.date() != entry.due_at.date():
                 if entry.count_days_left(turn):
-                    entry.doubts.append(source)  # It is moved, or there are two.
+                    entry.doubt(source, inf)  # It is moved, or there are two.
                 continue
             entry.due_at = plan.due.resolve(turn.time, entry.due_at)
-            entry.sources.append(source)
+            entry.cite(source)
             return
         self.entries.append(_Entry(plan, due_at, [source]))
 
@@ -173,14 +188,14 @@ class _TaskList:
         source = Source(turn, report.start, report.end)
         certainty, entries = self._find_entries(turn, report)
         if certainty is not Certainty.CERTAIN or len(entries) != 1:
-            for entry in entries:
-                if all(each.turn is not turn for each in (*entry.doubts[-1:], entry.sources[-1])):
-                    entry.doubts.append(source)
+            for entry, evidence in entries.items():
+                entry.doubt(source, evidence)
             return
-        entry = entries[0]
-        entry.sources.append(source)
+        (entry,) = entries
+        if entry.sources[-1].turn is not turn or entry.sources[-1].end < source.end:
+            entry.cite(source)
         if report.outcome is Outcome.MOVED:
-            entry.due_at = report.due.resolve(turn.time, entry.due_at)
+            entry.status, entry.due_at = "open", report.due.resolve(turn.time, entry.due_at)
         else:  # What was to be cancelled is done when it is.
             entry.status = (
                 "abandoned" if report.outcome is Outcome.ABANDONED and entry.plan.verb not in report.verbs else "done"
@@ -190,29 +205,28 @@ class _TaskList:
         """Change the open task that a language model has named."""
         for entry in self.entries:
             if entry.status == "open" and any(each.place == change.changes for each in entry.sources):
-                entry.sources.append(Source(turn, change.start, change.end))
+                entry.cite(Source(turn, change.start, change.end))
                 entry.status = change.status
                 entry.due_at = Due(change.day, change.clock).resolve(turn.time, entry.due_at)
                 return
 
     def _find_entries(self, turn: Turn, report: Report) -> _Matches:
         candidates = [each for each in self.entries if each.can_change(turn, report)]
-        if report.is_reference and any(
-            each.status != "open" and each.sources[-1].turn is turn for each in self.entries
-        ):
-            return Certainty.NONE, ()
+        ended = [each for each in self.entries if each.status != "open" and each.sources[-1].turn is turn]
+        if report.is_reference and ended:
+            return Certainty.CERTAIN, {each: 1 for each in ended if each in candidates}
         for matter in report.matters:
             if (matches := self._match(candidates, report, matter))[0]:
                 return matches
         if not report.is_reference or (report.matters and report.outcome is not Outcome.MOVED):
-            return Certainty.NONE, ()
+            return Certainty.NONE, {}
         return self._resolve_reference(candidates, turn, report)
 
     def _match(self, candidates: Sequence[_Entry], report: Report, matter: Matter) -> _Matches:
         """Return the task that a report is about, or those between which it doesn't decide."""
         matches = {each: match_report(each.plan, report, matter, self.model) for each in candidates}
         best, score = max(matches.values(), default=(Certainty.NONE, 0))
-        return best, [each for each, match in matches.items() if best and match > (best, score - _MIN_MARGIN)]
+        return best, {each: match[1] for each, match in matches.items() if best and match > (best, score - _MIN_MARGIN)}
 
     def _resolve_reference(self, candidates: Sequence[_Entry], turn: Turn, report: Report) -> _Matches:
         """Return the tasks that "it" may mean: those of the nearest message that names any matter."""
@@ -226,10 +240,10 @@ class _TaskList:
             if cited := [each for each in candidates if any(source.turn.id == earlier.id for source in each.sources)]:
                 fitting = [each for each in cited if each.plan.verb in report.verbs]
                 is_sure = not report.is_uncertain and (fitting or report.outcome is not Outcome.HAPPENED)
-                return (Certainty.CERTAIN, fitting or cited) if is_sure else (Certainty.NONE, ())
+                return (Certainty.CERTAIN, dict.fromkeys(fitting or cited, 1)) if is_sure else (Certainty.NONE, {})
             if matter := read_matter(sentences[-1].sincere_words):
                 return self._match(candidates, report, matter)
-        return Certainty.NONE, ()
+        return Certainty.NONE, {}
 
 
 def _iterate_backwards(turn: Turn) -> Iterator[Turn]:

@@ -37,6 +37,14 @@ def describe(task):
         ("the gate needs painting", ["The gate needs painting"]),
         ("the tap is dripping, I need to fix it", ["Fix it (the tap is dripping)"]),
         ("add polish the boots to my todo list", ["Polish the boots"]),
+        ("todo - stamps, call gran", ["Stamps", "Call gran"]),
+        ("jobs for the weekend: oil the hinges, new doormat", ["Oil the hinges", "New doormat"]),
+        ("the hall light needs a new bulb", ["The hall light needs a new bulb"]),
+        (
+            "I've got Ola's ladder here. I need to give it back to her",
+            ["Give it back to her (I've got Ola's ladder here)"],
+        ),
+        ("I need to send the entry form. it has to be in by the 9th", ["Send the entry form @ 06-09"]),
     ],
 )
 def test_to_dos_are_found(message, expected):
@@ -50,6 +58,7 @@ def test_to_dos_are_found(message, expected):
         ("I have a job interview on the ninth at half ten", "Job interview @ 06-09 10:30"),
         ("booked a piano lesson. thurs 9.30", "Piano lesson @ 06-04 09:30"),
         ("signed up for the river swim on 14 march", "River swim @ 03-14"),
+        ("she talked me into a pottery class on the 18th at 7pm", "Pottery class @ 06-18 19:00"),
     ],
 )
 def test_appointments_are_found(message, expected):
@@ -99,7 +108,13 @@ def test_other_messages_are_no_tasks(message):
         ("buy milk and eggs", "got the milk", "open", 1),
         ("buy dog food", "bought a dog bed", "open", 1),
         ("renew the car insurance", "home insurance sorted", "open", 1),
-        ("pay for the ferry", "ferry is booked", "open", 0),
+        ("pay for the ferry", "ferry is booked", "open", 1),
+        ("sign the parental consent form", "PC form is signed and in the post", "done", 0),
+        ("mail Ola a birthday card", "Ola's card is in the mail", "done", 0),
+        ("return the library books", "dumped the library books in the box outside", "done", 0),
+        ("paint the shed", "forget the shed", "abandoned", 0),
+        ("fix the bike", "sold the bike", "open", 1),
+        ("mow the lawn", "finally cut the grass", "open", 1),
         ("file my taxes", "nearly done with my taxes", "open", 0),
         ("write the report", "finished the first section of the report", "open", 1),
         ("book the jabs", "vaccinations are booked", "open", 1),
@@ -108,6 +123,20 @@ def test_other_messages_are_no_tasks(message):
 def test_only_certain_words_end_a_task(to_do, later, status, doubts):
     (task,) = track(f"need to {to_do}\n{later}")
     assert (task.status, len(task.doubts)) == (status, doubts)
+
+
+def test_only_the_best_doubt_is_kept_until_the_task_is_repeated():
+    script = "need to call the bank\ncalled the bank, no answer\nwalked past the bank"
+    assert [each.text for each in track(script)[0].doubts] == ["called the bank"]
+    assert track(f"{script}\nstill need to call the bank")[0].doubts == ()
+
+
+@pytest.mark.parametrize(
+    "later", ["the optician cancelled. now 9 july at 11am", "they moved the optician from 7 july to 9 july at 11am"]
+)
+def test_an_appointment_gets_its_new_date(later):
+    tasks = track(f"optician is on 7 july at 3pm\n# 2026-06-02\n{later}")
+    assert [(describe(each), each.status) for each in tasks] == [("Optician @ 07-09 11:00", "open")]
 
 
 MONTH = """
