@@ -133,6 +133,8 @@ LIST_HEAD = re.compile(
     r"|(?:jobs|tasks|things|list) for|pending|outstanding|note to self|i (?:still )?(?:need|have"
     r"|got) to)\b(?: [\w']+){0,3}\W*\Z|\A(?:tasks|jobs|add)\W*\Z"
 )
+LIST = re.compile(r"\blist\Z")
+REPETITION = re.compile(r"\bagain\b")
 BULLET = re.compile(r"\s*(?:[-*•–]|\d{1,2}[.)])\s+(?:\[ ?\]\s*)?")
 NEW_DEADLINE = re.compile(
     r"\A(?:(?:it|they|that) (?:ha(?:s|ve)|needs?) to be|(?:it'?s|it is|they'?re|they are) due"
@@ -282,7 +284,7 @@ ASKS_IF_DONE = re.compile(r"\b(?:did you|have you|were you able)\b")
 CUE = re.compile(
     r"\b(?:off|out of|list|to[- ]?dos?|tasks?|remind|forget|longer|any ?more|after all|no need|not (?:\w+ing|gonna)"
     r"|scrap\w*|scratch|ditch\w*|cancel\w*|never ?mind|don'?t need|moved|pushed|postponed|rescheduled|gotta|must"
-    r"|(?:need|have|got) to|needs \w+ing|done|did the|sorted|finished|completed|able to|care of|back from|meant"
+    r"|(?:need|have|got) to|needs? \w+ing|done|did the|sorted|finished|completed|able to|care of|back from|meant"
     r"|time to)\b|[✓✔✅]"
 )
 """Words after which a sentence is read whatever its labels, which miss much of what is typed in a hurry."""

@@ -107,7 +107,8 @@ def find_topic(before: Sequence[Clause], clause: Clause, *, is_needed: bool) -> 
         is_about_thing = english.FINITE.search(topic.text) and not english.SPEAKER.search(topic.text)
         is_near = not any(mark in clause.turn.text.text[each.end : clause.start] for mark in ".!?\n")
         return topic if is_needed or (is_about_thing and is_near) else None
-    return None
+    # A deadline is worth keeping even with a poor name.
+    return before[-2] if is_needed and len(before) > 1 and clause.find_due().is_vague else None
 
 
 def shorten(words: str) -> str:

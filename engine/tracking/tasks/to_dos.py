@@ -57,6 +57,9 @@ def _find_list(sentence: AnnotatedSentence, clauses: Sequence[Clause], *, follow
         return []
     is_labelled = Act.TO_DO in labels and not (labels.select(Ask) or _names_text(sentence.text))
     is_labelled &= any(each.is_chore for each in items[:2]) or (labels[Act.TO_DO] >= LIKELY and len(items) > 2)
+    is_labelled |= (
+        bool(colon and english.LIST.search(clauses[colon - 1].text)) and sum(each.is_chore for each in items) > 1
+    )
     if not (is_labelled or _is_list_head(clauses[colon - 1].text) if colon else _is_below_head(sentence)):
         is_continued = follows_to_do and english.ADDITIVE.match(lower(sentence.text))
         is_row = sum(each.is_chore for each in items) >= (2 if colon else 3) and _estimate(sentence) >= PLAUSIBLE / 2
@@ -207,7 +210,8 @@ def _is_needed(clause: Clause, labels: Labels) -> bool:
     if english.RELATIVE.search(clause.text[: match.start()] + " ") or not (match.start() or match["verb"]):
         return False
     if match["verb"]:
-        return labels[Act.TO_DO] >= PLAUSIBLE and stem(match["verb"]) not in _EDITS
+        is_plain = english.REPETITION.search(clause.text, match.end())
+        return labels[Act.TO_DO] >= (_BARELY_PLAUSIBLE if is_plain else PLAUSIBLE) and stem(match["verb"]) not in _EDITS
     if match["thing"] or clause.find_due().is_vague:
         return labels[Act.TO_DO] >= max(PLAUSIBLE / 2, labels.find_max(Ask))
     return (Act.TO_DO in labels or Act.APPOINTMENT in labels) and bool(clause.find_due())
@@ -267,7 +271,7 @@ def _create_plan(item: Clause, before: Sequence[Clause] = (), first: Clause | No
     if (lacks_object or len(matter.terms) == 1) and (topic := find_topic(before, item, is_needed=bool(lacks_object))):
         name = shorten(topic.quote())
         if lacks_object and (matter.terms <= {verb} or english.ON_PRONOUN.match(lower(title))):
-            matter = read_matter(english.FINITE.split(lower(name))[0]) or read_matter(name)
+            matter = read_matter(english.FINITE.split(lower(name))[0]) or read_matter(name) or matter
         title, start = f"{title} ({name})", topic.start
     elif lacks_object and matter.terms <= {verb}:
         return None
