@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from functools import cached_property
+from itertools import islice
 
 from engine.context import circumstances
 from engine.context.candidates import Candidate
@@ -11,7 +12,7 @@ from engine.context.profile_filter import describes_user
 from engine.context.request import Request
 from engine.context.selection import Selection
 from engine.context.standing import ProfileStatement
-from engine.context.tastes import SUBJECTS, Taste, find_tastes, select_tastes
+from engine.context.tastes import SUBJECTS, Taste, find_praise, find_tastes, select_tastes
 from engine.profiles.profile import Profile
 from engine.text.labels.labels import Act, Ask
 
@@ -20,6 +21,8 @@ _LEADING_MATCHES = 2
 """Matches that go before the tastes: the one constraint that matters most need not be a taste."""
 _MIN_TASTES = 4
 """Tastes from which they count as the answer."""
+_ENOUGH_TASTES, _PRAISE_SHARE = 12, 0.7
+"""With fewer, praise in passing is added, up to a share of the budget."""
 _PROFILE_TASTES = 8
 
 
@@ -60,6 +63,13 @@ class Portrait:
         if tastes:
             selection.add_candidates(candidates[:_LEADING_MATCHES])
         added_count = sum(selection.add_last_word(each.sentence, _TASTES_SHARE) for each in tastes)
+        if added_count < _ENOUGH_TASTES and _asks_for_tastes(self._request) and not self._request.is_overview:
+            known = {each.sentence for each in self._tastes if each.is_outdated or each in tastes}
+            praise = (
+                each for each in find_praise(self._history, self._profile, self._request.labels) if each not in known
+            )
+            for sentence in islice(praise, _ENOUGH_TASTES - added_count):
+                selection.add_sentence(sentence, Cause(Reason.MATCH), _PRAISE_SHARE)
         return added_count >= _MIN_TASTES
 
     @cached_property

@@ -12,7 +12,7 @@ from engine.context.own_sentences import is_withdrawn, read_own_sentences
 from engine.profiles.profile import Profile
 from engine.text.english import circumstances as english
 from engine.text.english import cues
-from engine.text.labels.labels import MIN_PROBABILITY, Act, Labels, Probabilities, Subject
+from engine.text.labels.labels import MIN_PROBABILITY, Act, Labels, Probabilities, Subject, to_signal
 
 SUBJECTS = (
     Subject.FOOD, Subject.DRINK, Subject.SCREEN, Subject.MUSIC, Subject.READING, Subject.GAMES, Subject.TRAVEL,
@@ -21,8 +21,11 @@ SUBJECTS = (
 _MAX_SENTENCES = 300
 _MIN_TASTE, _LIKELY_TASTE, _CLEAR_TASTE, _MIN_SUBJECT = 0.2, 0.45, 0.6, 0.25
 _MIN_MATCH, _MEDIUM = 0.1, 0.3
-_MAX_UNPLACED = 3
+_NAMING_TERMS = 3
+"""After so many terms, a pronoun may mean one of them."""
+_MAX_UNPLACED = 5
 """Tastes of no known subject that come with those of a request."""
+_MAX_PRAISE_READ, _PRAISED, _MIN_PRAISE = 60, 0.4, 0.08
 _NO_THINGS = find_terms(" ".join(english.NO_THINGS)) | NEGATIONS
 _BORROWED = 0.8
 """What the subject of the reply counts. The classifier knows no titles or artists, but a reply often explains them."""
@@ -63,7 +66,8 @@ def find_tastes(history: History, profile: Profile | None) -> list[Taste]:
         taste = Taste(sentence, _read_subjects(history, sentence), things, given_up)
         is_aside = previous is not None and previous.message.item.stream == sentence.message.item.stream
         previous = sentence
-        refers = sentence.has(english.PRONOUN if is_aside else english.PERSON_PRONOUN)
+        pronoun = (english.PRONOUN if is_aside else english.PERSON_PRONOUN).search(sentence.lower)
+        refers = pronoun and len(_find_things(sentence.lower[: pronoun.start()])) < _NAMING_TERMS
         if refers and not sentence.names and not _names_its_end(sentence):
             continue  # It only says more about the one before: "I find his style too frantic."
         outdated = [each for each in tastes if _is_outdated(each, taste)]
@@ -144,7 +148,7 @@ def _is_taste(taste: Taste) -> bool:
     if sentence.has(english.STRONG_LIKING) or sentence.has(english.GIVING_UP):
         return bool(sentence.names) or probability >= _MIN_TASTE or taste.subject is not None
     if sentence.asks or taste.subject is None:
-        return False
+        return not sentence.asks and probability >= _CLEAR_TASTE
     if sentence.has(english.LIKING):
         return probability >= MIN_PROBABILITY
     return probability >= _LIKELY_TASTE and sentence.labels[taste.subject] >= _MIN_SUBJECT
@@ -163,10 +167,36 @@ def _is_outdated(earlier: Taste, later: Taste) -> bool:
 def select_tastes(tastes: Sequence[Taste], request: Labels) -> list[Taste]:
     """Return the last words on the tastes of a request's subjects: first the present ones, and of those first what has
     a name, since "I prefer something mellow" fits many answers."""
-    wanted = np.array([request[subject] * (subject in request) for subject in SUBJECTS])
+    wanted = _weigh_subjects(request)
     current = [each for each in tastes if not each.is_outdated]
     selected = [each for each in current if (each.subjects * wanted).max() >= _MIN_MATCH]
     unplaced = [each for each in current if each.subject is None and each.is_present and each not in selected]
-    unplaced = [each for each in unplaced if each.sentence.names or each.sentence.has(english.STRONG_LIKING)]
+    unplaced = [each for each in unplaced if _is_emphatic(each.sentence)]
+    unplaced.sort(key=lambda each: -each.sentence.labels[Act.TASTE])
     selected.sort(key=lambda each: (not each.is_present, not each.sentence.names))
-    return [*selected, *unplaced[: _MAX_UNPLACED * bool(selected)]]
+    return [*selected, *unplaced[: _MAX_UNPLACED * bool(wanted.any())]]
+
+
+def _weigh_subjects(request: Labels) -> Probabilities:
+    return np.array([request[subject] * (subject in request) for subject in SUBJECTS], np.float32)
+
+
+def _is_emphatic(sentence: Sentence) -> bool:
+    return bool(sentence.names) or sentence.has(english.STRONG_LIKING) or sentence.labels[Act.TASTE] >= _CLEAR_TASTE
+
+
+def find_praise(history: History, profile: Profile | None, request: Labels) -> list[Sentence]:
+    """Return what the user has said on a request's subjects that may tell a taste in passing, the likeliest first."""
+    wanted = _weigh_subjects(request)
+    liking = to_signal(history.read_probabilities(Act.TASTE))
+    for _, rows, _ in history.find_terms(sorted(find_terms(" ".join(english.TASTE_WORDS)))):
+        liking[rows] += _PRAISED
+    ranks = liking + to_signal(history.read_probabilities(*request.select(SUBJECTS)))
+    ranks[history.rows["question"]] = 0
+    sentences = read_own_sentences(history, profile, history.sort_rows(ranks)[:_MAX_PRAISE_READ], None)
+    history.corpus.load_neighbours([each.message.item.dense for each in sentences])
+    scores = {}
+    for each in sentences:
+        match = to_signal(float((_read_subjects(history, each) * wanted).max()))
+        scores[each] = match * (to_signal(each.labels[Act.TASTE]) + _PRAISED * each.has(english.PRAISE))
+    return sorted((each for each in scores if scores[each] >= _MIN_PRAISE), key=lambda each: -scores[each])

@@ -50,10 +50,15 @@ STRONG_LIKING = any_of(
     r"i (?:\w+ )?(?:love|adore|hate), love (?:her|him|them), hooked on, obsessed with, can'?t stand, big fan, "
     r"my (?:\w+ )?favou?rite, (?:i|and|really|\w+ly) (?:loved|liked|enjoyed|adored|hated|disliked)"
 )
+PRAISE = any_of(
+    r"lo+ve[sd]?, ador\w+, best(?! (?:way|to|of|for|wishes|regards))\b, nothing (?:better|beats), favou?rites?, "
+    r"fave?, fan, so+ good, brilliant, amazing, delicious, number one, any day"
+)
+"""Words with which a taste is told in passing, and much else."""
 GIVING_UP = any_of(
     r"used to(?! (?:dislike|hate|not|never|avoid)), no longer, any ?more, (?:gone|went|go) (?:\w+ )?off, i'?m off, "
-    r"giv(?:e|en|ing) up(?: on)?, gave up, stopped, quit, done with, (?:tired|sick|bored) of, grown? out of, "
-    r"grew out of, outgr[eo]wn?, not for me"
+    r"giv(?:e|en|ing) up(?: on)?, gave up, stopped(?= \w+ing), quit, done with, (?:tired|sick|bored) of, "
+    r"grown? out of, grew out of, outgr[eo]wn?, not for me"
 )
 """What ends a taste."""
 TASTE_WORDS = frozenset(
@@ -71,6 +76,8 @@ TASTE_WORDS = frozenset(
         "gone",
         "given",
         "stopped",
+        "best",
+        "fan",
     ]
 )
 MEDIA = {

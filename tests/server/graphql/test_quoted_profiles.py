@@ -86,6 +86,11 @@ def test_context_for_advice_has_the_last_word_on_each_taste(jan):
     assert [each for each in (JAZZ, NO_JAZZ, SOUL) if each in text] == [NO_JAZZ, SOUL]
 
 
+def test_context_for_advice_has_praise_that_was_said_in_passing(jan):
+    jan.add("late again, the ferry was packed. anyway fried cabbage is the best vegetable going")
+    assert "fried cabbage" in jan.context("What should I cook this weekend?").text
+
+
 def test_fact_that_needs_its_conversation_is_in_no_profile(memql_db):
     ann = memql_db.user("ann", name="Ann")
     ann.add("I am not a fan anymore. I live in Porto.")
