@@ -33,6 +33,8 @@ class Turn:
     read_previous: "Callable[[], Turn | None]" = field(repr=False)
     read_vectors: Callable[[], Vectors] = field(repr=False)
     reading: Reading = field(default_factory=Reading)
+    read_reply: "Callable[[], Turn | None]" = field(default=lambda: None, repr=False)
+    """Return the next message if it is the assistant's. It may not have come yet, so don't keep the result."""
 
     @cached_property
     def previous(self) -> "Turn | None":

@@ -46,4 +46,6 @@ def read_turns(script, model=None):
             lambda turn=previous: turn, lambda stored=vectors: stored,
         )  # fmt: skip
         turns.append(previous)
+        if previous.previous and not previous.is_by_person:
+            previous.previous.read_reply = lambda reply=previous: reply
     return [turn for turn in turns if turn.is_by_person]

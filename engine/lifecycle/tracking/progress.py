@@ -50,7 +50,8 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
     times = column("valid_from")
     current = current[np.lexsort((column("root")[current], times[current]))]
     is_due = np.isin(current, np.concatenate([new, read])) | (times[current] >= times[affected].min(initial=FOREVER))
-    versions = current[int(is_due.argmax()) if is_due.any() else len(current) :]
+    # The first new message may be the reply to the one before it, and tell what that meant.
+    versions = current[max(0, int(is_due.argmax()) - 1) if is_due.any() else len(current) :]
     return Window(versions[-view.limits.tracked_memories :], len(new), has_changes, _mark_progress(view, streams))
 
 

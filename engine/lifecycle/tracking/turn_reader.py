@@ -18,6 +18,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
 from engine.text.labels.classifier import Vector, find_classifier
+from engine.text.roles import read_role
 from engine.text.speakers import find_author_name, is_from_owner, is_from_person
 from engine.tracking.turns import PhraseModel, Turn, Vectors
 from memql.errors import Reason, Refusal
@@ -109,6 +110,7 @@ class TurnReader:
             turns[item.dense] = turn = Turn(
                 item.id, message, local_time(item), item.root, item.stream, message.is_by_person,
                 partial(self._read_previous, item), partial(self._read_vectors, message), readings[item.dense],
+                partial(self._read_reply, item),
             )  # fmt: skip
             if _measure_turn(turn) <= _CACHED_CHARACTERS:
                 self._turns[item.dense] = turn
@@ -117,6 +119,17 @@ class TurnReader:
     def _read_previous(self, memory: ItemState) -> Turn | None:
         versions, index = self._list_conversation(memory)
         return self._create_turns(self._view.items([versions[index - 1]]))[0] if index else None
+
+    def _read_reply(self, memory: ItemState) -> Turn | None:
+        versions, index = self._list_conversation(memory)
+        following = self._view.items(versions[index + 1 : index + 2].tolist())
+        # What a tool returns may be anybody's text.
+        replies = [
+            each
+            for each in following
+            if read_role(each.properties.get("role") or each.properties.get("author")) == "assistant"
+        ]
+        return next(iter(self._create_turns(replies)), None)
 
     def _read_vectors(self, message: Message) -> Vectors:
         starts = np.array([message.offset + sentence.start for sentence in message.sentences], np.int64)

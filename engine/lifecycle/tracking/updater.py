@@ -67,7 +67,7 @@ class GroupUpdater:
 
     def _apply(self, window: Window) -> InTurns[bool]:
         """Return False if somebody else has written meanwhile."""
-        if len(window.versions) > window.new_count or window.has_changes:
+        if len(window.versions) > window.new_count + 1 or window.has_changes:
             self.reader.clear()
         try:
             commands = yield from self._plan(window)

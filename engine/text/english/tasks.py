@@ -33,7 +33,9 @@ _OPENING = (
     r"|hey|pls|please|plus"
     r"|lol|then|now|actually|finally|just|sorry|to(?! ?do))\b\W*){0,4}"
 )
-_LIST = r"(?:my|the|our) (?:(?:[\w-]+ ){0,2}?(?:to[- ]?dos?(?: list)?|tasks|calendar|diary|reminders)|(?:\w+ )??list)\b"
+_LIST = (
+    r"(?:my|the|y?our) (?:(?:[\w-]+ ){0,2}?(?:to[- ]?dos?(?: list)?|tasks|calendar|diary|reminders)|(?:\w+ )??list)\b"
+)
 _NOT = r"(?:not|never|\w+n't|(?:do|did|does|have|has|had|is|are|was|ca|wo|could)nt|cannot)"
 _PAST = rf"(?:\w+[^e\W]ed|{'|'.join(sorted(BASIC_FORMS))})"
 _WEEKDAY = r"(?:(?:mon|tues|wednes|thurs|fri|satur|sun)day|mon|tues?|weds?|thur?s?|fri|sat|sun)"
@@ -280,6 +282,8 @@ REPORTING_WORDS = re.compile(
     r"(?:\w?(?:ed|ing)|d)?\b"
 )
 """The words of a report that don't name its matter."""
+ACCEPTANCE = re.compile(r"\b(?:added|noted|logged|saved|remind\w*|on (?:the|your) (?:[\w-]+ )?list)\b")
+"""The assistant has taken something down, which ends nothing."""
 ASKS_IF_DONE = re.compile(r"\b(?:did you|have you|were you able)\b")
 CUE = re.compile(
     r"\b(?:off|out of|list|to[- ]?dos?|tasks?|remind|forget|longer|any ?more|after all|no need|not (?:\w+ing|gonna)"

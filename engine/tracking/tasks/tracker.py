@@ -1,7 +1,7 @@
 """Follow a person's to-dos and appointments through their messages.
 
 A message changes the tasks only by becoming a source or a doubt of one, and is read only with the few messages before
-it in its conversation. So the sources and doubts of the tasks alone give the same tasks again.
+it and the reply to it. So the sources and doubts of the tasks alone give the same tasks again.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -19,6 +19,7 @@ from engine.tracking.readings import PlanEntry
 from engine.tracking.tasks.appointments import find_appointments
 from engine.tracking.tasks.clauses import Clause, split_clauses
 from engine.tracking.tasks.dates import Due
+from engine.tracking.tasks.echoes import find_echoes
 from engine.tracking.tasks.matching import Certainty, is_repetition, match_report
 from engine.tracking.tasks.matters import Matter, lower, read_matter, stem
 from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Outcome, Plan, Report
@@ -43,7 +44,7 @@ _mentions: WeakKeyDictionary[Turn, Sequence[Plan | Report]] = WeakKeyDictionary(
 def may_concern_tasks(turn: Turn, model: PhraseModel) -> bool:
     """Return whether a message may add or change a task, by its stored labels and its words. `track_tasks` ignores the
     others."""
-    return bool(_find_mentions(turn))
+    return bool(_find_mentions(turn) or _find_echoes(turn))
 
 
 def track_tasks(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedTask]:
@@ -57,6 +58,8 @@ def track_tasks(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedTask]:
                 tasks.change(turn, mention)
             else:
                 tasks.update(turn, mention)
+        for echo, reply in _find_echoes(turn):
+            tasks.confirm(turn, echo, reply)
     return [
         TrackedTask(each.plan.title, each.plan.category, each.status, each.due_at, (*each.sources,), each.doubts)
         for each in tasks.entries
@@ -70,6 +73,10 @@ def _find_mentions(turn: Turn) -> Sequence[Plan | Report | PlanEntry]:
         is_chat = turn.is_by_person and len(turn.text.text) <= _MAX_CHARACTERS
         _mentions[turn] = _read_mentions(turn) if is_chat and any(map(_is_plausible, turn.text.sentences)) else ()
     return _mentions[turn]
+
+
+def _find_echoes(turn: Turn) -> list[tuple[Report, Source]]:
+    return list(find_echoes(turn)) if turn.is_by_person and turn.reading.plans is None else []
 
 
 def _create_plan(entry: PlanEntry) -> Plan:
@@ -200,6 +207,32 @@ class _TaskList:
             entry.status = (
                 "abandoned" if report.outcome is Outcome.ABANDONED and entry.plan.verb not in report.verbs else "done"
             )
+
+    def confirm(self, turn: Turn, echo: Report, reply: Source) -> None:
+        """End the to-do that the assistant says has ended. It is enough that both may mean it."""
+        to_dos = [each for each in self.entries if each.plan.category == "todo"]
+        candidates = [each for each in to_dos if each.status == "open" or each.sources[-1].turn is turn]
+        (matter,) = echo.matters
+        certainty, matches = self._match(candidates, echo, matter)
+        for entry, evidence in matches.items():
+            if entry.sources[-1].turn is turn:
+                continue
+            own = [each for each in entry.doubts if each.turn is turn]
+            source, shared = (
+                own[0] if own else Source(turn, echo.start, echo.end),
+                entry.plan.matter.terms & matter.terms,
+            )
+            is_ambiguous = len(matches) > 1 or (
+                shared and sum(shared <= each.plan.matter.terms for each in candidates) > 1
+            )
+            if is_ambiguous or not (certainty is Certainty.CERTAIN or (own and echo.outcome is not Outcome.HAPPENED)):
+                entry.doubt(source, evidence)
+                continue
+            entry.cite(reply)
+            entry.cite(source)
+            # "Off the list" is said of what is done too.
+            is_done = any(each.labels[Act.DONE] >= PLAUSIBLE for each in turn.text.sentences)
+            entry.status = "abandoned" if echo.outcome is Outcome.ABANDONED and not is_done else "done"
 
     def change(self, turn: Turn, change: PlanEntry) -> None:
         """Change the open task that a language model has named."""

@@ -301,3 +301,18 @@ def test_untracked_messages_are_tracked_later(tmp_path, gains_by):
         else:
             db.graphql("mutation { consolidate(input: {}) { __typename } }")
         assert (read_tasks(ann), read_values(ann)) == (ALL_TASKS, [4.2, 3.5, 12.0])
+
+
+def test_reply_that_comes_later_finishes_a_task(memql_db):
+    bo = tell_month(memql_db.user("bo"), [(1, "need to fix the brake"), (2, "new pads, and no more squeaking")])
+    assert read_tasks(bo) == {"Fix the brake": "open"}
+    say(bo, 2, "Good, the brake is fixed.", role="assistant")
+    assert read_tasks(bo) == {"Fix the brake": "done"}
+    forget(bo, find(bo, "Memory", "Good, the brake"))
+    assert read_tasks(bo) == {"Fix the brake": "open"}
+
+
+def test_output_of_a_tool_finishes_no_task(memql_db):
+    cy = tell_month(memql_db.user("cy"), [(1, "need to fix the brake"), (2, "new pads, and no more squeaking")])
+    say(cy, 2, "Good, the brake is fixed.", role="tool")
+    assert read_tasks(cy) == {"Fix the brake": "open"}

@@ -177,6 +177,15 @@ def test_an_answer_finishes_what_the_assistant_asked_about():
     assert [(each.title, each.status) for each in tasks] == [("Buy a ladder", "open"), ("Call gran", "done")]
 
 
+@pytest.mark.parametrize(
+    ("reply", "status"),
+    [("Good, the brake is fixed.", "done"), ("Once the brake is fixed, you can ride.", "open"), ("Nice.", "open")],
+)
+def test_the_reply_tells_what_a_remark_meant(reply, status):
+    (task,) = track(f"need to fix the brake\n# 2026-06-02\nnew pads, and no more squeaking\nA {reply}")
+    assert task.status == status
+
+
 def test_the_cache_keeps_no_turn_alive():
     turns = read_turns("need to buy a ladder")
     track_tasks(turns, load_phrase_model())

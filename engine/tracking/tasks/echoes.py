@@ -1,0 +1,32 @@
+"""Read what the assistant's reply says has become of a task. It names the task in plainer words than the person did."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+
+from engine.text.english import tasks as english
+from engine.text.labels.labels import Ask
+from engine.tracking.tasks.clauses import is_statement, split_clauses
+from engine.tracking.tasks.matters import lower
+from engine.tracking.tasks.mentions import LIKELY, Outcome, Report
+from engine.tracking.tasks.reports import find_reports
+from engine.tracking.turns import Source, Turn
+
+_MAX_CHARACTERS = 500
+"""Of a remark, and of the part of a reply that may echo it."""
+_MAX_SENTENCES = 2
+
+
+def find_echoes(turn: Turn) -> Iterator[tuple[Report, Source]]:
+    """Iterate over the endings that the reply to a remark confirms, each with the reply's sentence. They have the
+    characters of the remark."""
+    remarks = [each for each in turn.text.sentences if each.is_sincere and is_statement(each)]
+    if len(turn.text.text) > _MAX_CHARACTERS or all(each.labels.find_max(Ask) >= LIKELY for each in remarks):
+        return
+    if (reply := turn.read_reply()) is None:
+        return
+    for sentence in reply.text.sentences[:_MAX_SENTENCES]:
+        if sentence.end > _MAX_CHARACTERS or english.ACCEPTANCE.search(lower(sentence.text)):
+            continue
+        for report in find_reports(sentence, list(split_clauses(reply, sentence)), ()):
+            if report.outcome is not Outcome.MOVED and not report.is_reference:
+                yield replace(report, start=remarks[0].start, end=remarks[-1].end), reply.cite(sentence)
