@@ -149,6 +149,7 @@ RATE = re.compile(
     r"|\b(dai|night|week|month|year)ly\b(?= (?:\w+ )?(?:goal|target|budget|limit|cap)|\W*\Z)"
 )
 THIS_PERIOD = re.compile(rf"\b(?:this|for the) (week|wk|month|mth|year)\b|\b(?:for|in) ({_MONTH})\b(?! \d)")
+NAMED_MONTH = any_of(_MONTH.replace("|", ", "))
 PERIOD_NAMES = {"dai": "day", "night": "day", "wk": "week", "mo": "month", "yr": "year", "day": "day", "week": "week"}
 PERIOD_NAMES |= {"year": "year"}
 """Any other word of the two patterns above means a month."""

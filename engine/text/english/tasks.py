@@ -260,6 +260,8 @@ DOUBT = re.compile(
     r"\b(?:might|(?<!\d )(?<!of )(?<!in )may(?! \d)|maybe|perhaps|would|could|should|wish|hope|hoping|almost|nearly"
     r"|thinking|thought|tempted|considering)\b"
 )
+NOBODY = re.compile(r"\b(?:nobody|no[ -]one)(?:'s| \w+){0,2} \Z")
+"""The subject of a duty that doesn't exist: "nobody has asked me to"."""
 NEGATION = re.compile(rf"\b(?:{_NOT}|no(?! wait| longer)|nobody|nothing)\b")
 POSTPONEMENT = re.compile(
     r"\b(?:today|tonight|yet|for now|right now|this (?:week|weekend|morning|evening)|until|till)\b"

@@ -163,7 +163,10 @@ def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, sta
     if (joint := english.JOINT.search(tail)) and any(find_quantities(tail[joint.end() :])):
         tail = tail[: joint.start()]
     own = text[start : quantity.start] + " " + tail
-    unit, period = quantity.unit, _find_period(tail) or _find_period(text[start : quantity.start])
+    *others, head = english.CLAUSE_BREAK.split(text[start : quantity.start])
+    # A month in another clause tells when something else happens, such as the trip that a budget is for.
+    elsewhere = english.NAMED_MONTH.sub("", " ".join(others))
+    unit, period = quantity.unit, _find_period(tail) or _find_period(head) or _find_period(elsewhere)
     if not unit and (noun := english.COUNTED_NOUN.match(tail)) and period:
         unit = noun[1]
     elif not unit and english.AFTER_PRICE.match(tail) and not quantity.is_spelled:
@@ -172,7 +175,7 @@ def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, sta
     if not unit or english.FORMER_VALUE.search(lead) or _is_unmeant(lead) or not _is_aimed_at(sentence, text, lead):
         return None
     earlier = sentence.message.sentences[max(0, sentence.number - 1) : sentence.number]
-    clause = english.CLAUSE_BREAK.split(text[start : quantity.start])[-1] + " " + tail
+    clause = head + " " + tail
     texts = [clause, text[start:], *(fold(each.sincere_words) for each in earlier)]
     named = (_find_aimed_kinds(each, unit) for each in texts)
     kinds = keep_distinct(find_unit_kinds(unit) or next(filter(None, named), []))

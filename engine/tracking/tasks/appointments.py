@@ -36,6 +36,8 @@ def find_appointments(
                 due, end = replace(due, clock=later.clock), following.end
         is_exact = bool(due.clock and english.DATE.search(clause.text))
         is_booked = english.BOOKING.search(clause.text) is not None
+        if is_booked and not due.clock and due.day == clause.turn.time.date():
+            continue  # That is the day of the booking.
         if probability < (
             CONCEIVABLE if is_exact else PLAUSIBLE if due.clock or is_booked else _find_threshold(clause)
         ):

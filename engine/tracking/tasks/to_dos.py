@@ -146,6 +146,8 @@ def _find_action(sentence: AnnotatedSentence, clause: Clause, previous: Clause |
     if is_asked or _is_technical(sentence):
         return None
     if match := english.OBLIGATION.search(text):
+        if english.NOBODY.search(text, 0, match.start()):
+            return None
         action = clause.cut(match.end())
         return action if _is_obliged(clause, match, labels) and _is_chore(action) else None
     return _find_labelled_action(sentence, clause, probability)

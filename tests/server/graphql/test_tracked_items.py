@@ -316,3 +316,13 @@ def test_output_of_a_tool_finishes_no_task(memql_db):
     cy = tell_month(memql_db.user("cy"), [(1, "need to fix the brake"), (2, "new pads, and no more squeaking")])
     say(cy, 2, "Good, the brake is fixed.", role="tool")
     assert read_tasks(cy) == {"Fix the brake": "open"}
+
+
+def test_list_has_a_doubtful_task_last_and_with_the_later_sentence(memql_db):
+    month = (1, "need to call the bank by 20 June"), (2, "need to buy a ladder"), (3, "called the bank, no answer")
+    context = tell_month(memql_db.user("di"), month).context(TO_DO_LIST, now=NOW, explain=True)
+    assert context.state_text.splitlines()[1:] == [
+        "[S1] Buy a ladder (said 2026-06-02)",
+        "[S2] Call the bank (due Sat 2026-06-20)",
+        "    (perhaps done or changed: on 2026-06-03 the user said “called the bank, no answer”)",
+    ]

@@ -112,6 +112,12 @@ def test_who_keeps_a_log_needs_no_verb_of_paying():
     assert [each.value for each in read_amounts("lunch £8.40\nbus £2.10\n" + note)] == [8.4, 2.1, 7.35]
 
 
+def test_the_budget_of_a_trip_is_no_monthly_goal():
+    assert [
+        each.target for each in read_goals("we're off to the coast in august, budget 700 euro") if each.target
+    ] == []
+
+
 def test_a_shop_keeps_the_kind_that_was_named_with_it():
     first, later = read_amounts("groceries at quillfeathers £41.20\n# 2026-06-12\nquillfeathers £18.75")
     assert first.kinds == later.kinds == ("groceries", "food")

@@ -125,6 +125,11 @@ def test_only_certain_words_end_a_task(to_do, later, status, doubts):
     assert (task.status, len(task.doubts)) == (status, doubts)
 
 
+@pytest.mark.parametrize("message", ["I booked the chimney sweep today.", "nobody told me to bring a cake"])
+def test_a_booking_or_a_denied_duty_is_no_task(message):
+    assert track(message) == []
+
+
 def test_only_the_best_doubt_is_kept_until_the_task_is_repeated():
     script = "need to call the bank\ncalled the bank, no answer\nwalked past the bank"
     assert [each.text for each in track(script)[0].doubts] == ["called the bank"]
