@@ -22,6 +22,7 @@ HIDDEN_KINDS = (
     "AgentAnswer",
     "AccessGrant",
     "GrantResponse",
+    "ModelReading",
 )
 """Kinds that a graph leaves out unless they are requested: the memories of events have the same texts."""
 MIN_ENTITIES = 30

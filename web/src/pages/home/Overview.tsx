@@ -114,6 +114,7 @@ const HIDDEN_KINDS = [
   "ConsolidationRun",
   "AccessGrant",
   "GrantResponse",
+  "ModelReading",
 ];
 
 /** How many items there are of each kind, as links to them. */
