@@ -1,6 +1,5 @@
 """The thread that a request is about: a line that says what it covers, and its sentences."""
 
-import re
 from collections.abc import Sequence
 
 from engine.context.draft import Cause, Draft, Reason, Unit
@@ -16,7 +15,6 @@ from engine.text.labels.labels import Ask
 from engine.tracking.threads.wording import MATTER_TERMS, MAX_CHARACTERS, Wording, find_words
 from memql.syntax.quoting import quote_string
 
-_CLAUSE_END = re.compile(r"[,;.!?] ")
 _MIN_NAMED_SHARE = 0.6
 """The share of a clause's words that a thread must have."""
 _MAX_SENTENCES, _MAX_FAILURES, _SENTENCES_BESIDE_SUMMARY = 120, 8, 8
@@ -24,10 +22,9 @@ _LABEL_BYTES = len("[S10] \n\n")
 
 
 def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) -> None:
-    """Add the thread that a request names and asks for as a whole, with as many of its sentences as fit."""
+    """Add the thread that a request names, with as many of its sentences as fit, unless it asks for one fact."""
     wording = Wording(request.text[-MAX_CHARACTERS:].lower().replace("’", "'"))
-    is_asked = Ask.DRAFT in request.labels or wording.has(english.RECAP)
-    if not (is_asked and (thread := _find_thread(own.read("thread"), wording))):
+    if not (thread := _find_thread(own.read("thread"), wording, is_draft=Ask.DRAFT in request.labels)):
         return
     links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))
     sentences = [sentence for link in links for sentence in own.read_sentences(link)]
@@ -41,24 +38,35 @@ def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) ->
             return
 
 
-def _find_thread(threads: Sequence[ItemState], request: Wording) -> ItemState | None:
-    """Return the thread that has most of the words of the request or of a clause, unless another has as many."""
-    clauses = [request, *map(Wording, _CLAUSE_END.split(request.text))] if threads else []
-    scores = [max(_measure_naming(thread, each) for each in clauses) for thread in threads]
-    best = max(scores, default=0)
+def _find_thread(threads: Sequence[ItemState], request: Wording, *, is_draft: bool) -> ItemState | None:
+    """Return the thread that has most of the words of the request or of a clause, unless another has as many.
+    A question for one fact gets none."""
+    recap, narrow = english.RECAP.search(request.unquoted), english.NARROW.search(request.unquoted)
+    is_asked = is_draft or (recap is not None and (not narrow or recap.start() <= narrow.start()))
+    if not threads or (narrow and not is_asked):
+        return None
+    clauses = [request, *map(Wording, english.CLAUSE_END.split(request.text) if is_asked else ())]
+    scores = [_measure_naming(thread, clauses, is_asked=is_asked) for thread in threads]
+    best = max(scores)
     return threads[scores.index(best)] if best and scores.count(best) == 1 else None
 
 
-def _measure_naming(thread: ItemState, clause: Wording) -> float:
-    """Return how many words of a clause name a thread; 0 if it is about something else. The sort of a matter counts
-    half, and is enough in "the proposal"."""
-    names = find_words(" ".join(read_tags(thread))).keys() | find_words(str(thread.properties.get("title"))).keys()
-    terms, sorts = clause.terms, clause.words.keys() & MATTER_TERMS
-    if len(terms & names) < _MIN_NAMED_SHARE * len(terms) or not (terms or clause.has(english.KNOWN_MATTER)):
-        return 0
-    if len(terms & names) == 1 and clause.is_opening:
-        return 0
-    return len(terms & names) + len(sorts & names) / 2
+def _measure_naming(thread: ItemState, clauses: Sequence[Wording], *, is_asked: bool) -> float:
+    """Return how many words of a clause name a thread; 0 if all are about something else. A word of the title counts
+    more than a tag. The sort of a matter counts half, and is enough in "the proposal"."""
+    title = find_words(str(thread.properties.get("title"))).keys()
+    names, best = title | find_words(" ".join(read_tags(thread))).keys(), 0.0
+    for clause in clauses:
+        terms, sorts = clause.terms & names, clause.words.keys() & MATTER_TERMS & names
+        if terms & title:
+            sorts |= clause.words.keys() & find_words(english.PLAN)
+        is_known = clause.has(english.KNOWN_MATTER)
+        is_named = len(terms) >= _MIN_NAMED_SHARE * len(clause.terms) and bool(terms or is_known)
+        is_named |= len(terms) + bool(sorts) > 1 and bool(terms & title or (is_asked and sorts and is_known))
+        is_passing = len(terms) == 1 and (clause.is_opening or not (sorts or is_known or terms & title))
+        if is_named and not is_passing and (is_asked or terms & title or sorts):
+            best = max(best, len(terms) + (len(terms & title) + len(sorts)) / 2)
+    return best
 
 
 def _add_sentences(draft: Draft, thread: ItemState, sentences: Sequence[Sentence], max_bytes: int) -> None:

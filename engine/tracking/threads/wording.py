@@ -73,6 +73,11 @@ class Wording:
         return self.has(english.NEW_MATTER) and not (self.has(english.KNOWN_MATTER) or self.is_change)
 
     @cached_property
+    def references(self) -> list[str]:
+        """The phrases that may name a matter: a noun such as "the letter", and first words that stand alone."""
+        return [each[0] for cue in (english.KNOWN_MATTER, english.HEADING) if (each := cue.search(self.unquoted))]
+
+    @cached_property
     def may_return(self) -> bool:
         """Whether it may take up an earlier matter."""
         is_other = self.is_opening or self.has(english.OWN_LIST)

@@ -46,6 +46,29 @@ In the proposal "Upland Orchard Frost Sensors", change the budget to 30,000 euro
 Open the proposal "Quiet Harbour Dredging Survey".
 Remove "sediment samples".
 """
+TERSE = """
+# 2026-06-01
+thinking of taking dad to Orkney after harvest. 3 to 9 october
+ferry from Scrabster, a hostel in Stromness, want to see skara brae and the italian chapel
+how cold does it get
+and an afternoon on Hoy if its dry
+# 2026-06-02
+need to write to the landlord about the damp in the box room, mould on the skirting and the sill
+mention the dehumidifier we bought
+and say we'll withhold rent
+# 2026-06-03
+to do: descale the kettle, post the lease, pump the tyres, return the drill, ring the optician
+also have to sweep the chimney and bleed the radiators
+# 2026-06-05
+paid 4.20 for a pasty
+orkney again. dad hates hostels so a cottage in Kirkwall instead
+he wants the distillery tour
+# 2026-06-06
+landlord letter. lose the withhold rent part
+add that the sill has rotted through
+# 2026-06-07
+descaled the kettle and returned the drill
+"""
 
 
 class ListArchive:
@@ -81,7 +104,7 @@ def track(script, model):
 
 
 def test_a_matter_that_is_taken_up_again_is_a_thread(model):
-    assert track(SPEECH, model) == {"I'm writing a speech for Marta's retirement": SPEECH_SOURCES}
+    assert track(SPEECH, model) == {"Marta's speech": SPEECH_SOURCES}
 
 
 def test_one_conversation_is_no_thread(model):
@@ -106,6 +129,15 @@ def test_two_matters_of_one_sort_stay_apart(model):
     assert track(PROPOSALS, model) == {
         "Upland Orchard Frost Sensors": lines[3:7],
         "Quiet Harbour Dredging Survey": lines[:3] + lines[7:],
+    }
+
+
+@needs_model
+def test_a_word_or_two_name_a_matter_and_a_list_of_chores_is_none():
+    lines = [line for line in TERSE.splitlines() if line and not line.startswith("#")]
+    assert track(TERSE, load_phrase_model()) == {
+        "orkney": [*lines[:2], lines[3], *lines[10:12]],
+        "landlord letter": [*lines[4:7], *lines[12:14]],
     }
 
 
