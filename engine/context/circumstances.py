@@ -13,10 +13,10 @@ from engine.context.own_sentences import is_withdrawn, read_own_sentences
 from engine.profiles.profile import Profile
 from engine.text.english import circumstances as english
 from engine.text.english import cues
-from engine.text.labels.labels import Act, Label, Subject, to_signal
+from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Label, Subject, to_signal
 
 _MAX_READ, _MIN_SIGNAL = 60, 0.2
-_MIN_SCORE, _CUE, _INTRODUCTION = 0.65, 0.65, 0.3
+_MIN_SCORE, _CUE, _INTRODUCTION, _CLEAR_ABOUT = 0.65, 0.65, 0.3, 0.9
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,6 +67,8 @@ def _score(sentence: Sentence, topic: Topic) -> float:
     is_introduction = has_cue and english.NAMED_ROLE.search(sentence.text) is not None
     if max(about, subject) < _MIN_SIGNAL and not is_introduction:
         return 0  # The cue has another meaning here: "dentist on the 11th".
+    if not has_cue and (about < _CLEAR_ABOUT or sentence.asks or labels.find_max((Act.EVENT, *Ask)) >= MIN_PROBABILITY):
+        return 0  # It only touches on the topic: "I met her on my way to work."
     score = about * (subject + has_cue * _CUE) + has_cue * (_CUE + _INTRODUCTION * subject)
     score += has_cue * _INTRODUCTION * to_signal(labels[Act.CHANGE])
     return score + _INTRODUCTION * is_introduction

@@ -27,4 +27,5 @@ def describes_user(statement: ProfileStatement, tastes: Sequence[Taste], changes
         is_elsewhere = any(item.kind == "Insight" or item.properties.get("status") == "abandoned" for item in items)
         return not (is_elsewhere or Ask.DRAFT in sentence.labels)
     is_passing = sentence.labels.find_max((*LASTING, Act.INSTRUCTION)) < _MIN_LASTING
-    return not (line.section is Section.ABOUT and predicate not in PREDICATES and is_passing)
+    is_certain = line.is_essential and predicate in PREDICATES
+    return not (line.section is Section.ABOUT and is_passing and not is_certain)

@@ -90,7 +90,8 @@ UNREAL = any_of(
     r"think(?:ing)?(?! i| it), considering, tempted, tr(?:y|ying|ied), aim\w*, let'?s, please, remind, expect\w*, "
     r"suppos\w+, not, never, \w+n't, didnt, dont, wont, cant, (?:almost|nearly) (?:bought|paid|spent), used to, "
     r"(?<!scale )(?<!scales )(?<!watch )(?:says?|said), told, looking, looked, saw, quot\w+, ask\w+, offer\w*, "
-    r"estimat\w+, priced?, worth, listed, budget\w*, target, goal, limit, cap, allocat\w+, under, max, up to, "
+    r"estimat\w+, originally, (?:pre-?)?approved, stole, "
+    r"priced?, worth, listed, budget\w*, target, goal, limit, cap, allocat\w+, under, max, up to, "
     r"at (?:least|most), (?:more|less) than, usually, normally, typically, always, averag\w+, owe[sd]?, owing, debt, "
     r"borrow\w*, lent, balance, refund\w*, reimburs\w+, sold, sell\w*, earn\w*, salary, income, wages?, bonus, "
     r"received, won, made(?= (?:\w+ )?\Z), saved?, saving, "
@@ -106,7 +107,7 @@ UNREAL_AFTER = re.compile(
     r"|discount|profit|goal|(?<!at )target|limit|max\b|tops\b|in (?:the|my) (?:bank|account)"
     r"|(?:in|into|to) (?:my )?savings"
     r"|came in|owed|(?:s?he|they|i) owes?|is\b|would|will|per (?:head|person|night)|a (?:head|night)|(?:an"
-    "|per) (?:hour|second)|apparently|from here)"
+    "|per) (?:hour|second)|apparently|from here|must|gift ?card|voucher|coupon)"
 )
 DELAY = re.compile(r" (?:\w+ )?(?:late|early)\b")
 DECLINED = any_of(
@@ -121,7 +122,7 @@ TOTAL = any_of(
 """A figure for a long time is made of amounts that may have been told one by one. One for a later time is a plan."""
 PRESENT = any_of(
     r"is, are, costs, its(?= a| \d), \w+'s(?= an? | \d), has(?! cost), have(?! (?:\w+ )?(?:spent|paid|\w+ed|done)), "
-    "do, does"
+    "do, does, (?:it'?s|they'?re) (?:only|just|about)"
 )
 QUESTION = re.compile(
     r"\W*(?:what'?s?|how|why|where|who|which|is|are|can|could|should|would|does|do (?:i|you|u))\b(?! an? )"
@@ -156,6 +157,8 @@ PERIOD_NAMES |= {"year": "year"}
 RECENT_DAY = any_of("today, tonight, yesterday, this (?:morning|afternoon|evening), last night, just")
 OBJECT = re.compile(r"\s*(?:\w+ )?(?:on|for|at|of) ")
 """Between an amount and what it was for."""
+NO_THING = re.compile(r"\w{3,}(?:ing|ly|[^e]ed)")
+"""A participle or an adverb, which alone names no purpose."""
 PHRASE_END = any_of("i, we, it, that, to, so, as, is, was, today, yesterday, this, earlier, on, because")
 DEFINITE = re.compile(r"\b(?:the|that|those|this|my) (?:\w+est |best |worst )?\Z")
 ANOTHER = any_of("another, again, second, more, too, also, back, as well")
@@ -226,6 +229,8 @@ RESULT = any_of(
 """Before a figure, these words tell what is or was the case."""
 WITHIN = re.compile(r"\bwithin\b")
 FUTURE_TENSE = "I will "
+DEPENDENT = re.compile(r"\b(?:it|that(?! \w+s\b| will)|them|those)\b|\A(?:and|but|considering)\b")
+"""A title with this can't be understood alone."""
 TITLE_END = re.compile(r" (?:to (?:save|stay|improve|help|get|feel|keep|be)|in order to|as i|and i)\b")
 REVISING = any_of(
     r"make (?:it|that), rais\w+, lower\w*, bump\w*, chang\w+, drop\w*, (?:up|down) to, now, instead, upp\w+"

@@ -15,7 +15,8 @@ _OCCUPATION = rf"(?:(?!(?:my|the|our|dont|to) )[\w-]+ ){{0,2}}(?:{'|'.join(sorte
 WORK_WORDS = _OCCUPATIONS | {"work", "job", "retired", "employed"}
 WORK = re.compile(
     rf"{_I}(?:work(?:ing)? (?:at|as|for|in|from|nights|part|full)|teach|run an?|own an?|retired|freelanc\w+)\b"
-    r"|\b(?:my (?:job|employer|company|business|firm)|(?:new|got the|quit my|lost my) job|self.employed|by trade)\b"
+    r"|\b(?:my (?:job|employer|company|business|firm)|(?:(?<!his )(?<!her )new|got the|quit my|lost my) job"
+    r"|self.employed|by trade)\b"
     rf"|\b(?:i am|im|i'm|as) an? {_OCCUPATION}\b|\b(?:i am|im|i'm) [^.]{{1,30}}, (?:an? )?{_OCCUPATION}\b"
     rf"|\A\W*{_OCCUPATION} (?:at|in|on|here)\b"
 )

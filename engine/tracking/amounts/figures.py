@@ -4,6 +4,7 @@ A number is an amount only with evidence (a verb of paying or doing, or the brev
 in its clause makes it a plan, a price, a habit or somebody else's.
 """
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
@@ -34,9 +35,12 @@ MAX_LOG_WORDS = 25
 """A fragment in a longer sentence is an item of a list or an aside."""
 _POSSIBLE, _LIKELY, _SURE = 0.05, 0.25, 0.8
 _NEAR_WORDS = 7
+_LIST_NUMBER = re.compile(r"\d\d?[.)] +\w")
 _TAG_CENTS = {*range(0, 100, 5), 49, 99}
-_MIN_DISTANCE = 0.2
-"""In km or miles. Less is a size."""
+_MIN_DISTANCE, _MAX_DISTANCE = 0.2, 9_000
+"""In km or miles. Less is a size, and more a mileage."""
+_MAX_COUNT = 9
+"""A bare whole number up to this is a count unless something says otherwise."""
 _MIN_UNNAMED_PRICE, _MAX_UNNAMED_PRICE = 20, 1900
 """Without a currency or a known thing to buy, other numbers are more often counts, years and codes."""
 _NUMBERED_SUBJECTS = (
@@ -133,6 +137,8 @@ def _complete_unit(quantity: Quantity, text: str, sentence: AnnotatedSentence) -
     """Return the quantity with the unit that its sentence implies, or None if it is just a number."""
     if quantity.unit:
         return None if quantity.is_spelled and quantity.value == 1 and quantity.unit != "minutes" else quantity
+    if _LIST_NUMBER.match(text, quantity.start) and sentence.labels[Act.AMOUNT] < _LIKELY:
+        return None
     is_paying = english.PAYING.search(text)
     if text[quantity.end - 1] == "k" and quantity.value <= 100_000 and not is_paying:
         is_exercise = Subject.EXERCISE in sentence.labels or "exercise" in add_parents(find_kinds(text))
@@ -208,15 +214,19 @@ def is_plausible(figure: Figure) -> bool:
     somebody who keeps telling their amounts, in whatever grammar."""
     labels, quantity = figure.sentence.labels, figure.quantity
     is_exact = quantity.value % 1 > 0 or quantity.unit in DISTANCES
-    least = 0 if is_exact else _LIKELY if quantity.unit == UNKNOWN_CURRENCY else 2 * _POSSIBLE
-    if quantity.is_spelled or figure.is_reference or labels[Act.AMOUNT] < least:
+    is_run_on = len(figure.text.split()) > MAX_LOG_WORDS
+    if is_exact:
+        least = _POSSIBLE if is_run_on and not quantity.has_cents else 0
+    else:
+        least = _LIKELY if quantity.unit == UNKNOWN_CURRENCY else 2 * _POSSIBLE
+    is_count = quantity.unit == UNKNOWN_CURRENCY and not is_exact and quantity.value <= _MAX_COUNT
+    if quantity.is_spelled or is_count or figure.is_reference or labels[Act.AMOUNT] < least:
         return False
     if labels.find_max(_NO_LOG) > max(0.5, labels[Act.AMOUNT]) or figure.sentence.is_question:
         return False
     clause = figure.leads[-1] if find_content_words(figure.leads[-1]) else " ".join(figure.leads[-2:])
     before = " ".join(english.NEW_SUBJECT.split(clause)[-1].split()[-_NEAR_WORDS:]) + " "
     after = " " + " ".join(english.NEW_SUBJECT.split(figure.tail)[0].split()[:_NEAR_WORDS])
-    is_run_on = len(figure.text.split()) > MAX_LOG_WORDS
     if not (is_run_on or quantity.has_cents or is_real(figure)):
         return False
     if english.UNREAL.search(before) or english.UNREAL_AFTER.match(after) or english.PRESENT.search(before):
@@ -253,11 +263,11 @@ def has_evidence(turn: Turn, figure: Figure, kinds: Sequence[str]) -> bool:
     """Return whether something says that the figure was spent or measured."""
     quantity, is_labelled = figure.quantity, Act.AMOUNT in figure.sentence.labels
     is_log, is_own = is_log_entry(turn, figure), bool(english.SPEAKER.search(figure.lead))
+    if quantity.unit in DISTANCES and not _MIN_DISTANCE <= quantity.value <= _MAX_DISTANCE:
+        return False
     if (quantity.has_cents or quantity.unit in DISTANCES) and is_labelled and is_plausible(figure):
         return True
     if not is_currency(quantity.unit):
-        if quantity.unit in DISTANCES and quantity.value < _MIN_DISTANCE:
-            return False
         if quantity.unit in MEASURED_KINDS and MEASURED_KINDS[quantity.unit].isdisjoint(kinds):
             is_sure = figure.sentence.labels[Act.AMOUNT] >= _SURE
             return is_log and (is_sure or (quantity.unit in DISTANCES and (is_labelled or not figure.is_told)))
@@ -290,7 +300,8 @@ def _is_bare_price(figure: Figure, kinds: Sequence[str]) -> bool:
     message = figure.sentence.message
     has_lead = bool(find_content_words(fold(message.text[: figure.sentence.start + figure.quantity.start])))
     if kinds:
-        return figure.quantity.value > 2 and (has_lead or bool(english.OBJECT.match(figure.tail)))
+        is_count = figure.quantity.value <= (_MAX_COUNT if figure.is_told else 2)
+        return not is_count and (has_lead or bool(english.OBJECT.match(figure.tail)))
     is_last = not find_content_words(fold(message.text[figure.sentence.start + figure.quantity.end :]))
     is_alone = len(message.sentences) == 1 and len([*find_quantities(figure.text)]) == 1
     is_round = figure.quantity.value % 5 == 0 and _MIN_UNNAMED_PRICE <= figure.quantity.value < _MAX_UNNAMED_PRICE

@@ -142,7 +142,7 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, text: str) -> Iterat
         return  # "The goal is to cut costs" is that of a project.
     following = english.CLAUSE_BREAK.search(text, min(len(text), cue.end() + 12))
     title = _write_title(sentence, text, 0, cue.end(), following.start() if following else len(text))
-    if find_topic(fold(title)):
+    if len(find_topic(fold(title))) > 1 and not english.DEPENDENT.search(fold(title)):
         yield title, due_at, None, (sentence.start, sentence.end)
 
 

@@ -46,7 +46,7 @@ class Habits:
     def complete(self, mention: Mention, day: date) -> Mention:
         """Return a mention of a day with the unit and the kinds of the measurement that it continues, and as a new
         amount if it is only possible but fits the person's log."""
-        if like := self._find_like_measurement(mention):
+        if like := self._find_like_measurement(mention, day):
             value, known = like
             kinds = mention.kinds if mention.unit == known.unit and mention.kinds else known.kinds
             is_new = mention.is_new or mention.is_possible
@@ -60,10 +60,10 @@ class Habits:
             replace(mention, is_new=True) if fits_log and mention.is_possible and is_currency(mention.unit) else mention
         )
 
-    def _find_like_measurement(self, mention: Mention) -> tuple[float, StoredAmount | TrackedAmount] | None:
-        """Return the measurement of the same activity that is nearest in size, with the mention's value in its unit."""
+    def _find_like_measurement(self, mention: Mention, day: date) -> tuple[float, StoredAmount | TrackedAmount] | None:
+        """Return the recent measurement of the same activity and the nearest size, with the value in its unit."""
         pairs = []
-        for known in reversed(self._measurements):
+        for known in (each for each in reversed(self._measurements) if day - each.day <= 2 * _LOGGING_DAYS):
             if mention.unit == known.unit and (not mention.kinds or mention.kinds[0] in known.kinds):
                 pairs.append((mention.value, known))
             elif mention.unit == UNKNOWN_CURRENCY and _may_lack_unit(mention, known):

@@ -43,7 +43,7 @@ MAX_MESSAGE_LENGTH = 5_000
 """A longer message is a document, and its figures are not its sender's."""
 MAX_MENTIONS = 40
 """Of one message. Each is read against the whole message, so their number bounds the work."""
-_MAX_PURPOSE_WORDS = 7
+_MAX_PURPOSE_WORDS, _MAX_NOTE_WORDS = 7, 12
 _MAX_AGE = timedelta(days=62)
 
 
@@ -143,6 +143,8 @@ def _find_purpose(figure: Figure) -> tuple[str, list[tuple[int, int]]]:
     if joint := english.OBJECT.match(figure.tail):
         named = english.PHRASE_END.split(figure.tail[joint.end() :])[0]
         candidates.insert(0 if figure.is_paid or not find_kinds(candidates[0]) else 1, named)
+    if len(figure.text.split()) > _MAX_NOTE_WORDS:  # The later clauses of a whole sentence are about other things.
+        candidates = [each for each in candidates if each not in english.CLAUSE_BREAK.split(after)[1:]]
     purposes = [each for clause in candidates if (each := _shorten(clause, sentence))]
     if not is_currency(figure.quantity.unit):
         return _name_activity(figure, purposes), spans
@@ -172,7 +174,7 @@ def _shorten(clause: str, sentence: AnnotatedSentence, *, is_end: bool = False) 
     """Return the words from the first that has content to the last, or as many as a purpose may have. `is_end`: of too
     many, the last ones matter."""
     words = find_content_words(clause)
-    if not words:
+    if not words or (len(words) == 1 and english.NO_THING.fullmatch(words[0][0]) and not find_kinds(words[0][0])):
         return ""
     if is_end:
         words = [word for word in words if len(clause[word.start() : words[-1].end()].split()) <= _MAX_PURPOSE_WORDS]

@@ -74,7 +74,7 @@ def summarize_amounts(
 def _find_periods(text: str, today: date, earliest: date) -> list[Days]:
     """Return the days that the request names. "This week" may also mean the last seven days."""
     days = english.DAY_RANGE.search(text) or english.FIRST_DAY.search(text)
-    if days and (named := _resolve_days(*days.groups(), today=today)):
+    if days and (named := _resolve_days(days[1], days[2], days[3], today)):
         return [named]
     periods = []
     noon = datetime.combine(today, time(12), UTC)

@@ -118,6 +118,20 @@ def test_the_budget_of_a_trip_is_no_monthly_goal():
     ] == []
 
 
+@pytest.mark.parametrize(
+    "message",
+    [
+        "4. Grab a coffee at the market",
+        "the coat was originally £300!",
+        "lemons, i got 6",
+        "we were approved for $200,000 by the bank",
+        "I just hit 40,000 miles with the airline",
+    ],
+)
+def test_even_a_log_has_numbers_that_are_no_amounts(message):
+    assert [each.value for each in read_amounts(f"lunch £88.40\nbus £2.10\n{message}")] == [88.4, 2.1]
+
+
 def test_a_shop_keeps_the_kind_that_was_named_with_it():
     first, later = read_amounts("groceries at quillfeathers £41.20\n# 2026-06-12\nquillfeathers £18.75")
     assert first.kinds == later.kinds == ("groceries", "food")
