@@ -123,7 +123,10 @@ def write_context(
     for decision in find_decisions(history, profile) if request.is_overview else ():
         selection.add_sentence(decision, Cause(Reason.MATCH))
     is_answered = portrait.add_tastes(selection, draft, candidates) or has_state
-    selection.add_candidates(_select_supplement(request, candidates) if is_answered else candidates)
+    wanted = _select_supplement(request, candidates) if is_answered else candidates
+    for message in {each.sentence.message for each in candidates} - {each.sentence.message for each in wanted}:
+        selection.omissions.setdefault(message, Omission.IRRELEVANT)
+    selection.add_candidates(wanted)
     for line in left:
         if line.sentence not in draft.sentences:
             selection.add_statement(line)

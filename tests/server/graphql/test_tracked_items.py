@@ -326,3 +326,9 @@ def test_list_has_a_doubtful_task_last_and_with_the_later_sentence(memql_db):
         "[S2] Call the bank (due Sat 2026-06-20)",
         "    (perhaps done or changed: on 2026-06-03 the user said “called the bank, no answer”)",
     ]
+
+
+def test_sentences_of_a_sum_are_not_reported_as_lacking_space(memql_db):
+    month = [(day, f"I paid £3.{day + 10} for a coffee.") for day in range(1, 13)]
+    context = tell_month(memql_db.user("ed"), month).context(COFFEE, now=NOW)
+    assert ("in 12 amounts" in context.text, context.omitted_count) == (True, 0)
