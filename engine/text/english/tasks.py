@@ -17,7 +17,10 @@ HANDOVER_VERBS = read_words("tasks.verbs.handovers")
 FINISHING_VERBS = ("finish", "complete")
 ALIKE_VERBS: list[list[str]] = [group.split() for group in read_table("tasks")["verbs"]["alike"]]
 BASIC_FORMS = {form: forms.split()[0] for forms in read_words("tasks.verbs.irregular") for form in forms.split()[1:]}
-EMPTY_WORDS = read_words("tasks.words.empty")
+_INTERJECTIONS = read_words("tasks.words.interjections")
+EMPTY_WORDS = read_words("tasks.words.empty") | _INTERJECTIONS
+VAGUE_WORDS = read_words("tasks.words.vague")
+HEDGES = read_words("tasks.words.hedges")
 PREPOSITIONS = read_words("tasks.words.prepositions")
 TEXT_NOUNS = read_words("tasks.words.texts")
 OCCASIONS = read_words("tasks.words.occasions")
@@ -30,7 +33,7 @@ _ADVERBS = (
 )
 _OPENING = (
     r"\A\W*(?:(?:oh|ok|okay|k|ugh|right|well|so|and|n|but|also|anyway|btw|that reminds me|yeah|yes|yep|no wait|wait"
-    r"|hey|pls|please|plus"
+    rf"|hey|pls|please|plus|{'|'.join(sorted(_INTERJECTIONS))}"
     r"|lol|then|now|actually|finally|just|sorry|to(?! ?do))\b\W*){0,4}"
 )
 _LIST = (
@@ -44,8 +47,8 @@ _WE = r"(?:i|we)(?:'?(?:ve|m)|'ll|'d|'re| am| are| will| have)?"
 # Clauses
 
 SEPARATOR = re.compile(
-    r"[,;:](?!\d\d)|[()—…]|\.{2,9}| [-–+&n](?= )|\b(?:and|but|so(?! (?:much|many|far|done))|then|plus|because|cos|coz"
-    r"|cuz"
+    r"[,;:](?!\d\d)|[()—…]|\.{2,9}| [-–+&n](?= )|\b(?:and|but|(?<!been )(?<!'m )(?<!feel )so(?! (?:much|many|far|done))"
+    r"|then|plus|because|cos|coz|cuz"
     r"|since|(?:al)?though|which|when|while|if|unless|otherwise|once)\b(?!-)"
 )
 JOINT = re.compile(r"(?:[\s,;+&]|(?:and|n)\b|then\b|plus\b)*")
@@ -69,6 +72,7 @@ REQUEST = re.compile(
     r"\b(?:(?:can|could|would|will) (?:you|u)\b(?! (?:please )?remind)|help\b|how (?:do|can|should|would|to)\b|assist"
     r"|any (?:tips|ideas|advice|suggestions)|(?:give|show|tell) me\b|what should\b|here(?:'s| is| are)\b)"
 )
+FREE_RELATIVE = re.compile(r"\b(?:what|whatever|everything|all) \Z")
 RELATIVE = re.compile(r"\b(?:that|which|what) \Z")
 LACKS_OBJECT = re.compile(
     r"\A\w+(?: \w+)?(?: up| for| to)? (?:it|them)\b|\A(?:take|bring|send|give|post|drop|return)(?: back)?(?: to\b|\Z)"
@@ -78,6 +82,13 @@ LACKS_OBJECT = re.compile(
 """An action that can't be understood alone: "pick it up"."""
 ON_PRONOUN = re.compile(r"\w+ (?:it|them|that)\b(?: \w+)?\Z|\w+ (?:it|them)\b")
 """An action on something that was just named."""
+ON_UNKNOWN = re.compile(r"\A\w+ (?:it|them)\b|\A(?:(?!\band\b).)* (?:it|them|that|this|those)\Z")
+"""An action whose pronoun can't stand for anything in it, as it does in "sign the form and post it"."""
+ON_SUBSTITUTE = re.compile(r"\w+ (?:him |her |them )?one(?:\Z| (?:too|and|for|before|to|from)\b)")
+"""An action of which not even the sort of object is known: "get her one"."""
+OWN_STATEMENT = re.compile(rf"{_WE} ")
+OBJECT = re.compile(r"\b(?:have|got|the|an?|my|our|his|her|their|some|these|those|on|of|\w+'s) (?!been\b|to\b)\w")
+"""What shows that a clause about the speaker brings up a thing."""
 OWN_OBJECT = re.compile(r"\w+ (?:my|our)\b")
 NAMED_TEXT = re.compile(r"\b(?:titled|called|named|about|to include|for me)\b|\s['\"“‘]\w")
 NEW_VALUE = re.compile(r"\b(?:from|to) [$€£]?\d")
@@ -97,6 +108,11 @@ OBLIGATION = re.compile(
     r"|not forget|make sure) to "
     r"|(?P<time>(?:set aside|make|find) (?:some |the )?time to )|go (?:and )?(?=buy|get|pick))?"
 )
+BYGONE = re.compile(rf"\b(?:i|we) {_ADVERBS}(?:got|meant) to\b")
+"""A duty, or else a chance that somebody had, or a remark that they forgot."""
+FORESEEN = re.compile(r"(?:'ll|\bwill|'d) ")
+"""A duty that may arise: "I'll have to try that"."""
+DEMAND = re.compile(r"\bme to\b")
 REMINDER = re.compile(
     r"\b(?:remind me|(?:set|add|make|need) (?:me )?a reminder|(?:don'?t|do not) let me forget|(?:mustn'?t"
     r"|can'?t) forget)"
@@ -154,9 +170,10 @@ DUE = re.compile(r"\bdue\b")
 DEADLINE = re.compile(r"\b(?:deadline|due|last (?:date|day)|closes|by|before|until|till)\b")
 TITLE_END = re.compile(
     r" (?:(?:that |as |before |after |until |where )?(?:i|im|ive|we|he|hes|she|shes|they)\b"
-    r"|(?:it's|its|it (?:still )?(?:is|has|was|keeps)|before (?:it|any\w+)|or (?:else|it)|at some (?:point|stage)"
-    r"|as well|asap|btw|tbh"
-    r"|lol"
+    r"|(?:it's|(?<!has )(?<!for )its|it (?:still )?(?:is|has|was|keeps)|before (?:it|any\w+)"
+    r"|or (?:else|it)|at some (?:point|stage)"
+    r"|(?:and|or) (?:stuff|things|such|whatnot|something)(?: like that)?\Z"
+    r"|as well|asap|btw|tbh|lol"
     r"|obvs|obviously|pls|please|tho|soon|sometime|eventually|in order to|to (?:make sure|ensure|see if)|instead)\b"
     r"|(?:next time|anyway|for (?:ages|weeks|months|a while))\b)"
 )
@@ -182,12 +199,17 @@ GENERALITY = re.compile(
 
 # Appointments
 
+_FEELING = (
+    r"(?:(?:i'?m|i am|we'?re|we are|(?:i )?feel(?:ing)?) (?:\w+ ){1,4}?(?:about|for|over)"
+    r"|(?:[\w']+ ){0,3}?(?:\w+(?:[^e]ed|ous) about|looking forward to|dreading)) (?=(?:the|my|our|an?) )"
+)
 APPOINTMENT_HEAD = re.compile(
-    rf"(?:.* that (?=the |my )|{_OPENING})(?:{_WE} |there(?:'?s| is) )?{_ADVERBS}(?:(?:(?:need to "
+    rf"(?:.* that (?=the |my )|{_OPENING})(?:{_FEELING})?"
+    rf"(?:{_WE} |there(?:'?s| is) )?{_ADVERBS}(?:(?:(?:need to "
     r"|must )?remember(?: that)?|have got|have|got"
     r"|(?:been|going|off) to|(?:(?:s?he|they) )?\w+(?: (?:up )?(?:for|to))?(?= an? )|signed up for|booked|scheduled"
     r"|moved|(?:\w+ (?:asked|had) to )?(?:move|push)|set(?! up)) "
-    r"(?!it\b|them\b|one\b))?(?:(?:an?|the|my|our) )?"
+    r"(?!it\b|them\b|one\b))?(?:(?:an?|the|my|our) )?(?:(?:upcoming|scheduled) )?"
 )
 APPOINTMENT_TAIL = re.compile(
     r"(?:'s)?(?: (?:is|are|was|has|have|been|will|be|now|all|got|booked|set|planned|fixed|confirmed|coming up|happening"
@@ -205,8 +227,10 @@ MOVE = re.compile(
 FORMER_DATE = re.compile(r"(?<!now )\bfrom (?:\S+ ){1,4}?(?=to )")
 PRONOUN_SUBJECT = re.compile(r"(?:it|they|that|this)(?:'?s|'?re)?\b")
 NO_NAME = re.compile(rf"{MOVE.pattern}|\b(?:plan|deadline|coming|starts?|starting|booked|scheduled|due|same)\b")
-SEQUEL = re.compile(r"follow[- ]?up|review|check[- ]?up|results?|call|next \w+")
+SEQUEL = re.compile(r"follow[- ]?up|review|check[- ]?up|results?|call|next (?:one|session|visit|appointment|appt)")
 """The name of an appointment that doesn't say with whom."""
+COMPLEMENT = re.compile(r"\s*(?:to (?!\d)|with |about )")
+"""What tells more of an appointment after its date."""
 COPULA = re.compile(r"\s*(?:is (?=the |my |our ))?")
 SUBJECT_OR_DETERMINER = re.compile(rf"{_WE}\b|{DETERMINER.pattern}")
 BARE_SUBJECT = re.compile(rf"\b{_WE} {_ADVERBS}\Z")
@@ -215,7 +239,7 @@ INTRODUCTION = re.compile(r"\b(?:an?|to|for the) \Z")
 NOUN_PHRASE = re.compile(r".*\b(?:an?|(?:for|about|into|with|got|has|have) the|my|our) (?=\w)")
 """What comes before the last thing that a clause brings up: "she talked me into a" quiz."""
 FRAGMENT = re.compile(
-    rf"(?:{'|'.join(sorted(PREPOSITIONS))}|it|its|they|theyre|he|hes|she|shes|u|that|thats|there|is|be|needs?"
+    rf"(?:{'|'.join(sorted(PREPOSITIONS))}|it|its|they|theyre|he|hes|she|shes|u|that|thats|there|is|be|shall|needs?"
     rf"|try(?:ing)?|want"
     r"|spend|getting|leav(?:e|ing)|com(?:e|ing)|back|home|change|mention|say|{_WEEKDAY})\b"
 )
@@ -309,6 +333,13 @@ EVENING = re.compile(r"\b(?:tonight|evening|night|dinner|supper|drinks|party|con
 SAME_TIME = re.compile(r"\b(?:same time|meant)\b")
 BARE_WEEKDAY = re.compile(rf"(?<!next )(?<!this )(?<!on )\b{_WEEKDAY}\b")
 DATE = re.compile(rf"\d(?:st|nd|rd|th)\b|\d {_MONTH}|\b{_MONTH}\w* \d")
+YEAR = re.compile(r"\b20\d\d\b|\bnext\b")
+ARRANGEMENT = re.compile(
+    rf"{MOVE.pattern}|\b(?:booked|set|scheduled|arranged|invited|signed up|registered|confirmed"
+    rf"|appointment|appt|slot|tickets?|will|is|are|(?:to|for|until)(?= (?:the )?(?:\d|{_MONTH})))\b"
+)
+"""What lets a verb in the past go with a day that is to come."""
+PAST_TENSE = re.compile(rf"\b(?:was|were)\b|(?:\b(?:i|we|he|she|they) (?:\w+ly |just )?|\A){_PAST}\b")
 MONTH_OF_DATE = re.compile(rf"(?<=\d ){_MONTH}|\b{_MONTH}(?=\w* \d)")
 """Beside a number, "may" and "march" are months even in lower case."""
 _UNITS = "first second third fourth fifth sixth seventh eighth ninth".split()

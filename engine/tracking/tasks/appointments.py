@@ -8,7 +8,7 @@ from engine.text.english import tasks as english
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.tracking.tasks.clauses import Clause, is_statement, shorten
 from engine.tracking.tasks.dates import Due
-from engine.tracking.tasks.matters import lower, read_matter
+from engine.tracking.tasks.matters import HEDGES, lower, read_matter
 from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Plan
 
 _SURE = 0.75
@@ -45,11 +45,26 @@ def find_appointments(
         earlier = [*before, *clauses[:index]][-_MAX_DISTANCE:]
         named = _find_name(clause, earlier, may_be_clause=probability >= LIKELY or is_booked or is_exact)
         if named := named or (_find_last_thing(earlier) if is_exact else None):
-            start, title = named
-            topic = next((each for each in earlier if read_matter(each.text)), None)
-            if topic and english.SEQUEL.fullmatch(lower(title)):
-                start, title = topic.start, f"{title} ({shorten(topic.skip(english.OPENING).quote())})"
-            yield Plan("appointment", start, end, title[0].upper() + title[1:], "", read_matter(title), due)
+            start, title = _explain_name(*named, clause, earlier)
+            matter = read_matter(title, HEDGES) or read_matter(title)
+            yield Plan("appointment", start, end, title[0].upper() + title[1:], "", matter, due)
+
+
+def _explain_name(start: int, name: str, clause: Clause, earlier: Sequence[Clause]) -> tuple[int, str]:
+    """Return the start and the words of a title, for which a name such as "review" is too little."""
+    spans = clause.find_due().spans
+    before, after = clause.cut(0, spans[0][0]), clause.cut(spans[-1][1])
+    if " " not in name and english.COMPLEMENT.match(after.text):
+        return start, shorten(f"{name} {after.quote()}")
+    topics = (each.skip(english.OPENING) for each in (*earlier, before))
+    if not english.SEQUEL.fullmatch(lower(name)) or not (
+        topic := next((each for each in topics if each.names_thing), None)
+    ):
+        return start, name
+    words = shorten(topic.quote())
+    if lower(name) not in lower(words):
+        return topic.start, f"{name} ({words})"
+    return (topic.start, words) if _read_name(topic) != name else (start, name)
 
 
 def _find_threshold(clause: Clause) -> float:

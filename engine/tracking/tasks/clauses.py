@@ -7,7 +7,7 @@ from dataclasses import dataclass, replace
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
 from engine.tracking.tasks.dates import Due, find_due
-from engine.tracking.tasks.matters import lower, read_matter, stem_all
+from engine.tracking.tasks.matters import HEDGES, lower, read_matter, stem_all
 from engine.tracking.turns import Turn
 
 _MAX_NAME_WORDS = 4
@@ -52,6 +52,14 @@ class Clause:
         return bool(verb in english.CHORE_VERBS or (is_verb and not english.FINITE.match(verb))) and not any(
             map(english.FINITE.fullmatch, rest[:2])
         )
+
+    @property
+    def names_thing(self) -> bool:
+        """Whether it can explain a title, unlike "sounds like" and "I've been busy"."""
+        if english.OWN_STATEMENT.match(self.text) and not english.OBJECT.search(self.text):
+            return False
+        verbs = HEDGES | stem_all(english.PAST.findall(self.text))
+        return bool(read_matter(shorten(self.quote(self.find_due().spans)), verbs))
 
     def cut(self, start: int, end: int | None = None) -> "Clause":
         """Return the part between these characters of `text`."""
@@ -99,13 +107,15 @@ def find_topic(before: Sequence[Clause], clause: Clause, *, is_needed: bool) -> 
         topic = each.skip(english.OPENING)
         if obligation := english.OBLIGATION.search(topic.text) or english.REMINDER.search(topic.text):
             topic = topic.cut(0, obligation.start())
-        verbs = stem_all(english.PAST.findall(topic.text))
-        if not read_matter(shorten(topic.quote(topic.find_due().spans)), verbs) or english.PROMISE.search(topic.text):
+            if topic.is_name and english.DEMAND.search(obligation[0]):
+                continue  # That is only who asked for it.
+        if not topic.names_thing or english.PROMISE.search(topic.text):
             continue
         if english.PRONOUN_SUBJECT.match(topic.text) or english.QUESTION.match(each.text) or each.end > clause.start:
             continue
         is_about_thing = english.FINITE.search(topic.text) and not english.SPEAKER.search(topic.text)
-        is_near = not any(mark in clause.turn.text.text[each.end : clause.start] for mark in ".!?\n")
+        between = clause.turn.text.text[each.end : clause.start]
+        is_near = not any(mark in between for mark in ".!?\n") and not english.AND.match(between.lstrip())
         return topic if is_needed or (is_about_thing and is_near) else None
     # A deadline is worth keeping even with a poor name.
     return before[-2] if is_needed and len(before) > 1 and clause.find_due().is_vague else None

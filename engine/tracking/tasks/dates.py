@@ -15,6 +15,7 @@ _FIRST_MORNING_HOUR = 7
 _NIGHT = timedelta(hours=6)
 """How far "tonight" reaches into the next day."""
 _MONTH = timedelta(days=31)
+_HALF_YEAR = timedelta(days=183)
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,13 +55,24 @@ def find_due(text: str, said_at: datetime) -> Due:
         text = text[: each.start()] + " " * len(each[0]) + text[each.end() :]
     days = [each for each in _find_days(text, said_at) if not text.startswith("'s", each.spans[0][1])]
     days.sort(key=lambda each: each.spans)
-    due = next((each for each in reversed(days) if each.day and each.day >= said_at.date()), Due())
+    due = next((each for each in reversed(days) if _is_ahead(each, text, said_at.date())), Due())
     return replace(
         due,
         clock=_read_clock(clocks[-1], text) if clocks and (due or not days) else None,
         spans=tuple(sorted([*(each.span() for each in clocks), *(each.spans[0] for each in days)])),
         keeps_clock=english.SAME_TIME.search(text) is not None,
     )
+
+
+def _is_ahead(due: Due, text: str, today: date) -> bool:
+    """Return whether a day is to come. In June, "I bought it on 3 May" isn't about next year."""
+    if not due.day or due.day < today:
+        return False
+    start, end = due.spans[0]
+    if due.day - today <= _HALF_YEAR or due.is_vague or english.YEAR.search(text, start, end):
+        return True
+    last = max((each.start() for each in english.PAST_TENSE.finditer(text, 0, start)), default=None)
+    return last is None or english.ARRANGEMENT.search(text, last) is not None
 
 
 def _find_days(text: str, said_at: datetime) -> list[Due]:

@@ -80,4 +80,5 @@ def stem_all(words: Iterable[str]) -> frozenset[str]:
     return frozenset(map(stem, words))
 
 
+HEDGES = stem_all(english.HEDGES)
 _OCCASIONS = stem_all(english.OCCASIONS)

@@ -14,6 +14,7 @@ from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Plan
 
 _TEXTS = stem_all(english.TEXT_NOUNS)
 _EDITS = stem_all(english.EDITING_VERBS)
+_VAGUE = stem_all(english.VAGUE_WORDS)
 _BARELY_PLAUSIBLE = 0.01
 _MAX_TOPIC_CHARACTERS = 600
 
@@ -36,7 +37,10 @@ def find_to_dos(
             items = list(_group_items([action, *_take_items(clauses[index + 1 :])], is_list=False))
             topics = [each for each in (*(() if follows_to_do else before), *clauses[:index]) if each.start >= end]
             topics.append(clause.cut(0, max(0, action.start - clause.start)))
-            created = (_create_plan(each, topics if each is items[0] else (), items[0]) for each in items)
+            is_weak = _estimate(sentence) < LIKELY
+            created = (
+                _create_plan(each, topics if each is items[0] else (), items[0], is_weak=is_weak) for each in items
+            )
             plans = list(filter(None, created))
             end = items[-1].end
             due = _find_shared_due(clauses, index, action, end)
@@ -192,7 +196,9 @@ def _is_obliged(clause: Clause, match: re.Match[str], labels: Labels) -> bool:
     text, action = clause.text, clause.cut(match.end())
     verb, _, objects = action.text.partition(" ")
     is_relative = english.RELATIVE.search(text, 0, match.start()) and not read_matter(objects)
-    if is_relative or english.GENERALITY.search(text):
+    if is_relative or english.FREE_RELATIVE.search(text, 0, match.start()) or english.GENERALITY.search(text):
+        return False
+    if english.BYGONE.search(match[0]) and labels[Act.TO_DO] < max(MIN_PROBABILITY, labels[Act.EVENT]):
         return False
     if match["time"]:
         return True
@@ -201,7 +207,8 @@ def _is_obliged(clause: Clause, match: re.Match[str], labels: Labels) -> bool:
     if not action.is_chore:
         return Act.TO_DO in labels
     lacks_subject = english.AND.search(clause.link) and not english.FINITE.match(text)
-    return labels[Act.TO_DO] >= (_BARELY_PLAUSIBLE if match["firm"] and not lacks_subject else PLAUSIBLE)
+    is_firm = match["firm"] and not lacks_subject and not english.FORESEEN.search(match[0])
+    return labels[Act.TO_DO] >= (_BARELY_PLAUSIBLE if is_firm else PLAUSIBLE)
 
 
 def _is_needed(clause: Clause, labels: Labels) -> bool:
@@ -259,8 +266,11 @@ def _find_shared_due(clauses: Sequence[Clause], index: int, action: Clause, end:
     return next(filter(None, (each.find_due() for each in nearby)), Due())
 
 
-def _create_plan(item: Clause, before: Sequence[Clause] = (), first: Clause | None = None) -> Plan | None:
-    """Return the to-do of an item. It may need the verb of the `first` item, or a matter from the clauses `before`."""
+def _create_plan(
+    item: Clause, before: Sequence[Clause] = (), first: Clause | None = None, *, is_weak: bool = False
+) -> Plan | None:
+    """Return the to-do of an item. It may need the verb of the `first` item, or a matter from the clauses `before`.
+    If the label `is_weak`, the title must be clear."""
     item = item.skip(english.OPENING)
     due, start = item.find_due(), item.start
     title = shorten(item.quote(due.spans))
@@ -270,15 +280,22 @@ def _create_plan(item: Clause, before: Sequence[Clause] = (), first: Clause | No
     lacks_object = english.LACKS_OBJECT.search(lower(title)) or matter.terms <= {verb}
     if not read_matter(title) and len(title.split()) < 2:
         return None
+    if (objects := matter.terms - {verb}) and objects <= _VAGUE and not (due or english.IMPERATIVE.match(lower(title))):
+        return None
     if (lacks_object or len(matter.terms) == 1) and (topic := find_topic(before, item, is_needed=bool(lacks_object))):
         name = shorten(topic.quote())
         if lacks_object and (matter.terms <= {verb} or english.ON_PRONOUN.match(lower(title))):
             matter = read_matter(english.FINITE.split(lower(name))[0]) or read_matter(name) or matter
         title, start = f"{title} ({name})", topic.start
-    elif lacks_object and matter.terms <= {verb}:
+    elif (lacks_object and not objects) or _is_obscure(lower(title), is_doubtful=is_weak and not due):
         return None
     title = title[:1].upper() + title[1:]
     return Plan("todo", start, item.end, title, verb, replace(matter, text=title), due) if matter else None
+
+
+def _is_obscure(title: str, *, is_doubtful: bool) -> bool:
+    """Return whether a title in lower case, which nothing explains, is too unclear to keep."""
+    return bool(english.ON_SUBSTITUTE.match(title) or (is_doubtful and english.ON_UNKNOWN.search(title)))
 
 
 def _split_verb(title: str, *, is_action: bool) -> tuple[str, Matter]:

@@ -130,6 +130,47 @@ def test_a_booking_or_a_denied_duty_is_no_task(message):
     assert track(message) == []
 
 
+@pytest.mark.parametrize(
+    "message",
+    [
+        "The tour was lovely and we got to feed the alpacas",
+        "I meant to ask about your holiday",
+        "I try to forget what I have to do for the course",
+        "I really need to make some changes",
+        "I need to buy a load of things",
+        "Hmm, I'll have to read up on that",
+        "Seems like I have to fix it myself",
+        "My uncle asked me to get him one too",
+        "I have a tent that I took camping on May 9th",
+        "I recently got a new kettle on April 20th",
+    ],
+)
+def test_a_chance_a_musing_or_a_past_day_is_no_task(message):
+    assert track(message) == []
+
+
+@pytest.mark.parametrize(
+    ("message", "expected"),
+    [
+        ("I got to renew my bus pass tomorrow", "Renew my bus pass @ 06-02"),
+        ("I'll have to call the roofer tomorrow", "Call the roofer @ 06-02"),
+        ("Yikes I guess I need to buy light bulbs and stuff like that", "Buy light bulbs"),
+        ("The freezer is icing up. I've been so lazy. I need to defrost it", "Defrost it (The freezer is icing up)"),
+        ("the bulb is dead, I need to change it", "Change it (the bulb is dead)"),
+        ("The old films are the best and I need to buy a projector", "Buy a projector"),
+        ("I'm a bit anxious about my upcoming driving test on June 19", "Driving test @ 06-19"),
+        ("really looking forward to the choir audition on June 19 at 6pm", "Choir audition @ 06-19 18:00"),
+        ("nah dentist is on 9 june at 3pm", "Dentist @ 06-09 15:00"),
+        ("I have a viewing on 9 june at 3pm to see a flat", "Viewing to see a flat @ 06-09 15:00"),
+        ("the surgeon wants me in for a review on 9 june at 3pm", "Surgeon wants me in for a review @ 06-09 15:00"),
+        ("the van has its inspection on 9 june at 3pm", "Van has its inspection @ 06-09 15:00"),
+        ("I booked the ski course for 12 February", "Ski course @ 02-12"),
+    ],
+)
+def test_a_title_stands_alone(message, expected):
+    assert [describe(each) for each in track(message)] == [expected]
+
+
 def test_only_the_best_doubt_is_kept_until_the_task_is_repeated():
     script = "need to call the bank\ncalled the bank, no answer\nwalked past the bank"
     assert [each.text for each in track(script)[0].doubts] == ["called the bank"]
