@@ -17,8 +17,8 @@ def test_change_is_found_read_and_undone(page: Page, example_server: ServerProce
     line = page.get_by_role("button", name="Corrected").filter(has_text="new timetable").first
     line.press("Enter")
     expect(page).to_have_url(f"/audit?tenant=demo&record={correction['position']}")
-    expect(page.locator("del")).to_have_text("eight")
-    expect(page.locator("ins")).to_have_text("nine")
+    expect(page.locator("li[data-open] del")).to_have_text("eight")
+    expect(page.locator("li[data-open] ins")).to_have_text("nine")
     assert find_violations(page) == []
 
     page.get_by_role("link", name="All changes of this item").click()
@@ -36,6 +36,22 @@ def test_change_is_found_read_and_undone(page: Page, example_server: ServerProce
     expect(page.get_by_text("3 records.")).to_be_visible()
     expect(page.get_by_role("button", name=f"Undid record {correction['position']}")).to_be_visible()
     expect(line).to_contain_text("undone since")
+
+
+def test_line_of_a_correction_has_the_old_value(page: Page, example_server: ServerProcess) -> None:
+    """Each line has the values of its own time, as text, and one request reads them all."""
+    (memory,) = write(example_server, "remember", text="The gate is <b>red</b>.")["ids"]
+    for color in ("green", "blue"):
+        write(example_server, "correctItem", id=memory, set={"text": f"The gate is <b>{color}</b>."})
+    requests: list[str] = []
+    page.on("request", lambda request: requests.append(request.post_data or ""))
+    page.goto(f"/audit?tenant=demo&item={memory}")
+    lines = page.get_by_role("button", name="Corrected")
+    expect(lines.locator("del")).to_have_text(["green", "red"])
+    expect(lines.locator("ins")).to_have_text(["blue", "green"])
+    expect(lines.first).to_contain_text("The gate is <b>")
+    assert sum("AuditCorrections" in body for body in requests) == 1
+    assert find_violations(page) == []
 
 
 def test_filters_are_in_the_address(page: Page, example_server: ServerProcess) -> None:

@@ -20,7 +20,7 @@ export function AuditPage() {
   const navigate = useNavigate({ from: "/audit" });
   const list = useRef<HTMLUListElement>(null);
   useListKeys(list);
-  const { log, newerCount, showNewer } = useAuditLog(search);
+  const { log, findCorrected, newerCount, showNewer } = useAuditLog(search);
   const records = log.data?.flatMap(({ nodes }) => nodes) ?? [];
   const undone = new Set(records.flatMap(({ undonePositions }) => undonePositions));
   // A link may lead to a record that isn't on the pages read so far.
@@ -54,6 +54,7 @@ export function AuditPage() {
         key={position}
         record={record}
         subjects={subjectsById}
+        differences={isOpen ? [] : findCorrected(position, mainChange(record.changes)?.id)}
         isOpen={isOpen}
         isUndone={undone.has(position)}
         onToggle={() => change({ record: isOpen ? undefined : position })}

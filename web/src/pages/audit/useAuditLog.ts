@@ -1,10 +1,11 @@
 import { useInfiniteQuery } from "@tanstack/react-query";
 import { useState } from "react";
 import type { ApiError } from "../../api/errors";
-import { useSubscription } from "../../api/hooks";
-import { AuditPage, NewAuditRecords, type AuditPageQuery } from "../../api/operations";
+import { useRead, useSubscription } from "../../api/hooks";
+import { AuditCorrections, AuditPage, NewAuditRecords, type AuditPageQuery } from "../../api/operations";
 import { request } from "../../api/request";
 import { useTenant } from "../../api/tenant";
+import { versionDifferences } from "../../domain/versions";
 import { useReadTime } from "../../shell/useReadTime";
 import type { AuditSearch } from "./route";
 
@@ -44,7 +45,24 @@ export function useAuditLog({ actor, command, item, since, until, withoutServer 
 
   const position = log.data?.[0]?.position;
   const newer = useNewerRecords({ ...filters, withoutServer }, position);
-  return { log, newerCount: newer, showNewer: () => setStart((old) => old + 1) };
+  const corrections =
+    log.data?.flatMap(({ nodes }) => nodes).filter((line) => line.command === "correctItem") ?? [];
+  const corrected = useRead(
+    AuditCorrections,
+    { actor, exceptActors, item, position: corrections[0]?.position ?? 0, count: corrections.length },
+    { isEnabled: corrections.length > 0 },
+  );
+
+  /** Return the values of an item that the record at a position corrected; none for other records. */
+  function findCorrected(at: number, id: string | null | undefined) {
+    const record = corrected.data?.audit.nodes.find((line) => line.position === at);
+    const { before, node } = record?.changes.find((change) => change.id === id) ?? {};
+    return before && node && "properties" in before && "properties" in node
+      ? versionDifferences(before, node)
+      : [];
+  }
+
+  return { log, findCorrected, newerCount: newer, showNewer: () => setStart((old) => old + 1) };
 }
 
 /** Return the number of matching records after a position, while they are written. */
