@@ -71,6 +71,20 @@ def test_query_is_written_mended_and_run_by_keyboard_alone(page: Page) -> None:
     expect(page.get_by_role("complementary", name="Row 2")).to_be_visible()
 
 
+def test_relation_is_shown_with_its_kind_and_ends(page: Page) -> None:
+    requests: list[str] = []
+    page.on("request", lambda request: requests.append(request.post_data or ""))
+    open_query(page, "MATCH (:Memory)-[r:MENTIONS]->(:Entity {name: 'Pump Two'}) RETURN r LIMIT 5")
+    page.get_by_role("textbox", name="Query in MemQL").press("Control+Enter")
+    cells = page.get_by_role("gridcell")
+    expect(cells).to_have_text([re.compile(r"MENTIONS → .*Pump Two$")] * 5)
+    expect(cells.get_by_role("img", name="Memory")).to_have_count(5)
+    assert sum("RelationEnds" in body for body in requests) == 1
+    assert find_violations(page) == []
+    cells.first.get_by_role("link").last.click()
+    expect(page).to_have_url(re.compile("/item/ent_"))
+
+
 def test_error_leads_to_its_place(page: Page) -> None:
     open_query(page, "MATCH (m:Memory)\nRETURN '🫖', nme")
     page.get_by_role("button", name="line 2").click()

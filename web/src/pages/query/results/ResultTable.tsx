@@ -5,6 +5,7 @@ import { valueText } from "../../../domain/csv";
 import { useItemLinks } from "../itemLinks";
 import { columnWidths } from "./columns";
 import { ColumnHeader } from "./ColumnHeader";
+import { RelationEndsContext, useRelationEnds } from "./relationEnds";
 import { RowDetails } from "./RowDetails";
 import { sortRows, type ResultRow, type SortOrder } from "./rows";
 import styles from "./results.module.css";
@@ -37,6 +38,7 @@ export function ResultTable({ columns, rows }: ResultTableProps) {
     estimateSize: () => ROW_HEIGHT,
     overscan: 6,
   });
+  const ends = useRelationEnds(sortedRows, virtualizer.getVirtualItems()[0]?.index ?? 0);
   const current = sortedRows[cell.row];
 
   const select = useCallback((row: number, column: number) => setCell({ row, column }), []);
@@ -77,7 +79,7 @@ export function ResultTable({ columns, rows }: ResultTableProps) {
     event.preventDefault();
   }
 
-  return (
+  const table = (
     <div className={styles.tableAndDetails} onClick={useItemLinks()}>
       <div
         ref={scroller}
@@ -140,4 +142,5 @@ export function ResultTable({ columns, rows }: ResultTableProps) {
       )}
     </div>
   );
+  return <RelationEndsContext value={ends}>{table}</RelationEndsContext>;
 }

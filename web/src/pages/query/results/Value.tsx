@@ -1,7 +1,10 @@
+import { use } from "react";
 import { valueText } from "../../../domain/csv";
+import { itemTitle } from "../../../domain/kinds";
 import { KindMark } from "../../../ui/Item";
 import { Time } from "../../../ui/Time";
 import { itemLink } from "../itemLinks";
+import { RelationEndsContext } from "./relationEnds";
 import styles from "./results.module.css";
 import { isItemId, isNode, isRelation, nodeText } from "./values";
 
@@ -13,7 +16,7 @@ export function Value({ value, type }: { value: unknown; type: string }) {
   if (isRelation(value))
     return (
       <span className={styles.relation}>
-        <ItemIdLink id={value.source} /> {value.kind} → <ItemIdLink id={value.target} />
+        <RelationEnd id={value.source} /> <code>{value.kind} →</code> <RelationEnd id={value.target} />
       </span>
     );
   if (isNode(value))
@@ -24,7 +27,10 @@ export function Value({ value, type }: { value: unknown; type: string }) {
     );
   if (type === "path" && typeof value === "object" && "nodes" in value)
     return <Value value={value.nodes} type="" />;
-  if (Array.isArray(value) && value.some((member) => isNode(member) || isItemId(member)))
+  if (
+    Array.isArray(value) &&
+    value.some((member) => isNode(member) || isRelation(member) || isItemId(member))
+  )
     return (
       <span className={styles.members}>
         {value.map((member, index) => (
@@ -35,6 +41,19 @@ export function Value({ value, type }: { value: unknown; type: string }) {
   return Array.isArray(value) && value.every((member) => typeof member !== "object")
     ? value.map(valueText).join(", ")
     : valueText(value);
+}
+
+/** The item at an end of a relation; its ID while it is read, or if it can't be. */
+function RelationEnd({ id }: { id: string }) {
+  const item = use(RelationEndsContext)
+    ?.filter((node) => node !== null && "kind" in node)
+    .find((node) => node.id === id);
+  if (!item) return <ItemIdLink id={id} />;
+  return (
+    <a {...itemLink(id)} className={styles.node} title={itemTitle(item)}>
+      <KindMark kind={item.kind} /> <span>{itemTitle(item)}</span>
+    </a>
+  );
 }
 
 function ItemIdLink({ id }: { id: string }) {

@@ -27,7 +27,7 @@ export function columnWidths(
 function shownLength(value: unknown, type: string): number {
   if (type.startsWith("datetime")) return 17;
   if (isItemId(value)) return 12;
-  if (isRelation(value)) return value.kind.length + 30;
+  if (isRelation(value)) return value.kind.length + 70;
   if (isNode(value)) return nodeText(value).length + 4;
   const text = valueText(value);
   // Capitals are wider.
