@@ -313,7 +313,7 @@ class Goal(Item):
         description="The sums of the amounts that count for `target` and that you may see, in its latest periods, "
         "oldest first. They end with the owner's latest memory. Without a `period` there is one, without a `target` "
         "none.",
-        directives=[Cost(weight=5, assumed_size=DEFAULT_PERIODS)],
+        directives=[Cost(weight=5, multipliers=["last"], assumed_size=DEFAULT_PERIODS)],
     )
     goal: "Goal | None" = strawberry.field(
         resolver=resolve_loaded,
