@@ -8,6 +8,7 @@ from engine.context import circumstances
 from engine.context.corpus import Corpus
 from engine.context.history import Histories, History, LabelQuery
 from engine.context.messages import Sentence
+from engine.context.omissions import is_turn_between_people
 from engine.context.profile_filter import describes_user
 from engine.context.standing import STANDING, ProfileStatement, find_profile_statements, find_standing_lines
 from engine.context.tastes import SUBJECTS, Taste, find_tastes
@@ -56,9 +57,10 @@ def _find_sentences(
     quoted = (line for line in standing if isinstance(line, Sentence))
     for sentence in sorted(quoted, key=lambda each: each.message.order, reverse=True):
         is_instruction = sentence.labels[Act.INSTRUCTION] > sentence.labels[Act.HEALTH]
-        yield _Finding(
-            *((Section.INSTRUCTIONS, "answers") if is_instruction else (Section.CONSTRAINTS, "health")), sentence
-        )
+        if not is_instruction:
+            yield _Finding(Section.CONSTRAINTS, "health", sentence)
+        elif not is_turn_between_people(history.corpus, sentence.message):
+            yield _Finding(Section.INSTRUCTIONS, "answers", sentence)
     for topic, sentence in circumstances.find_circumstances(history, profile):
         yield _Finding(_TOPIC_SECTIONS[topic.name], topic.name, sentence)
     counts, max_count = Counter[tuple[bool, object]](), history.corpus.view.limits.profile_section_lines

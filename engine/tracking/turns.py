@@ -16,6 +16,9 @@ from engine.tracking.readings import Place, Reading
 
 Vectors: TypeAlias = NDArray[np.float32]
 
+_OWN_RUN = 6
+"""Messages in a row that one person may send before the other replies."""
+
 
 @dataclass(eq=False)
 class Turn:
@@ -43,6 +46,16 @@ class Turn:
     @cached_property
     def vectors(self) -> Vectors:
         return self.read_vectors()
+
+    @cached_property
+    def is_to_person(self) -> bool:
+        """Whether it answers another person. A bare command or figure is then meant for them, and is no note."""
+        earlier = self.previous
+        for _ in range(_OWN_RUN):
+            if earlier is None or earlier.text.author != self.text.author or not earlier.is_by_person:
+                break
+            earlier = earlier.previous
+        return earlier is not None and earlier.is_by_person and earlier.text.author != self.text.author
 
     @property
     def order(self) -> tuple[datetime, int]:

@@ -299,6 +299,7 @@ UNFINISHED = re.compile(
 )
 OTHER_SUBJECT = re.compile(rf"{_OPENING}(?P<subject>(?:[\w']+ ){{0,3}}?){_PAST} (?:the|an?|his|her|their|me|us|it)\b")
 SPEAKER = re.compile(r"\b(?:i|ive|we|weve)\b")
+FIRST_PERSON = re.compile(r"\b(?:i|im|ive|ill|my|we|weve|our|gotta)\b")
 FAILURE = re.compile(rf"(?:no|nobody)\b|(?:(?:it|they|he|she) )?{_NOT}\b")
 """How the clause after a vain attempt begins: "rang them, no answer"."""
 THIRD_PERSON = re.compile(r"\b(?:he|she|they)\b")

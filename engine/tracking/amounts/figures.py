@@ -117,6 +117,12 @@ class Figure:
         return is_currency(self.quantity.unit) and is_price and is_likely and is_short
 
     @property
+    def is_own_deed(self) -> bool:
+        """Whether the speaker says that they paid it, or names themselves in a clear report of a measurement."""
+        is_measured = not is_currency(self.quantity.unit) and self.is_told and Act.AMOUNT in self.sentence.labels
+        return self.is_paid or (is_measured and bool(english.SPEAKER.search(self.lead)))
+
+    @property
     def is_told(self) -> bool:
         """Whether it is in a sentence on what happened."""
         return self.is_paid or bool(english.PAST.search(self.lead))

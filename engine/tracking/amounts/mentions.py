@@ -122,6 +122,8 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) 
         is_recent = not day or turn.time.date() - day <= _MAX_AGE
         is_new = may_be_new and is_recent and has_evidence(turn, figure, kinds)
         is_possible = is_possible and is_recent and "rent" not in kinds
+        if (is_new or is_possible) and turn.is_to_person:
+            is_new, is_possible = is_new and figure.is_own_deed, False
         if is_new or is_possible or is_correction or figure.is_reference:
             is_another = bool(english.ANOTHER.search(text[start : quantity.end] + figure.tail))
             yield Mention(

@@ -200,6 +200,8 @@ def _is_obliged(clause: Clause, match: re.Match[str], labels: Labels) -> bool:
         return False
     if english.BYGONE.search(match[0]) and labels[Act.TO_DO] < max(MIN_PROBABILITY, labels[Act.EVENT]):
         return False
+    if english.DETERMINER.fullmatch(verb):
+        return False  # "I got to the station."
     if match["time"]:
         return True
     if verb in english.DESK_VERBS and labels[Act.TO_DO] < labels.find_max(Ask) / 2 and not action.find_due():

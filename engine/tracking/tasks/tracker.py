@@ -108,7 +108,9 @@ def _read_mentions(turn: Turn) -> list[Plan | Report]:
         to_dos = list(find_to_dos(sentence, clauses, before, follows_to_do=bool(to_dos))) if clauses else []
         rest = [each for each in clauses if not any(plan.start < each.end and each.start < plan.end for plan in to_dos)]
         reports = find_reports(sentence, rest, before) if _is_plausible(sentence) else ()
-        mentions += [*reports, *to_dos, *find_appointments(sentence, rest, before)]
+        plans = [*to_dos, *find_appointments(sentence, rest, before)]
+        is_impersonal = plans and not english.FIRST_PERSON.search(lower(sentence.text)) and turn.is_to_person
+        mentions += [*reports, *([] if is_impersonal else plans)]
         before += clauses
     return _tell_done_from_abandoned(mentions)
 

@@ -332,3 +332,16 @@ def test_sentences_of_a_sum_are_not_reported_as_lacking_space(memql_db):
     month = [(day, f"I paid £3.{day + 10} for a coffee.") for day in range(1, 13)]
     context = tell_month(memql_db.user("ed"), month).context(COFFEE, now=NOW)
     assert ("in 12 amounts" in context.text, context.omitted_count) == (True, 0)
+
+
+def test_advice_and_figures_for_another_person_are_not_tracked(memql_db):
+    user = memql_db.user("flo")
+    for name, text in (
+        ("Gil", "I fly to Oslo soon, any tips?"),
+        ("Flo", "Don't forget to buy a travel adapter."),
+        ("Flo", "train into town £18.40"),
+        ("Flo", "I need to renew my passport."),
+        ("Flo", "I paid £12 for lunch today."),
+    ):
+        say(user, 1, text, name=name)
+    assert (read_tasks(user), read_values(user)) == ({"Renew my passport": "open"}, [12.0])
