@@ -127,6 +127,7 @@ def write_context(
     for message in {each.sentence.message for each in candidates} - {each.sentence.message for each in wanted}:
         selection.omissions.setdefault(message, Omission.IRRELEVANT)
     selection.add_candidates(wanted)
+    portrait.add_praise(selection)
     for line in left:
         if line.sentence not in draft.sentences:
             selection.add_statement(line)

@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from functools import cached_property
-from itertools import islice
 
 from engine.context import circumstances
 from engine.context.candidates import Candidate
@@ -21,8 +20,7 @@ _LEADING_MATCHES = 2
 """Matches that go before the tastes: the one constraint that matters most need not be a taste."""
 _MIN_TASTES = 4
 """Tastes from which they count as the answer."""
-_ENOUGH_TASTES, _PRAISE_SHARE = 12, 0.7
-"""With fewer, praise in passing is added, up to a share of the budget."""
+_ENOUGH_TASTES = 12
 _PROFILE_TASTES = 8
 
 
@@ -62,15 +60,19 @@ class Portrait:
         draft.outdated.update(each.sentence for each in self._tastes if each.is_outdated and (self._is_whole or tastes))
         if tastes:
             selection.add_candidates(candidates[:_LEADING_MATCHES])
-        added_count = sum(selection.add_last_word(each.sentence, _TASTES_SHARE) for each in tastes)
-        if added_count < _ENOUGH_TASTES and _asks_for_tastes(self._request) and not self._request.is_overview:
-            known = {each.sentence for each in self._tastes if each.is_outdated or each in tastes}
-            praise = (
-                each for each in find_praise(self._history, self._profile, self._request.labels) if each not in known
-            )
-            for sentence in islice(praise, _ENOUGH_TASTES - added_count):
-                selection.add_sentence(sentence, Cause(Reason.MATCH), _PRAISE_SHARE)
-        return added_count >= _MIN_TASTES
+        added = [each for each in tastes if selection.add_last_word(each.sentence, _TASTES_SHARE)]
+        return sum(each.subject is not None for each in added) >= _MIN_TASTES
+
+    def add_praise(self, selection: Selection) -> None:
+        """Add what may tell a taste in passing, if the request is for advice and few tastes are clear."""
+        if not _asks_for_tastes(self._request) or self._request.is_overview:
+            return
+        clear = select_tastes(self._tastes, self._request.labels)
+        if len(clear) < _ENOUGH_TASTES:
+            known = {each.sentence for each in self._tastes if each.is_outdated or each in clear}
+            praise = find_praise(self._history, self._profile, self._request.labels)
+            for sentence in [each for each in praise if each not in known][: _ENOUGH_TASTES - len(clear)]:
+                selection.add_sentence(sentence, Cause(Reason.MATCH), _TASTES_SHARE)
 
     @cached_property
     def _tastes(self) -> list[Taste]:
