@@ -1,5 +1,5 @@
-"""Tasks, goals, amounts and threads that consolidation tracks, through the client and on the defaults. The sentences are
-model-written."""
+"""Tasks, goals, amounts and threads that consolidation tracks, through the client and on the defaults. The sentences
+are model-written."""
 
 import random
 from datetime import UTC, date, datetime

@@ -42,9 +42,7 @@ class ContextLine:
     label: str = field("`2` for the hit `[2]`, `P1` for a line of the profile, `S1` for a computed line.")
     id: strawberry.ID = field("ID of its item; for a sum, of the first one.")
     item_ids: list[strawberry.ID] = field("IDs of all items that it is computed from; for other lines, `id`.")
-    query: str | None = field(
-        "For a computed line, the MemQL query that gives its sum, list or thread; else null."
-    )
+    query: str | None = field("For a computed line, the MemQL query that gives its sum, list or thread; else null.")
     text: str = field("What follows the label.")
     reason: ContextLineReason = field("Why it is there.")
     origin: str | None = field("The label of the line with which it has come, for LATER and NEEDED.")
