@@ -42,10 +42,13 @@ def add_state(draft: Draft, own: OwnItems, request: Request, budget: int) -> boo
         for each in reversed(lists) if _asks(request, ABOUT_CALENDAR) else lists:
             _add_list(draft, each, max_bytes)
         draft.cover(tasks.finished if draft.state else ())
-    add_thread(draft, own, request, budget)
+    is_answered |= len(draft.state) > sum_count
+    is_answered |= add_thread(draft, own, request, budget)
     if Ask.PROFILE in request.labels or (not draft.state and _asks(request, ABOUT_GOALS)):
+        line_count = len(draft.state)
         _add_list(draft, WorkLists(own, "Goal").list_goals(), max_bytes)
-    return is_answered or len(draft.state) > sum_count
+        is_answered |= len(draft.state) > line_count
+    return is_answered
 
 
 def _asks(request: Request, cue: re.Pattern[str]) -> bool:

@@ -18,24 +18,31 @@ from memql.syntax.quoting import quote_string
 _MIN_NAMED_SHARE = 0.6
 """The share of a clause's words that a thread must have."""
 _MAX_SENTENCES, _MAX_FAILURES, _SENTENCES_BESIDE_SUMMARY = 120, 8, 8
+_VAST, _VAST_SHARE = 4, 0.4
+"""A thread of so many times the budget gets only a share of it. The request's own matches tell which parts it needs."""
 _LABEL_BYTES = len("[S10] \n\n")
 
 
-def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) -> None:
-    """Add the thread that a request names, with as many of its sentences as fit, unless it asks for one fact."""
+def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) -> bool:
+    """Add the thread that a request names, with as many of its sentences as fit, unless it asks for one fact. Return
+    whether that answers the request."""
     wording = Wording(request.text[-MAX_CHARACTERS:].lower().replace("’", "'"))
     if not (thread := _find_thread(own.read("thread"), wording, is_draft=Ask.DRAFT in request.labels)):
-        return
+        return False
     links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))
     sentences = [sentence for link in links for sentence in own.read_sentences(link)]
+    is_vast = sum(len(each.text) for each in sentences) > _VAST * max_bytes
+    max_bytes = int(_VAST_SHARE * max_bytes) if is_vast else max_bytes
     for summary in dict.fromkeys((str(thread.properties.get("summary") or ""), "")) if sentences else ():
         longest = _describe(own, thread, sentences, len(sentences) - 1, summary)
         if (room := max_bytes - len(longest.text.encode()) - _LABEL_BYTES) > draft.size:
             _add_sentences(draft, thread, sentences[-_SENTENCES_BESIDE_SUMMARY:] if summary else sentences, room)
             count = sum(each in draft.sentences for each in sentences)
-            if (count or summary) and draft.add_state([_describe(own, thread, sentences, count, summary)], max_bytes):
-                draft.cover(each.message.item for each in sentences)
-            return
+            line = _describe(own, thread, sentences, count, summary)
+            is_answer = bool(count or summary) and draft.add_state([line], max_bytes) and not is_vast
+            draft.cover(each.message.item for each in sentences if is_answer)
+            return is_answer
+    return False
 
 
 def _find_thread(threads: Sequence[ItemState], request: Wording, *, is_draft: bool) -> ItemState | None:
