@@ -333,7 +333,7 @@ export class User extends Queries {
   }
 
   /** Returns the matters that went on over several conversations, the last changed first. */
-  async threads(options: { readonly limit?: number } = {}): Promise<Thread[]> {
+  async threads(options: Pick<WorkOptions, "limit"> = {}): Promise<Thread[]> {
     this.connection.checkOptions("threads", options, ["limit"]);
     const where = { category: { eq: "thread" }, isDerived: true };
     const nodes = await this.listOwn<TrackedJson<Thread>>(
