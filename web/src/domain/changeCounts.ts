@@ -25,6 +25,8 @@ const VERBS: Readonly<Record<string, readonly [one: string, many: string]>> = {
 };
 /** Changes that every reader expects, since the action is named after them. */
 const IMPLIED = new Set(["LINKED SUPERSEDES", "CORRECTED Proposal"]);
+/** An accepted proposal replaces the tracked item of its sentence, which is no move. */
+const REPLACED_KINDS = new Set(["Task", "Goal"]);
 
 /** Return a number of items or relations with their kind in words: `3 memories`. */
 export function countNoun(kind: string, count: number): string {
@@ -45,7 +47,7 @@ export function describeCounts(counts: readonly ChangeCount[]): string[] {
   const movedKinds = new Map<string, number>();
   for (const { kind } of counts) {
     const moved = Math.min(countOf(kind, "FORGOTTEN"), countOf(kind, "REMEMBERED", "LINKED"));
-    if (moved) movedKinds.set(kind, moved);
+    if (moved && !REPLACED_KINDS.has(kind)) movedKinds.set(kind, moved);
   }
   const rest = counts
     .filter(({ action, kind }) => !IMPLIED.has(`${action} ${kind}`))
