@@ -12,6 +12,7 @@ from engine.context.own_sentences import is_withdrawn, read_own_sentences
 from engine.profiles.profile import Profile
 from engine.text.english import circumstances as english
 from engine.text.english import cues
+from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Labels, Probabilities, Subject, to_signal
 
 SUBJECTS = (
@@ -91,7 +92,7 @@ def _read_sentences(history: History, profile: Profile | None) -> list[Sentence]
 
 def _may_tell_taste(sentence: Sentence) -> bool:
     """A title may be in quotation marks, but not the liking."""
-    own = sentence.sincere_words.lower().replace("’", "'")
+    own = fold(sentence.sincere_words)
     if english.GIVING_UP.search(own) or english.STRONG_LIKING.search(own):
         return True
     is_whole = sentence.sincere_words == sentence.message.text[sentence.start : sentence.end]

@@ -11,6 +11,7 @@ from engine.context.state_lines import StateLine, format_days
 from engine.model.state import ItemState
 from engine.read.tracked_items import read_sentence_links, read_tags, select_sources
 from engine.text.english import threads as english
+from engine.text.folding import fold
 from engine.text.labels.labels import Ask
 from engine.tracking.threads.wording import MATTER_TERMS, MAX_CHARACTERS, Wording, find_words
 from memql.syntax.quoting import quote_string
@@ -26,7 +27,7 @@ _LABEL_BYTES = len("[S10] \n\n")
 def add_thread(draft: Draft, own: OwnItems, request: Request, max_bytes: int) -> bool:
     """Add the thread that a request names, with as many of its sentences as fit, unless it asks for one fact. Return
     whether that answers the request."""
-    wording = Wording(request.text[-MAX_CHARACTERS:].lower().replace("’", "'"))
+    wording = Wording(fold(request.text[-MAX_CHARACTERS:]))
     if not (thread := _find_thread(own.read("thread"), wording, is_draft=Ask.DRAFT in request.labels)):
         return False
     links = select_sources(read_sentence_links(own.view, [thread]).get(thread.root, ()))

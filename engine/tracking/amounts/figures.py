@@ -13,6 +13,7 @@ from itertools import pairwise
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import amounts as english
 from engine.text.english.amount_words import MEASURED_KINDS
+from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Subject
 from engine.tracking.amounts.kinds import (
     add_parents,
@@ -25,7 +26,6 @@ from engine.tracking.amounts.quantities import (
     UNKNOWN_CURRENCY,
     Quantity,
     find_quantities,
-    fold,
     is_currency,
     may_be_time,
 )

@@ -10,6 +10,7 @@ from weakref import WeakKeyDictionary
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import amounts as english
 from engine.text.english.amount_words import MEASURED_KINDS
+from engine.text.folding import fold
 from engine.text.labels.labels import Act, Ask, Subject
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.amounts.amount import Period, Target, TrackedGoal
@@ -31,7 +32,6 @@ from engine.tracking.amounts.quantities import (
     Quantity,
     find_quantities,
     find_units,
-    fold,
     is_currency,
     may_have_number,
 )

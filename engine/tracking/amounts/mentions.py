@@ -9,6 +9,7 @@ from weakref import WeakKeyDictionary
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import amounts as english
 from engine.text.english.amount_words import MEASURED_KINDS
+from engine.text.folding import fold
 from engine.text.labels.labels import Act
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.amounts.figures import (
@@ -33,7 +34,6 @@ from engine.tracking.amounts.quantities import (
     MAX_SENTENCE_LENGTH,
     READINGS,
     find_quantities,
-    fold,
     is_currency,
     may_have_number,
 )

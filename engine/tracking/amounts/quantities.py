@@ -58,11 +58,6 @@ class Quantity:
     is_spelled: bool = False
 
 
-def fold(text: str) -> str:
-    """Return the text in lower case and with plain apostrophes, with every character in its place."""
-    return text.replace("İ", "I").lower().replace("’", "'")
-
-
 def may_have_number(text: str) -> bool:
     return bool(_DIGIT.search(text)) or not _SPELLED.isdisjoint(_WORD.findall(text.lower()))
 

@@ -6,16 +6,11 @@ from datetime import UTC, date, datetime, time, timedelta
 
 from engine.text.english import amounts as english
 from engine.text.english.times import MONTHS
+from engine.text.folding import fold
 from engine.text.labels.labels import Ask, Labels
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.amounts.kinds import find_topic
-from engine.tracking.amounts.quantities import (
-    MAX_SENTENCE_LENGTH,
-    find_units,
-    fold,
-    format_amount,
-    is_currency,
-)
+from engine.tracking.amounts.quantities import MAX_SENTENCE_LENGTH, find_units, format_amount, is_currency
 from engine.tracking.amounts.stored import StoredAmount, StoredGoal, count_towards, find_target_unit
 from engine.tracking.amounts.sum_text import Days, write_rest, write_sum
 from engine.tracking.amounts.topics import Topic, find_missed_topic, find_topics

@@ -5,10 +5,11 @@ from dataclasses import replace
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
+from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.tracking.tasks.clauses import Clause, is_statement, shorten
 from engine.tracking.tasks.dates import Due
-from engine.tracking.tasks.matters import HEDGES, lower, read_matter
+from engine.tracking.tasks.matters import HEDGES, read_matter
 from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Plan
 
 _SURE = 0.75
@@ -57,12 +58,12 @@ def _explain_name(start: int, name: str, clause: Clause, earlier: Sequence[Claus
     if " " not in name and english.COMPLEMENT.match(after.text):
         return start, shorten(f"{name} {after.quote()}")
     topics = (each.skip(english.OPENING) for each in (*earlier, before))
-    if not english.SEQUEL.fullmatch(lower(name)) or not (
+    if not english.SEQUEL.fullmatch(fold(name)) or not (
         topic := next((each for each in topics if each.names_thing), None)
     ):
         return start, name
     words = shorten(topic.quote())
-    if lower(name) not in lower(words):
+    if fold(name) not in fold(words):
         return topic.start, f"{name} ({words})"
     return (topic.start, words) if _read_name(topic) != name else (start, name)
 
@@ -103,7 +104,7 @@ def _find_name(clause: Clause, earlier: Sequence[Clause], *, may_be_clause: bool
     spans = clause.find_due().spans
     before, after = clause.cut(0, spans[0][0]), clause.cut(spans[-1][1]).skip(english.COPULA)
     if name := _read_name(before):
-        is_clause = english.FINITE.search(lower(name)) or english.PAST.match(lower(name))
+        is_clause = english.FINITE.search(fold(name)) or english.PAST.match(fold(name))
         is_clear = may_be_clause and len(name.split()) <= _MAX_CLAUSE_WORDS
         if (is_clear or not is_clause) and _can_stand_alone(before, name):
             return clause.start, name
@@ -119,7 +120,7 @@ def _find_name(clause: Clause, earlier: Sequence[Clause], *, may_be_clause: bool
         ):
             candidates.append(each)
     for each in candidates:
-        if (name := _read_name(each)) and not english.FINITE.search(lower(name)) and _can_stand_alone(each, name):
+        if (name := _read_name(each)) and not english.FINITE.search(fold(name)) and _can_stand_alone(each, name):
             return min(each.start, clause.start), name
     return None
 
@@ -136,13 +137,13 @@ def _find_last_thing(clauses: Sequence[Clause]) -> tuple[int, str] | None:
 def _read_name(part: Clause) -> str:
     """Return the words without "I have a" and "is booked for"; nothing if they name no matter."""
     words = " " + part.skip(english.APPOINTMENT_HEAD).quote()
-    name = shorten(words[: tail.start()] if (tail := english.APPOINTMENT_TAIL.search(lower(words))) else words)
-    return name if read_matter(english.NO_NAME.sub("", lower(name))) else ""
+    name = shorten(words[: tail.start()] if (tail := english.APPOINTMENT_TAIL.search(fold(words))) else words)
+    return name if read_matter(english.NO_NAME.sub("", fold(name))) else ""
 
 
 def _can_stand_alone(part: Clause, name: str) -> bool:
     """Return whether a name is neither an order ("write to the bank"), a lone verb ("we leave") nor a fragment."""
     head = part.text[: part.skip(english.APPOINTMENT_HEAD).start - part.start]
-    if english.FRAGMENT.match(lower(name)) or (part.is_chore and english.ORDER.match(lower(name))):
+    if english.FRAGMENT.match(fold(name)) or (part.is_chore and english.ORDER.match(fold(name))):
         return False
     return not english.BARE_SUBJECT.search(head) or len(read_matter(name).terms) > 1

@@ -6,8 +6,9 @@ from dataclasses import dataclass, replace
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
+from engine.text.folding import fold
 from engine.tracking.tasks.dates import Due, find_due
-from engine.tracking.tasks.matters import HEDGES, lower, read_matter, stem_all
+from engine.tracking.tasks.matters import HEDGES, read_matter, stem_all
 from engine.tracking.turns import Turn
 
 _MAX_NAME_WORDS = 4
@@ -66,11 +67,11 @@ class Clause:
         return replace(self, start=self.start + start, text=self.text[start:end])
 
     def skip(self, beginning: re.Pattern[str]) -> "Clause":
-        match = beginning.match(lower(self.turn.text.sincere_words[self.start : self.end]))
+        match = beginning.match(fold(self.turn.text.sincere_words[self.start : self.end]))
         return self.cut(match.end()) if match else self
 
     def join(self, following: "Clause") -> "Clause":
-        return replace(self, text=lower(self.turn.text.unquoted_words[self.start : following.end]))
+        return replace(self, text=fold(self.turn.text.unquoted_words[self.start : following.end]))
 
     def find_due(self) -> Due:
         return find_due(self.text, self.turn.time)
@@ -85,7 +86,7 @@ class Clause:
 
 
 def split_clauses(turn: Turn, sentence: AnnotatedSentence) -> Iterator[Clause]:
-    text, with_quotations = lower(sentence.sincere_words), turn.text.sincere_words[sentence.start : sentence.end]
+    text, with_quotations = fold(sentence.sincere_words), turn.text.sincere_words[sentence.start : sentence.end]
     start = previous_end = bullet.end() if (bullet := english.BULLET.match(with_quotations)) else 0
     for end, following in (*(each.span() for each in english.SEPARATOR.finditer(text)), (len(text), 0)):
         part = with_quotations[start:end]
@@ -97,7 +98,7 @@ def split_clauses(turn: Turn, sentence: AnnotatedSentence) -> Iterator[Clause]:
 
 
 def is_statement(sentence: AnnotatedSentence) -> bool:
-    return not sentence.is_question and not english.QUESTION.match(lower(sentence.sincere_words))
+    return not sentence.is_question and not english.QUESTION.match(fold(sentence.sincere_words))
 
 
 def find_topic(before: Sequence[Clause], clause: Clause, *, is_needed: bool) -> Clause | None:
@@ -125,7 +126,7 @@ def shorten(words: str) -> str:
     """Return the words up to what only comments on them."""
     words = " ".join(words.split()[:_MAX_TITLE_WORDS])
     for pattern in (english.TITLE_END, english.TITLE_TAIL):
-        if match := pattern.search(lower(words)):
+        if match := pattern.search(fold(words)):
             words = words[: match.start()]
     words = words.strip(" ,.!?-")
     return words[1:-1].strip(".") if words[:1] in "\"“'" and words[-1:] in "\"”'" else words

@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from engine.text.english import tasks as english
+from engine.text.folding import fold
 from engine.text.labels.labels import Ask
 from engine.tracking.tasks.clauses import is_statement, split_clauses
-from engine.tracking.tasks.matters import lower
 from engine.tracking.tasks.mentions import LIKELY, Outcome, Report
 from engine.tracking.tasks.reports import find_reports
 from engine.tracking.turns import Source, Turn
@@ -25,7 +25,7 @@ def find_echoes(turn: Turn) -> Iterator[tuple[Report, Source]]:
     if (reply := turn.read_reply()) is None:
         return
     for sentence in reply.text.sentences[:_MAX_SENTENCES]:
-        if sentence.end > _MAX_CHARACTERS or english.ACCEPTANCE.search(lower(sentence.text)):
+        if sentence.end > _MAX_CHARACTERS or english.ACCEPTANCE.search(fold(sentence.text)):
             continue
         for report in find_reports(sentence, list(split_clauses(reply, sentence)), ()):
             if report.outcome is not Outcome.MOVED and not report.is_reference:

@@ -8,6 +8,7 @@ from itertools import product
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.english import tasks as english
+from engine.text.folding import fold
 
 _WORD = re.compile(r"[^\W\d_][\w'-]*")
 _DOUBLED = re.compile(r"(\w)\1\Z")
@@ -51,7 +52,7 @@ def read_matter(text: str, verbs: Collection[str] = ()) -> Matter:
     core: list[str] = []
     pairs: list[tuple[str, str]] = []
     previous = preposition = ""
-    for word in _WORD.findall(lower(text)):
+    for word in _WORD.findall(fold(text)):
         if word in STOP_WORDS or word in english.EMPTY_WORDS or (term := stem(word)) in verbs or term in _OCCASIONS:
             previous = ""
             if word in english.PREPOSITIONS and terms:
@@ -62,11 +63,6 @@ def read_matter(text: str, verbs: Collection[str] = ()) -> Matter:
         terms.append(term)
         previous, preposition = term, ""
     return Matter(text, frozenset(terms), frozenset(core or terms), pairs)
-
-
-def lower(text: str) -> str:
-    """Return the text as the patterns expect it, with the same positions."""
-    return text.replace("İ", "I").lower().replace("’", "'")
 
 
 @lru_cache(4096)

@@ -6,10 +6,11 @@ from itertools import islice
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
+from engine.text.folding import fold
 from engine.text.labels.labels import Act
 from engine.tracking.tasks.clauses import Clause
 from engine.tracking.tasks.dates import Due
-from engine.tracking.tasks.matters import Matter, lower, read_matter, stem_all
+from engine.tracking.tasks.matters import Matter, read_matter, stem_all
 from engine.tracking.tasks.mentions import CONCEIVABLE, Outcome, Report
 
 _MAX_ANTECEDENTS = 4
@@ -80,7 +81,7 @@ def _is_uncertain(outcome: Outcome, clause: Clause, following: Sequence[Clause])
 
 
 def _read_matter(clause: Clause, verbs: frozenset[str] = frozenset()) -> Matter:
-    words = lower(clause.quote(clause.find_due().spans))
+    words = fold(clause.quote(clause.find_due().spans))
     return replace(read_matter(english.REPORTING_WORDS.sub(" the ", words), verbs), text=clause.quote())
 
 

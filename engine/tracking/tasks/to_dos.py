@@ -6,10 +6,11 @@ from dataclasses import replace
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
+from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Labels, Subject
 from engine.tracking.tasks.clauses import Clause, find_topic, is_statement, shorten
 from engine.tracking.tasks.dates import Due
-from engine.tracking.tasks.matters import Matter, lower, read_matter, stem, stem_all
+from engine.tracking.tasks.matters import Matter, read_matter, stem, stem_all
 from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Plan
 
 _TEXTS = stem_all(english.TEXT_NOUNS)
@@ -65,7 +66,7 @@ def _find_list(sentence: AnnotatedSentence, clauses: Sequence[Clause], *, follow
         bool(colon and english.LIST.search(clauses[colon - 1].text)) and sum(each.is_chore for each in items) > 1
     )
     if not (is_labelled or _is_list_head(clauses[colon - 1].text) if colon else _is_below_head(sentence)):
-        is_continued = follows_to_do and english.ADDITIVE.match(lower(sentence.text))
+        is_continued = follows_to_do and english.ADDITIVE.match(fold(sentence.text))
         is_row = sum(each.is_chore for each in items) >= (2 if colon else 3) and _estimate(sentence) >= PLAUSIBLE / 2
         if (
             not (is_continued or is_row)
@@ -95,7 +96,7 @@ def _is_below_head(sentence: AnnotatedSentence) -> bool:
             return False
         if is_bulleted and english.BULLET.match(above.text):
             continue
-        if (is_head := _is_list_head(lower(above.sincere_words))) or is_bulleted or english.BULLET.match(above.text):
+        if (is_head := _is_list_head(fold(above.sincere_words))) or is_bulleted or english.BULLET.match(above.text):
             return is_head and (is_bulleted or len(above.text.split()) <= 4 or above.text.endswith(":"))
     return False
 
@@ -181,7 +182,7 @@ def _estimate(sentence: AnnotatedSentence) -> float:
     """Return the probability that a sentence has a to-do. Beside "add that", a trace of the label is enough."""
     probability = sentence.labels[Act.TO_DO]
     nearby = sentence.message.sentences[max(0, sentence.number - 1) : sentence.number + 1]
-    is_noted = any(english.NOTE.search(lower(each.sincere_words)) and is_statement(each) for each in nearby)
+    is_noted = any(english.NOTE.search(fold(each.sincere_words)) and is_statement(each) for each in nearby)
     return max(probability, LIKELY) if is_noted and probability >= CONCEIVABLE else probability
 
 
@@ -236,9 +237,9 @@ def _is_chore(action: Clause) -> bool:
         return False
     if verb not in english.DESK_VERBS or action.find_due().day:
         return True
-    if english.REQUEST.search(lower(message.unquoted_words)):
+    if english.REQUEST.search(fold(message.unquoted_words)):
         return False
-    words = lower(message.sincere_words[action.start : action.start + _MAX_TOPIC_CHARACTERS])
+    words = fold(message.sincere_words[action.start : action.start + _MAX_TOPIC_CHARACTERS])
     is_edit = verb in english.EDITING_VERBS
     if (is_edit or verb in english.WRITING_VERBS) and _names_text(words) and english.NAMED_TEXT.search(words):
         return False
@@ -278,18 +279,18 @@ def _create_plan(
     title = shorten(item.quote(due.spans))
     if first and first.is_chore and english.DETERMINER.match(item.text):
         title = f"{first.quote().split()[0]} {title}"
-    verb, matter = _split_verb(lower(title), is_action=first is not None)
-    lacks_object = english.LACKS_OBJECT.search(lower(title)) or matter.terms <= {verb}
+    verb, matter = _split_verb(fold(title), is_action=first is not None)
+    lacks_object = english.LACKS_OBJECT.search(fold(title)) or matter.terms <= {verb}
     if not read_matter(title) and len(title.split()) < 2:
         return None
-    if (objects := matter.terms - {verb}) and objects <= _VAGUE and not (due or english.IMPERATIVE.match(lower(title))):
+    if (objects := matter.terms - {verb}) and objects <= _VAGUE and not (due or english.IMPERATIVE.match(fold(title))):
         return None
     if (lacks_object or len(matter.terms) == 1) and (topic := find_topic(before, item, is_needed=bool(lacks_object))):
         name = shorten(topic.quote())
-        if lacks_object and (matter.terms <= {verb} or english.ON_PRONOUN.match(lower(title))):
-            matter = read_matter(english.FINITE.split(lower(name))[0]) or read_matter(name) or matter
+        if lacks_object and (matter.terms <= {verb} or english.ON_PRONOUN.match(fold(title))):
+            matter = read_matter(english.FINITE.split(fold(name))[0]) or read_matter(name) or matter
         title, start = f"{title} ({name})", topic.start
-    elif (lacks_object and not objects) or _is_obscure(lower(title), is_doubtful=is_weak and not due):
+    elif (lacks_object and not objects) or _is_obscure(fold(title), is_doubtful=is_weak and not due):
         return None
     title = title[:1].upper() + title[1:]
     return Plan("todo", start, item.end, title, verb, replace(matter, text=title), due) if matter else None

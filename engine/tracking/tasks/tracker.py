@@ -14,6 +14,7 @@ from weakref import WeakKeyDictionary
 
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
+from engine.text.folding import fold
 from engine.text.labels.labels import Act, Ask
 from engine.tracking.readings import PlanEntry
 from engine.tracking.tasks.appointments import find_appointments
@@ -21,7 +22,7 @@ from engine.tracking.tasks.clauses import Clause, split_clauses
 from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.echoes import find_echoes
 from engine.tracking.tasks.matching import Certainty, is_repetition, match_report
-from engine.tracking.tasks.matters import Matter, lower, read_matter, stem
+from engine.tracking.tasks.matters import Matter, read_matter, stem
 from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Outcome, Plan, Report
 from engine.tracking.tasks.reports import find_reports
 from engine.tracking.tasks.task import TrackedTask
@@ -81,7 +82,7 @@ def _find_echoes(turn: Turn) -> list[tuple[Report, Source]]:
 
 def _create_plan(entry: PlanEntry) -> Plan:
     """Return a language model's entry as a plan, so that the rules can match later messages with it."""
-    verb = stem(lower(entry.title).partition(" ")[0]) if entry.sort == "todo" else ""
+    verb = stem(fold(entry.title).partition(" ")[0]) if entry.sort == "todo" else ""
     verb = verb if read_matter(entry.title, [verb]) else ""
     category: Literal["todo", "appointment"] = "todo" if entry.sort == "todo" else "appointment"
     matter, due = read_matter(entry.title, [verb]), Due(entry.day, entry.clock)
@@ -92,7 +93,7 @@ def _is_plausible(sentence: AnnotatedSentence) -> bool:
     labels = sentence.labels
     if labels[Act.APPOINTMENT] >= PLAUSIBLE or labels.find_max((Act.TO_DO, Act.DONE)) >= CONCEIVABLE:
         return True
-    text = lower(sentence.text)
+    text = fold(sentence.text)
     is_remark = not sentence.is_question and Act.SMALLTALK not in labels and labels.find_max(Ask) < LIKELY
     return bool(english.CUE.search(text) or (is_remark and (english.PAST.search(text) or english.RESULT.search(text))))
 
@@ -109,7 +110,7 @@ def _read_mentions(turn: Turn) -> list[Plan | Report]:
         rest = [each for each in clauses if not any(plan.start < each.end and each.start < plan.end for plan in to_dos)]
         reports = find_reports(sentence, rest, before) if _is_plausible(sentence) else ()
         plans = [*to_dos, *find_appointments(sentence, rest, before)]
-        is_impersonal = plans and not english.FIRST_PERSON.search(lower(sentence.text)) and turn.is_to_person
+        is_impersonal = plans and not english.FIRST_PERSON.search(fold(sentence.text)) and turn.is_to_person
         mentions += [*reports, *([] if is_impersonal else plans)]
         before += clauses
     return _tell_done_from_abandoned(mentions)
@@ -270,7 +271,7 @@ class _TaskList:
             if not earlier.is_by_person:
                 if not sentences[-1].is_question or report.outcome in (Outcome.MOVED, Outcome.ABANDONED):
                     continue
-                question = english.ASKS_IF_DONE.split(lower(sentences[-1].text), 1)[1:]
+                question = english.ASKS_IF_DONE.split(fold(sentences[-1].text), 1)[1:]
                 return self._match(candidates, report, read_matter("".join(question)))
             if cited := [each for each in candidates if any(source.turn.id == earlier.id for source in each.sources)]:
                 fitting = [each for each in cited if each.plan.verb in report.verbs]

@@ -9,6 +9,7 @@ from weakref import WeakKeyDictionary
 from engine.projections.texts.terms import ANALYZER, normalize_words, tokenize
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import threads as english
+from engine.text.folding import fold
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 
 MAX_CHARACTERS = 1_000
@@ -90,5 +91,5 @@ _WORDINGS: WeakKeyDictionary[AnnotatedSentence, Wording] = WeakKeyDictionary()
 def read_wording(sentence: AnnotatedSentence) -> Wording:
     """Return the wording of a sentence, which is kept as long as the sentence is."""
     if (wording := _WORDINGS.get(sentence)) is None:
-        wording = _WORDINGS[sentence] = Wording(sentence.text[:MAX_CHARACTERS].lower().replace("’", "'"))
+        wording = _WORDINGS[sentence] = Wording(fold(sentence.text[:MAX_CHARACTERS]))
     return wording
