@@ -14,24 +14,26 @@ from engine.tracking.amounts.stored import StoredAmount
 
 _NEWEST = 200
 _LOGGED_PRICES, _LOGGING_DAYS = 2, timedelta(days=7)
-"""Who has told so many prices in as many days keeps a log."""
+"""A person who has mentioned this many prices within this time is taken to be logging their expenses."""
 _LARGER_PRICE = 6
-"""The factor by which a doubtful price may exceed all of those."""
+"""The factor by which an uncertain price may exceed the largest of those."""
 _FEW_BARE_PRICES, _MANY_NAMING_DAYS = 4, 5
+"""A currency is the person's own if they name it among their first few prices, or on this many days."""
 _SAME_SIZE = 2.5
 """The factor by which two measurements of one activity may differ."""
 
 
 class Habits:
-    """`amounts` are in the order in which they were told."""
+    """The newest of the `stored` amounts and of the `tracked` ones after them. Both are in order of time."""
 
-    def __init__(self, amounts: Sequence[StoredAmount | TrackedAmount]) -> None:
+    def __init__(self, stored: Sequence[StoredAmount], tracked: Sequence[TrackedAmount]) -> None:
+        amounts: list[StoredAmount | TrackedAmount] = [*stored[-_NEWEST:], *tracked[-_NEWEST:]]
         self._prices = [each for each in amounts[-_NEWEST:] if is_currency(each.unit)]
         self._measurements = [each for each in amounts[-_NEWEST:] if not is_currency(each.unit)]
 
     @cached_property
     def currency(self) -> str:
-        """That of a bare price: the commonest. People name a foreign currency each time, and their own seldom."""
+        """The currency of a price that names none: the commonest so far. People seldom name their own."""
         counts = Counter(each.unit for each in self._prices)
         return max(counts, key=counts.__getitem__, default=UNKNOWN_CURRENCY)
 
@@ -44,8 +46,8 @@ class Habits:
         return len(self._prices) <= _FEW_BARE_PRICES or len(days) >= _MANY_NAMING_DAYS
 
     def complete(self, mention: Mention, day: date) -> Mention:
-        """Return a mention of a day with the unit and the kinds of the measurement that it continues, and as a new
-        amount if it is only possible but fits the person's log."""
+        """Return the mention with the unit and the kinds that earlier amounts suggest. An uncertain mention becomes a
+        new amount if it resembles those of the days before `day`."""
         if like := self._find_like_measurement(mention, day):
             value, known = like
             kinds = mention.kinds if mention.unit == known.unit and mention.kinds else known.kinds

@@ -18,7 +18,7 @@ from engine.tracking.amounts.topics import Topic, find_missed_topic, find_topics
 __all__ = ["StoredAmount", "StoredGoal", "Sum", "count_towards", "format_amount", "summarize_amounts"]
 
 MAX_SUMS = 6
-_MAX_PERIODS = 2
+_MAX_ASKED_PERIODS = 2
 _POSSIBLE = 0.1
 _MAX_UNKNOWN_WORDS = 2
 """A request with more words that match no amount only mentions money, and doesn't want all spending."""
@@ -83,7 +83,7 @@ def _find_periods(text: str, today: date, earliest: date) -> list[Days]:
             periods.append(Days(first, min(last, today)))
         if each.precision == "week" and first <= today <= last and last - first == 6 * _DAY:
             periods.append(Days(today - 6 * _DAY, today))
-    return list(dict.fromkeys(periods))[:_MAX_PERIODS]
+    return list(dict.fromkeys(periods))[:_MAX_ASKED_PERIODS]
 
 
 def _resolve_days(first: str, last: str | None, month: str | None, today: date) -> Days | None:

@@ -32,12 +32,13 @@ def track_amounts(
     amounts: list[TrackedAmount] = []
     for turn in turns:
         for mention in read_mentions(turn, model):
-            _apply(mention, turn, amounts, Habits([*earlier, *amounts]))
+            habits = Habits(earlier, amounts)
+            is_from_model = turn.reading.amounts is not None  # It has read the unit and the kinds itself.
+            _apply(mention if is_from_model else habits.complete(mention, turn.time.date()), turn, amounts, habits)
     return amounts
 
 
 def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], habits: Habits) -> None:
-    mention = habits.complete(mention, turn.time.date())
     recent = [number for number in reversed(range(len(amounts))) if turn.time.date() - amounts[number].day < WINDOW]
     comparable = [number for number in recent if _has_same_unit(mention, amounts[number])]
     comparable.sort(key=lambda number: not _shares_words(mention, amounts[number]))

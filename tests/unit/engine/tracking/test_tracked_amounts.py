@@ -8,6 +8,7 @@ from engine.tracking.amounts.amount import Target
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
 from engine.tracking.amounts.stored import StoredAmount
 from engine.tracking.amounts.tracker import may_concern_amounts, track_amounts
+from engine.tracking.readings import AmountEntry, Reading
 from tests.harness.minilm_model import needs_model
 from tests.harness.tracked_chats import WITHOUT_EMBEDDER, load_phrase_model, read_turns
 
@@ -130,6 +131,17 @@ def test_the_budget_of_a_trip_is_no_monthly_goal():
 )
 def test_even_a_log_has_numbers_that_are_no_amounts(message):
     assert [each.value for each in read_amounts(f"lunch £88.40\nbus £2.10\n{message}")] == [88.4, 2.1]
+
+
+def test_habits_do_not_change_what_a_language_model_has_read():
+    run, snack = read_turns(WEDNESDAY + "ran 5 km\nzorp 4.5")
+    entry = AmountEntry(
+        start=0, end=8, value=4.5, unit="MONEY", purpose="zorp", kinds=(), day=None,
+        is_another=False, is_correction=False, old_value=None,
+    )  # fmt: skip
+    snack.reading = Reading(amounts=(entry,))
+    amounts = track_amounts([run, snack], load_phrase_model())
+    assert [(each.value, each.unit) for each in amounts] == [(5, "km"), (4.5, "MONEY")]
 
 
 def test_a_shop_keeps_the_kind_that_was_named_with_it():
