@@ -21,6 +21,7 @@ _LEADING_MATCHES = 2
 _MIN_TASTES = 4
 """Tastes from which they count as the answer."""
 _ENOUGH_TASTES = 12
+"""With fewer clear tastes, sentences that only praise something fill up to this number."""
 _PROFILE_TASTES = 8
 
 
@@ -56,7 +57,7 @@ class Portrait:
             present = (each for each in self._tastes if each.is_present and each.subject and not each.is_outdated)
             tastes = list(present)[:_PROFILE_TASTES]
         else:
-            tastes = select_tastes(self._tastes, self._request.labels)
+            tastes = self._requested_tastes
         draft.outdated.update(each.sentence for each in self._tastes if each.is_outdated and (self._is_whole or tastes))
         if tastes:
             selection.add_candidates(candidates[:_LEADING_MATCHES])
@@ -67,12 +68,16 @@ class Portrait:
         """Add what may tell a taste in passing, if the request is for advice and few tastes are clear."""
         if not _asks_for_tastes(self._request) or self._request.is_overview:
             return
-        clear = select_tastes(self._tastes, self._request.labels)
+        clear = self._requested_tastes
         if len(clear) < _ENOUGH_TASTES:
             known = {each.sentence for each in self._tastes if each.is_outdated or each in clear}
             praise = find_praise(self._history, self._profile, self._request.labels)
             for sentence in [each for each in praise if each not in known][: _ENOUGH_TASTES - len(clear)]:
                 selection.add_sentence(sentence, Cause(Reason.MATCH), _TASTES_SHARE)
+
+    @cached_property
+    def _requested_tastes(self) -> list[Taste]:
+        return select_tastes(self._tastes, self._request.labels)
 
     @cached_property
     def _tastes(self) -> list[Taste]:
