@@ -235,6 +235,7 @@ class ClusterNode:
             self._registry.close()  # A copy may have been opened late.
         with suppress(EtcdError):
             self._report(is_stopped=True)
+        with suppress(EtcdError):  # The lease then expires by itself.
             self._membership.leave()
         self._etcd.close()
 

@@ -22,6 +22,7 @@ from tests.cluster.etcd_twin import EtcdTwin
 from tests.harness.manual_node import KEYS, ManualNode
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, requires_etcd, run_etcd
+from tests.harness.waiting import wait_until
 from tests.releases.release_files import KEY_PREFIX, find_changed_answers, read_json, unpack
 
 CLOCK = SystemClock()
@@ -88,7 +89,6 @@ def test_no_tenant_is_restored_to_a_newer_log(release, tmp_path, data):
 
 @pytest.mark.slow
 @requires_etcd
-@pytest.mark.slow
 async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_path):
     from server.cluster.etcd_client import EtcdClient
 
@@ -102,6 +102,8 @@ async def test_node_serves_a_released_log_and_refuses_a_newer_one(release, tmp_p
             questions += [answers["webhook"]] if "webhook" in answers else []
             assert await find_changed_answers(http, questions + answers.get("accounts", [])) == []
         node.stop()
+        # If etcd was too slow for the node's last request, the keys of its lease are there until that expires.
+        wait_until(lambda: not any(pair.lease for pair in read_cluster(client)))
         assert client.transact((), (Get(KEYS.format),)).responses[0][0].value == encode_number(LOG_FORMAT)
 
         client.transact((), (Put(KEYS.format, encode_number(LOG_FORMAT + 1)),))
