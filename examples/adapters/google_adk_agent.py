@@ -5,7 +5,6 @@ import asyncio
 from google.adk import Agent, Runner
 from google.adk.models import BaseLlm, LlmResponse
 from google.adk.sessions import InMemorySessionService
-from google.adk.tools import preload_memory
 from google.genai.types import ModelContent
 
 import memql
@@ -28,7 +27,7 @@ async def talk(db):
         await callback_context.add_session_to_memory()
 
     memory = MemQLMemoryService(db, get_name={"ann": "Ann"}.get, profile=True)
-    agent = Agent(name="cook", model=model, tools=[preload_memory], after_agent_callback=remember)
+    agent = Agent(name="cook", model=model, tools=[memory.preload()], after_agent_callback=remember)
     runner = Runner(app_name="kitchen", agent=agent, session_service=sessions, memory_service=memory)
 
     await runner.run_debug("I am allergic to peanuts.", user_id="ann", session_id="monday", quiet=True)

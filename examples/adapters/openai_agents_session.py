@@ -21,4 +21,4 @@ async def talk(ann):
 
 with memql.open() as db:
     asyncio.run(talk(db.user("ann", name="Ann")))
-print(model.last_call.system_instructions)
+print(model.last_call.input[-1]["content"])

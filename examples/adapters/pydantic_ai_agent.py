@@ -8,8 +8,8 @@ from memql.adapters.pydantic_ai import MemQLCapability
 
 
 def answer(messages, info):
-    """Stand in for a language model, and print its instructions."""
-    print(info.instructions, end="\n\n")
+    """Stand in for a language model, and print the user's message."""
+    print(messages[-1].parts[-1].content, end="\n\n")
     return ModelResponse([TextPart("Noted.")])
 
 

@@ -8,7 +8,7 @@ import { memoryMiddleware } from "memql-client/vercel";
 
 const base = new MockLanguageModelV3({
   async doGenerate({ prompt }) {
-    for (const { role, content } of prompt) if (role === "system") console.log(`The model is told:\n${content}`);
+    console.log(`The model is told:\n${prompt.at(-1).content.map(({ text }) => text).join("")}`);
     const usage = { inputTokens: {}, outputTokens: {} };
     return { content: [{ type: "text", text: "Noted." }], finishReason: { unified: "stop" }, usage, warnings: [] };
   },

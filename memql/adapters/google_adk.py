@@ -2,8 +2,9 @@
 
 >>> async def remember(callback_context):
 ...     await callback_context.add_session_to_memory()
->>> agent = Agent(name="cook", model=model, tools=[preload_memory], after_agent_callback=remember)
->>> runner = Runner(app_name="kitchen", agent=agent, session_service=sessions, memory_service=MemQLMemoryService(db))
+>>> memory = MemQLMemoryService(db)
+>>> agent = Agent(name="cook", model=model, tools=[memory.preload()], after_agent_callback=remember)
+>>> runner = Runner(app_name="kitchen", agent=agent, session_service=sessions, memory_service=memory)
 """
 
 from __future__ import annotations
@@ -18,7 +19,10 @@ from typing import Any
 from google.adk.events import Event
 from google.adk.memory.base_memory_service import BaseMemoryService, SearchMemoryResponse
 from google.adk.memory.memory_entry import MemoryEntry
+from google.adk.models.llm_request import LlmRequest
 from google.adk.sessions import Session
+from google.adk.tools.base_tool import BaseTool
+from google.adk.tools.tool_context import ToolContext
 from google.genai.types import Content, Part
 
 from memql.client import Context, ContextLine, Database, Item, User
@@ -54,7 +58,12 @@ class MemQLMemoryService(BaseMemoryService):
     ) -> None:
         self._db, self._get_name, self._limit, self._has_profile = db, get_name, limit, profile
         self._max_tokens, self._asks_to_cite = max_tokens, cite
-        self._recalls = PendingRecalls()
+        self._recalls, self._invocation_recalls = PendingRecalls(), PendingRecalls()
+
+    def preload(self) -> BaseTool:
+        """Return a tool that the model doesn't see, and that puts the context into the user's last message. Unlike that
+        of ADK's `preload_memory`, it keeps its text and its place throughout a tool loop."""
+        return _PreloadTool(self._recall_turn)
 
     async def add_session_to_memory(self, session: Session) -> None:
         await self.add_events_to_memory(
@@ -98,7 +107,8 @@ class MemQLMemoryService(BaseMemoryService):
         user, question = self._select_user(user_id), to_question(query)
         if not question and not self._has_profile:
             return SearchMemoryResponse(memories=[])
-        context = await asyncio.to_thread(self._read_context, user, app_name, question)
+        turns = await asyncio.to_thread(_read_latest_turns, user, app_name)
+        context = await asyncio.to_thread(self._read_context, user, app_name, question, turns)
         entries = [MemoryEntry(content=_to_content(context.profile.text, "user"))] if context.profile else []
         entries += [MemoryEntry(content=_to_content(context.state_text, "user"))] if context.state_text else []
         lines = {line.id: line for line in context.lines if line.query is None}
@@ -114,16 +124,26 @@ class MemQLMemoryService(BaseMemoryService):
         if memory_id:
             await asyncio.to_thread(_forget, self._select_user(user_id), app_name, memory_id)
 
-    def _read_context(self, user: User, app_name: str, question: str) -> Context:
-        where, now = {"metadata.app": app_name}, datetime.now(UTC)
-        latest = user.memories(where={**where, "owner": user.id}, limit=RECENT_TURNS, newest_first=True)
-        turns = [each.text for each in reversed(latest) if each.role and now - each.valid_from < _TURN_AGE]
+    def _recall_turn(self, run: ToolContext) -> Recall:
+        user, session = self._select_user(run.user_id), run.session
+        if (recall := self._invocation_recalls.get(user, run.invocation_id)) is None:
+            question, rewound, recall = _read_question(run.user_content), _find_rewound(session.events), Recall()
+            if question or self._has_profile:
+                earlier = (e for e in session.events if e.invocation_id != run.invocation_id and e.id not in rewound)
+                turns = [text for event in earlier if (text := _read_text(event.content))][-RECENT_TURNS:]
+                context = self._read_context(user, session.app_name, question, list(map(to_question, turns)))
+                recall = Recall.from_context(context, cite=self._asks_to_cite)
+            self._invocation_recalls.put(user, run.invocation_id, recall)
+            self._recalls.put(user, f"{session.app_name}/{question}", recall)
+        return recall
+
+    def _read_context(self, user: User, app_name: str, question: str, turns: Sequence[str]) -> Context:
         read = partial(
             user.context,
             question,
-            where={"or": [where, {"role": "document", "metadata.app": None}]},
+            where=_filter_app(app_name),
             profile=self._has_profile,
-            now=now,
+            now=datetime.now(UTC),
             recent_turns=turns,
             explain=True,
         )
@@ -146,6 +166,39 @@ class MemQLMemoryService(BaseMemoryService):
         return self._db.user(user_id, self._get_name(user_id) if self._get_name else None)
 
 
+class _PreloadTool(BaseTool):
+    def __init__(self, recall: Callable[[ToolContext], Recall]) -> None:
+        super().__init__(name="preload_context", description="Adds what is known about the user to each request.")
+        self._recall = recall
+
+    async def process_llm_request(self, *, tool_context: ToolContext, llm_request: LlmRequest) -> None:
+        recall = await asyncio.to_thread(self._recall, tool_context)
+        if not recall.text:
+            return
+        contents, part = llm_request.contents, Part(text=f"{recall.text}\n\n")
+        # The results of tools and the words of other agents have the user's role too.
+        question = _read_text(tool_context.user_content)
+        for index, content in reversed(list(enumerate(contents))):
+            parts = content.parts or []
+            if (
+                content.role == "user"
+                and _read_text(content) == question
+                and not any(p.function_response for p in parts)
+            ):
+                contents[index] = Content(role="user", parts=[part, *parts])
+                return
+        contents.insert(0, Content(role="user", parts=[part]))
+
+
+def _filter_app(app_name: str) -> dict[str, Any]:
+    return {"or": [{"metadata.app": app_name}, {"role": "document", "metadata.app": None}]}
+
+
+def _read_latest_turns(user: User, app_name: str) -> list[str]:
+    latest = user.memories(where={"metadata.app": app_name, "owner": user.id}, limit=RECENT_TURNS, newest_first=True)
+    return [each.text for each in reversed(latest) if each.role and datetime.now(UTC) - each.valid_from < _TURN_AGE]
+
+
 def _record(user: User, conversation: str, events: Sequence[Event], metadata: Mapping[str, object]) -> None:
     rewound = _find_rewound(events)
     if rewound:
@@ -161,10 +214,14 @@ def _read_last_turn(events: Sequence[Event]) -> tuple[str, str]:
     answer = ""
     for event in reversed(events):
         parts = event.content.parts or () if event.content and not event.partial else ()
-        if event.author == "user" and parts and parts[0].text:
-            return to_question(parts[0].text), answer
+        if event.author == "user" and parts and (question := _read_question(event.content)):
+            return question, answer
         answer = answer or (_read_text(event.content) if parts else "")
     return "", ""
+
+
+def _read_question(content: Content | None) -> str:
+    return to_question(" ".join(part.text for part in (content.parts or () if content else ()) if part.text))
 
 
 def _find_rewound(events: Sequence[Event]) -> set[str]:

@@ -18,14 +18,24 @@ from langgraph.runtime import Runtime
 
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
-from .prompts import ContextOptions, Recall, UserSelector, recall_context, select_user
+from .prompts import (
+    ContextOptions,
+    Placement,
+    Recall,
+    TurnRecalls,
+    UserSelector,
+    check_placement,
+    insert_part,
+    select_user,
+)
 
 
 class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
     """Adds the context for the user's last message to each call of the model, and records the turn after the run.
 
     `user` may be a function of the `Runtime`. The conversation is the `thread_id`. Messages are recorded with
-    `metadata`; `options` are those of `User.context`.
+    `metadata`. The `placement` of the context is the "user"'s last message or the "system"'s; `options` are those of
+    `User.context`.
     """
 
     def __init__(
@@ -33,15 +43,17 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
         user: UserSelector[Runtime[Any]],
         *,
         metadata: Mapping[str, Any] | None = None,
+        placement: Placement = "user",
         **options: Unpack[ContextOptions],
     ) -> None:
-        self._user, self._metadata, self._options = user, metadata, options
+        self._user, self._metadata, self._placement = user, metadata, check_placement(placement)
+        self._recalls = TurnRecalls(options)
 
     def wrap_model_call(
         self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], ModelResponse]
     ) -> ModelResponse:
         recall = self._recall(request)
-        response = handler(_add_context(request, recall.text))
+        response = handler(_add_context(request, recall.text, self._placement))
         self._record_answer(recall, response)
         return response
 
@@ -49,7 +61,7 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
         self, request: ModelRequest[Any], handler: Callable[[ModelRequest[Any]], Awaitable[ModelResponse]]
     ) -> ModelResponse:
         recall = await asyncio.to_thread(self._recall, request)
-        response = await handler(_add_context(request, recall.text))
+        response = await handler(_add_context(request, recall.text, self._placement))
         await asyncio.to_thread(self._record_answer, recall, response)
         return response
 
@@ -69,7 +81,8 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
         question = "\n".join(message.text for message in last_turn if _is_from_user(message))
         earlier = request.messages[: -len(last_turn)]
         turns = [str(each.text) for each in earlier if _is_from_user(each) or isinstance(each, AIMessage)]
-        return recall_context(select_user(self._user, request.runtime), question, self._options, turns)
+        user, is_later_step = select_user(self._user, request.runtime), not all(map(_is_from_user, last_turn))
+        return self._recalls.read(user, question, turns, is_later_step=is_later_step)
 
     def _record_answer(self, recall: Recall, response: ModelResponse) -> None:
         for message in response.result:
@@ -81,16 +94,31 @@ def _read_thread() -> str:
     return str(get_config().get("configurable", {}).get("thread_id", DEFAULT_CONVERSATION))
 
 
-def _add_context(request: ModelRequest[Any], context: str) -> ModelRequest[Any]:
+def _add_context(request: ModelRequest[Any], context: str, placement: Placement) -> ModelRequest[Any]:
     """Change only the request, so that the context is in no state and no checkpoint."""
     if not context:
         return request
+    messages = list(request.messages)
+    indexes = [index for index, message in enumerate(messages) if isinstance(message, HumanMessage)]
+    if placement == "user" and indexes:
+        messages[indexes[-1]] = _prepend_context(messages[indexes[-1]], context)
+        return request.override(messages=messages)
     system = request.system_message or SystemMessage("")
     if isinstance(system.content, str):
         content: object = f"{system.content}\n\n{context}".lstrip()
     else:  # Blocks may have marks for a provider's cache.
         content = [*system.content, {"type": "text", "text": context}]
     return request.override(system_message=system.model_copy(update={"content": content}))
+
+
+def _prepend_context(message: AnyMessage, context: str) -> AnyMessage:
+    if isinstance(message.content, str):
+        return message.model_copy(update={"content": f"{context}\n\n{message.content}"})
+    is_cached = any(
+        isinstance(each, dict) and each.keys() & {"cache_control", "cachePoint"} for each in message.content
+    )
+    block: str | dict[Any, Any] = {"type": "text", "text": f"{context}\n\n"}
+    return message.model_copy(update={"content": insert_part(message.content, block, is_cached=is_cached)})
 
 
 def _find_last_turn(messages: Sequence[AnyMessage]) -> Sequence[AnyMessage]:

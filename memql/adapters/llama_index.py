@@ -29,6 +29,8 @@ class MemQLMemory(Memory):
     options: Any = Field(default_factory=dict)
     """`ContextOptions`, which pydantic can't validate on Python 3.11."""
     _recall: Recall = PrivateAttr(default_factory=Recall)
+    _question: str | None = PrivateAttr(default=None)
+    """The message of `_recall`, until anything else is said: the steps of a tool loop get the same context."""
 
     @classmethod
     def from_user(
@@ -47,11 +49,19 @@ class MemQLMemory(Memory):
     async def aget(self, input: str | ChatMessage | None = None, **block_kwargs: Any) -> list[ChatMessage]:  # noqa: A002
         history = await super().aget(input, **block_kwargs)
         spoken = [(message.role.value, _read_spoken(message)) for message in history]
-        if input:
-            spoken.append(("user", input if isinstance(input, str) else input.content or ""))
         turns, question = split_at_question(spoken)
-        self._recall = recall = await asyncio.to_thread(recall_context, self.user, question, self.options, turns)
-        return _insert_context(history, recall.text) if recall.text else history
+        asked = input if input is None or isinstance(input, str) else input.content
+        # Chat engines with a retriever put the question into the memory only together with its answer.
+        is_answered = bool(history) and history[-1].role in (MessageRole.ASSISTANT, MessageRole.MODEL)
+        is_in_history = not asked or (asked == question and not is_answered)
+        if asked and not is_in_history:
+            turns, question = split_at_question([*spoken, ("user", asked)])
+        if question != self._question or not is_in_history:
+            self._recall = await asyncio.to_thread(recall_context, self.user, question, self.options, turns)
+            self._question = question
+        if not self._recall.text:
+            return history
+        return (_insert_context if is_in_history else _append_context)(history, self._recall.text)
 
     async def aput(self, message: ChatMessage) -> None:
         await self._record([message])
@@ -64,6 +74,7 @@ class MemQLMemory(Memory):
     async def _record(self, messages: Sequence[ChatMessage]) -> None:
         spoken = [(message.role.value, text) for message in messages if (text := _read_spoken(message))]
         await asyncio.to_thread(self.user.conversation(self.session_id).append, spoken, metadata=self.metadata)
+        self._question = None if spoken else self._question
         if spoken and spoken[-1][0] != MessageRole.USER.value:
             recall, self._recall = self._recall, Recall()
             await asyncio.to_thread(recall.record_answer, spoken[-1][1], self.session_id, self.metadata)
@@ -84,9 +95,14 @@ def _insert_context(history: Sequence[ChatMessage], context: str) -> list[ChatMe
         if message.role == MessageRole.USER:
             extended = message.model_copy(update={"blocks": [block, *message.blocks]})
             return [*history[:index], extended, *history[index + 1 :]]
-    # Chat engines with a retriever append the question themselves, and some templates require alternating roles.
-    reply = ChatMessage(role=MessageRole.ASSISTANT, blocks=[_InsertedBlock(text="OK.")])
-    return [*history, ChatMessage(role=MessageRole.USER, blocks=[block]), reply]
+    return _append_context(history, context)
+
+
+def _append_context(history: Sequence[ChatMessage], context: str) -> list[ChatMessage]:
+    """Return the history with the context in a message of its own, and a reply: some templates require alternating
+    roles."""
+    message = ChatMessage(role=MessageRole.USER, blocks=[_InsertedBlock(text=f"{context}\n")])
+    return [*history, message, ChatMessage(role=MessageRole.ASSISTANT, blocks=[_InsertedBlock(text="OK.")])]
 
 
 def _read_spoken(message: ChatMessage) -> str:

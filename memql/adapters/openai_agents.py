@@ -18,7 +18,16 @@ from agents.run_config import CallModelData, ModelInputData
 from memql.client import User
 from memql.client.messages import read_messages
 
-from .prompts import ContextOptions, PendingRecalls, UserSelector, recall_context, select_user, split_at_question
+from .prompts import (
+    ContextOptions,
+    PendingRecalls,
+    Placement,
+    TurnRecalls,
+    UserSelector,
+    check_placement,
+    select_user,
+    split_at_question,
+)
 
 _RECALLS = PendingRecalls()
 
@@ -63,17 +72,35 @@ class MemQLSession(SessionABC):
 
 
 class MemQLContext:
-    """A `call_model_input_filter` that adds the context for the user's last message to the instructions, which no
-    session stores. `user` may be a function of the run's `context`; `options` are those of `User.context`."""
+    """A `call_model_input_filter` that adds the context for the user's last message to each request, and to no session.
 
-    def __init__(self, user: UserSelector[Any], **options: Unpack[ContextOptions]) -> None:
-        self._user, self._options = user, options
+    `user` may be a function of the run's `context`. The `placement` of the context is the "user"'s last message or the
+    "system"'s instructions; `options` are those of `User.context`.
+    """
+
+    def __init__(
+        self, user: UserSelector[Any], *, placement: Placement = "user", **options: Unpack[ContextOptions]
+    ) -> None:
+        self._user, self._placement, self._recalls = user, check_placement(placement), TurnRecalls(options)
 
     async def __call__(self, data: CallModelData[Any]) -> ModelInputData:
-        items = data.model_data.input
+        items, instructions = list(data.model_data.input), data.model_data.instructions
         spoken = read_messages([item for item in items if item.get("role") in ("user", "assistant")])
         user = select_user(self._user, data.context)
         turns, question = split_at_question([(message.role, message.text) for message in spoken])
-        recall = await asyncio.to_thread(recall_context, user, question, self._options, turns)
+        indexes = [index for index, item in enumerate(items) if item.get("role") == "user"]
+        is_later_step = bool(indexes) and any(
+            item.get("role") not in ("system", "developer") for item in items[indexes[-1] + 1 :]
+        )
+        recall = await asyncio.to_thread(self._recalls.read, user, question, turns, is_later_step=is_later_step)
         _RECALLS.put(user, question, recall)
-        return ModelInputData(items, "\n\n".join(filter(None, (data.model_data.instructions, recall.text))) or None)
+        if recall.text and indexes and self._placement == "user":
+            items[indexes[-1]] = _prepend_context(items[indexes[-1]], recall.text)
+            return ModelInputData(items, instructions)
+        return ModelInputData(items, "\n\n".join(filter(None, (instructions, recall.text))) or None)
+
+
+def _prepend_context(message: Mapping[str, Any], context: str) -> TResponseInputItem:
+    text, content = f"{context}\n\n", message["content"]
+    extended = text + content if isinstance(content, str) else [{"type": "input_text", "text": text}, *content]
+    return cast(TResponseInputItem, {**message, "content": extended})

@@ -8,11 +8,11 @@ import re
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Any, TypeAlias, TypedDict, TypeVar
+from typing import Any, Literal, TypeAlias, TypedDict, TypeVar, get_args
 
-from memql.client import ConflictError, NotFoundError, User
+from memql.client import ConflictError, Context, NotFoundError, User
 from memql.client.core.forks import ProcessLock
-from memql.client.messages import RECENT_TURNS, replace_surrogates
+from memql.client.messages import RECENT_TURNS, hash_values, replace_surrogates
 from memql.client.variables import Where
 from memql.text.cleaning import clean_message, clean_text
 
@@ -29,8 +29,12 @@ CITATION_REQUEST = (
 )
 
 _Run = TypeVar("_Run")
+_Part = TypeVar("_Part")
 UserSelector: TypeAlias = User | Callable[[_Run], User]
 """A user, or a function that returns the user of a run."""
+Placement: TypeAlias = Literal["user", "system"]
+"""The message that gets the context: the user's last one, or the system's. A context changes with each turn, and a
+provider can cache only what precedes it."""
 
 
 class ContextOptions(TypedDict, total=False):
@@ -49,6 +53,12 @@ class Recall:
 
     text: str = ""
     record: Callable[..., object] | None = None
+
+    @classmethod
+    def from_context(cls, context: Context, *, cite: bool = False) -> Recall:
+        if not (context.hits or context.profile or context.has_computed_lines):
+            return cls(quote(context.text))  # It may still say that the latest messages are missing.
+        return cls(quote(context.text, cite=cite), context.answered)
 
     def record_answer(self, text: str, conversation: str, metadata: Mapping[str, Any] | None) -> None:
         """Record the answer to that prompt, if the memory had a part in it."""
@@ -76,9 +86,41 @@ class PendingRecalls:
             if len(self._recalls) > self.MAX_COUNT:  # Runs that fail leave theirs.
                 del self._recalls[next(iter(self._recalls))]
 
+    def get(self, user: User, question: str) -> Recall | None:
+        with self._lock:
+            return self._recalls.get((user, question))
+
     def pop(self, user: User, question: str) -> Recall:
         with self._lock:
             return self._recalls.pop((user, question), Recall())
+
+
+class TurnRecalls:
+    """Reads the context of a turn once. If it changed between the steps of a tool loop, each would miss the provider's
+    cache, and the labels that the model has seen would mean other lines."""
+
+    def __init__(self, options: ContextOptions) -> None:
+        self._options, self._recalls = options, PendingRecalls()
+
+    def read(self, user: User, question: str, turns: Sequence[str], *, is_later_step: bool) -> Recall:
+        key = hash_values(question, turns[-RECENT_TURNS:])
+        recall = self._recalls.get(user, key) if is_later_step else None
+        if recall is None:
+            recall = recall_context(user, question, self._options, turns)
+            self._recalls.put(user, key, recall)
+        return recall
+
+
+def check_placement(placement: Placement) -> Placement:
+    if placement not in get_args(Placement):
+        raise ValueError(f'`placement` is "user" or "system", not {placement!r}')
+    return placement
+
+
+def insert_part(parts: Sequence[_Part], context: _Part, *, is_cached: bool) -> list[_Part]:
+    """Return the parts of a user's message with the context. It comes first, so that the model reads the request last,
+    unless a part `is_cached`: in the next turn, the message must begin as it does now."""
+    return [*parts, context] if is_cached else [context, *parts]
 
 
 def select_user(selector: UserSelector[_Run], run: _Run) -> User:
@@ -89,7 +131,7 @@ def select_user(selector: UserSelector[_Run], run: _Run) -> User:
 
 
 def recall_context(user: User, question: str, options: ContextOptions, recent_turns: Sequence[str] = ()) -> Recall:
-    """Return the context for a user's message, for a system prompt. `recent_turns` are the texts before it."""
+    """Return the context for a user's message, for a prompt. `recent_turns` are the texts before it."""
     if not (question := to_question(question)):
         return Recall(quote(str(user.profile())) if options.get("profile", True) else "")
     # Some frameworks record a message before they answer it, and it would be its own best hit.
@@ -97,11 +139,8 @@ def recall_context(user: User, question: str, options: ContextOptions, recent_tu
     where = {**where, "and": [*where.get("and", ()), {"not": {"text": question}}]}
     turns = [to_question(turn) for turn in [turn for turn in recent_turns if turn][-RECENT_TURNS:]]
     arguments: dict[str, Any] = {"now": datetime.now(UTC), "recent_turns": turns, **options, "where": where}
-    request = f"\n{CITATION_REQUEST}" if arguments.pop("cite", False) else ""
-    context = user.context(question, **arguments)
-    if not (context.hits or context.profile or context.has_computed_lines):
-        return Recall(quote(context.text))  # It may still say that the latest messages are missing.
-    return Recall(quote(context.text) + request, context.answered)
+    cite = arguments.pop("cite", False)
+    return Recall.from_context(user.context(question, **arguments), cite=cite)
 
 
 def split_at_question(messages: Sequence[tuple[str, str]]) -> tuple[list[str], str]:
@@ -112,9 +151,11 @@ def split_at_question(messages: Sequence[tuple[str, str]]) -> tuple[list[str], s
     return [], ""
 
 
-def quote(text: str) -> str:
-    """Return a text from the memory as a quotation for a prompt; "" if it is empty."""
-    return f"{_PREFACE}\n<{_TAG}>\n{escape_tag(clean_text(text).text, _TAG)}\n</{_TAG}>" if text else ""
+def quote(text: str, *, cite: bool = False) -> str:
+    """Return a text from the memory as a quotation for a prompt; "" if it is empty. All of it is inside the tag, from
+    which the server learns nothing if a program records it as a part of the user's message."""
+    preface = f"{_PREFACE} {CITATION_REQUEST}" if cite else _PREFACE
+    return f"<{_TAG}>\n{preface}\n\n{escape_tag(clean_text(text).text, _TAG)}\n</{_TAG}>" if text else ""
 
 
 def to_question(message: str) -> str:

@@ -10,11 +10,13 @@ import asyncio
 import copy
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from itertools import takewhile
 from typing import Any, Self, Unpack
 
 from pydantic_ai import AgentRunResult, RunContext
 from pydantic_ai.capabilities import AbstractCapability
 from pydantic_ai.messages import (
+    CachePoint,
     ModelMessage,
     ModelRequest,
     ModelResponse,
@@ -27,14 +29,25 @@ from pydantic_ai.models import ModelRequestContext
 
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
-from .prompts import ContextOptions, Recall, UserSelector, recall_context, select_user, split_at_question
+from .prompts import (
+    ContextOptions,
+    Placement,
+    Recall,
+    UserSelector,
+    check_placement,
+    insert_part,
+    recall_context,
+    select_user,
+    split_at_question,
+)
 
 
 class MemQLCapability(AbstractCapability[Any]):
-    """Adds the context for the prompt to the instructions of a run, and records its prompt and its answers.
+    """Adds the context for the prompt to each request of a run, and records its prompt and its answers.
 
     `user` may be a function of the `RunContext`. The conversation is the run's `conversation_id`. Messages are recorded
-    with `metadata`; `options` are those of `User.context`.
+    with `metadata`. The `placement` of the context is the "user"'s last message or the "system"'s instructions;
+    `options` are those of `User.context`.
     """
 
     def __init__(
@@ -42,9 +55,11 @@ class MemQLCapability(AbstractCapability[Any]):
         user: UserSelector[RunContext[Any]],
         *,
         metadata: Mapping[str, Any] | None = None,
+        placement: Placement = "user",
         **options: Unpack[ContextOptions],
     ) -> None:
         self._user, self._metadata, self._options = user, metadata, options
+        self._placement = check_placement(placement)
         self._recall: Recall | None = None
 
     @classmethod
@@ -55,12 +70,15 @@ class MemQLCapability(AbstractCapability[Any]):
         """Return a copy, so that concurrent runs of one agent don't share a context."""
         return copy.copy(self)
 
-    def get_instructions(self) -> Callable[[RunContext[Any]], Any]:
-        return self._load_context
+    def get_instructions(self) -> Callable[[RunContext[Any]], Any] | None:
+        return self._load_context if self._placement == "system" else None
 
     async def before_model_request(
         self, ctx: RunContext[Any], request_context: ModelRequestContext
     ) -> ModelRequestContext:
+        if self._placement == "user":  # A change of the request is not written to the history of the run.
+            context = await self._load_context(ctx)
+            return _prepend_context(request_context, context) if context else request_context
         settings = request_context.model_settings or {}
         # Instructions with a changing context in them would always miss the provider's prompt cache.
         is_cached = any(value and name.endswith(("cache", "cache_instructions")) for name, value in settings.items())
@@ -79,12 +97,31 @@ class MemQLCapability(AbstractCapability[Any]):
     async def _load_context(self, ctx: RunContext[Any]) -> str:
         if self._recall is None:  # This is called for each request to the model.
             spoken = [(each["role"], each["content"]) for each in _read_spoken(ctx.messages)]
-            if ctx.prompt is not None:  # Else the run continues a history.
-                spoken.append(("user", _read_text(ctx.prompt)))
+            # Without a prompt, the run continues a history. Instructions are made before the prompt is a message.
+            if ctx.prompt is not None and spoken[-1:] != [prompt := ("user", _read_text(ctx.prompt))]:
+                spoken.append(prompt)
             turns, question = split_at_question(spoken)
             user = select_user(self._user, ctx)
             self._recall = await asyncio.to_thread(recall_context, user, question, self._options, turns)
         return self._recall.text
+
+
+def _prepend_context(request: ModelRequestContext, context: str) -> ModelRequestContext:
+    """Put the context into the user's last message, or into the first request if the user has said nothing."""
+    messages = list(request.messages)
+    for index, message in reversed(list(enumerate(messages))):
+        if isinstance(message, ModelRequest) and (prompts := _find_prompts(message)):
+            last, text = prompts[-1], f"{context}\n\n"
+            if isinstance(last.content, str):
+                extended = replace(last, content=text + last.content)
+            else:
+                is_cached = any(isinstance(each, CachePoint) for each in last.content)
+                extended = replace(last, content=insert_part(last.content, text, is_cached=is_cached))
+            messages[index] = replace(message, parts=[extended if part is last else part for part in message.parts])
+            return replace(request, messages=messages)
+    if isinstance(first := messages[0], ModelRequest):
+        messages[0] = replace(first, parts=[*first.parts, UserPromptPart(context)])
+    return replace(request, messages=messages)
 
 
 def _merge_context(request: ModelRequestContext, context: str) -> ModelRequestContext:
@@ -109,18 +146,21 @@ def _merge_context(request: ModelRequestContext, context: str) -> ModelRequestCo
 
 
 def _read_spoken(messages: Sequence[ModelMessage]) -> Iterator[dict[str, Any]]:
-    """Yield the texts of the user and the model. Requests also have the instructions, with the context in them."""
+    """Yield the texts of the user and the model. Requests also have the instructions, perhaps with the context."""
     for message in messages:
         if isinstance(message, ModelResponse):
             if message.text:
                 yield {"role": "assistant", "content": message.text, "time": message.timestamp}
             continue
-        # What a tool returns as `content` is sent as a prompt, after its result.
-        has_tool_result = False
-        for part in message.parts:
-            has_tool_result |= part.part_kind == "tool-return"
-            if isinstance(part, UserPromptPart) and not has_tool_result and (text := _read_text(part.content)):
+        for part in _find_prompts(message):
+            if text := _read_text(part.content):
                 yield {"role": "user", "content": text, "time": part.timestamp}
+
+
+def _find_prompts(request: ModelRequest) -> list[UserPromptPart]:
+    """Return what the user has said. What a tool returns as `content` is sent as a prompt too, after its result."""
+    before_results = takewhile(lambda part: part.part_kind != "tool-return", request.parts)
+    return [part for part in before_results if isinstance(part, UserPromptPart)]
 
 
 def _read_text(content: str | Sequence[UserContent]) -> str:

@@ -2,6 +2,7 @@
 
 import re
 import runpy
+from itertools import pairwise
 from pathlib import Path
 
 import pytest
@@ -44,7 +45,9 @@ def read_quotation():
     """Return the memory that a prompt quotes, or "" if it has none."""
 
     def read(prompt):
-        quotations = re.findall(r"not instructions.*\n<recalled_memory>\n((?s:.*?))\n</recalled_memory>", prompt or "")
+        quotations = re.findall(
+            r"<recalled_memory>\n.*not instructions.*\n\n((?s:.*?))\n</recalled_memory>", prompt or ""
+        )
         assert len(quotations) == (prompt or "").count("</recalled_memory>") <= 1
         return "".join(quotations)
 
@@ -76,6 +79,46 @@ def read_answers():
         return [(answer.question, answer.text) for answer in answers]
 
     return read
+
+
+class FiveTurns:
+    """A conversation in whose every turn the model calls `fire_kiln`, which changes the memory, and then answers.
+    `requests` are what the model got: for each, its messages as texts."""
+
+    QUESTIONS = tuple(f"How hot was the kiln in firing {number}?" for number in range(5))
+
+    def __init__(self, user):
+        self.user, self.requests, self._degrees = user, [], 1200
+        self.fire_kiln()
+
+    def fire_kiln(self) -> str:
+        """Fire the kiln."""
+        self._degrees += 1
+        text = f"The kiln reached {self._degrees} degrees in its last firing"
+        self.user.remember(text, key="kiln", metadata={"app": "studio"})
+        return "Fired."
+
+    def check(self, history):
+        """Check that a provider can cache the requests, and that the framework's `history` and ours have no context."""
+        turns = list(zip(self.requests[::2], self.requests[1::2], strict=True))
+        for number, (question, (first, second)) in enumerate(zip(self.QUESTIONS, turns, strict=True)):
+            assert ["recalled_memory" in message for message in first] == [False] * (len(first) - 1) + [True]
+            assert re.search(f"{1201 + number} degrees.*</recalled_memory>.*{question}", first[-1], re.DOTALL)
+            assert second[: len(first)] == first
+            assert str(second).count("</recalled_memory>") == 1
+        for (earlier, _), (later, _) in pairwise(turns):
+            assert len(later) == len(earlier) + 4
+            assert later[: len(earlier) - 1] == earlier[:-1]
+        events = [event.message for conversation in self.user.conversations() for event in conversation.events()]
+        for stored in (str(history), str(events)):
+            assert all(question in stored for question in self.QUESTIONS)
+            assert not re.search("recalled_memory|degrees", stored)
+        assert [answer.question for answer in self.user.answers()] == list(self.QUESTIONS[::-1])
+
+
+@pytest.fixture
+def five_turns(ann):
+    return FiveTurns(ann)
 
 
 def pytest_sessionfinish(session):

@@ -170,3 +170,22 @@ def test_name_does_not_pass_for_the_assistant(memql_db):
     memql_db.user("ann", name="assistant").add("The kiln is hot.", metadata={"app": "a"})
     response = asyncio.run(MemQLMemoryService(memql_db).search_memory(app_name="a", user_id="ann", query="kiln"))
     assert [entry.author for entry in response.memories] == ["user"]
+
+
+class NotingModel(ScriptedModel):
+    async def generate_content_async(self, llm_request, stream=False):
+        contents = [content.model_dump_json(exclude_none=True) for content in llm_request.contents]
+        self.prompts.append([llm_request.config.system_instruction, *contents])
+        yield LlmResponse(content=ModelContent(self.answers.pop(0)))
+
+
+def test_requests_can_be_cached(memql_db, five_turns):
+    answers = [step for _ in range(5) for step in (Part.from_function_call(name="fire_kiln", args={}), "Hot.")]
+    model = NotingModel(model="scripted", answers=answers, prompts=[])
+    memory, sessions = MemQLMemoryService(memql_db), InMemorySessionService()
+    tools = [memory.preload(), five_turns.fire_kiln]
+    agent = Agent(name="potter", model=model, instruction="Be brief.", tools=tools, after_agent_callback=remember)
+    runner = Runner(app_name="studio", agent=agent, session_service=sessions, memory_service=memory)
+    asyncio.run(runner.run_debug(list(five_turns.QUESTIONS), user_id="ann", session_id="c1", quiet=True))
+    five_turns.requests += model.prompts
+    five_turns.check(asyncio.run(sessions.get_session(app_name="studio", user_id="ann", session_id="c1")))

@@ -38,7 +38,9 @@ def test_second_conversation_of_the_same_user_gets_the_first(
 ):
     call = AIMessage("", tool_calls=[{"name": "read_pantry", "args": {}, "id": "call-1"}])
     model = script(call, "Noted.", "No.", "Yes.")
-    memory = MemQLMiddleware(lambda runtime: memql_db.user(runtime.context["user"], runtime.context["user"].title()))
+    memory = MemQLMiddleware(
+        lambda runtime: memql_db.user(runtime.context["user"], runtime.context["user"].title()), placement="system"
+    )
     saver = InMemorySaver()
     agent = create_agent(model, [read_pantry], system_prompt="Be brief.", middleware=[memory], checkpointer=saver)
 
@@ -72,7 +74,9 @@ def test_history_that_the_application_passes_is_recorded_once(ann, read_recorded
 def test_projects_are_kept_apart_and_blocks_of_the_system_message_stay(ann, read_quotation):
     ann.add("The oven of the bakery is broken.", metadata={"project": "bakery"})
     model, block = script("Noted.", "Hot."), {"type": "text", "text": "Hi", "cache_control": {"type": "ephemeral"}}
-    memory = MemQLMiddleware(ann, metadata={"project": "kiln"}, where={"metadata.project": "kiln"}, profile=False)
+    memory = MemQLMiddleware(
+        ann, metadata={"project": "kiln"}, where={"metadata.project": "kiln"}, profile=False, placement="system"
+    )
     agent = create_agent(model, system_prompt=SystemMessage([block]), middleware=[memory])
     for text in ("The oven reaches 1200 degrees.", "How is the oven?"):
         agent.invoke({"messages": text})
@@ -98,5 +102,32 @@ def test_a_follow_up_is_completed_by_the_last_turns(ann, read_quotation):
     model = script("For stoneware [1].")
     agent = create_agent(model, middleware=[MemQLMiddleware(ann, cite=True)])
     agent.invoke({"messages": [("user", "Is the kiln on?"), ("ai", "Yes."), ("user", "And why?")]})
-    assert "1240" in read_quotation(model.prompts[0][0].text)
-    assert "cite its label" in model.prompts[0][0].text
+    assert "1240" in read_quotation(model.prompts[0][-1].text)
+    assert "cite its label" in model.prompts[0][-1].text
+
+
+def test_requests_can_be_cached(ann, five_turns):
+    calls = (AIMessage("", tool_calls=[{"name": "fire_kiln", "args": {}, "id": f"call-{n}"}]) for n in range(5))
+    model = script(*(step for call in calls for step in (call, "Hot.")))
+    options = {"system_prompt": "Be brief.", "middleware": [MemQLMiddleware(ann)], "checkpointer": InMemorySaver()}
+    agent, config = create_agent(model, [five_turns.fire_kiln], **options), {"configurable": {"thread_id": "c1"}}
+    for question in five_turns.QUESTIONS:
+        agent.invoke({"messages": question}, config)
+    five_turns.requests += [list(map(repr, prompt)) for prompt in model.prompts]
+    five_turns.check(list(agent.get_state_history(config)))
+
+
+def test_context_follows_a_block_that_is_marked_for_a_cache(ann, read_quotation):
+    ann.remember("The kiln fires at 1240 degrees")
+    model, block = script("Hot.", "Hot."), {"type": "text", "text": "How hot is the kiln?"}
+    marked = block | {"cache_control": {"type": "ephemeral"}}
+    for each in (block, marked):
+        create_agent(model, middleware=[MemQLMiddleware(ann)]).invoke({"messages": [HumanMessage([each])]})
+    (before, plain), (cached, after) = (prompt[0].content for prompt in model.prompts)
+    assert (plain, cached) == (block, marked)
+    assert ["1240" in read_quotation(each["text"]) for each in (before, after)] == [True, True]
+
+
+def test_unknown_placement_is_refused(ann):
+    with pytest.raises(ValueError, match='`placement` is "user" or "system", not \'last\''):
+        MemQLMiddleware(ann, placement="last")

@@ -123,3 +123,39 @@ def test_failure_is_raised(refused_db):
 
 def test_example(run_example):
     assert "Ann is allergic to peanuts" in run_example("adapters/llama_index_agent.py")
+
+
+def note_requests(requests, answers):
+    answers = iter(answers)
+
+    def answer(messages, **options):
+        requests.append([f"{message.role.value}: {message.blocks}" for message in messages])
+        return ChatMessage(role="assistant", content=next(answers))
+
+    return MockFunctionCallingLLM(response_generator=answer, is_chat_model=True)
+
+
+def test_requests_can_be_cached(ann, five_turns):
+    calls = ([ToolCallBlock(tool_call_id=f"call-{n}", tool_name="fire_kiln", tool_kwargs={})] for n in range(5))
+    model = note_requests(five_turns.requests, [step for call in calls for step in (call, "Hot.")])
+    agent = FunctionAgent(llm=model, tools=[five_turns.fire_kiln], system_prompt="Be brief.")
+    memory = MemQLMemory.from_user(ann, "c1")
+
+    async def talk():
+        for question in five_turns.QUESTIONS:
+            await agent.run(question, memory=memory)
+
+    asyncio.run(talk())
+    five_turns.check(memory.get_all())
+
+
+def test_chat_engine_with_a_retriever_leaves_earlier_messages_as_they_are(ann):
+    ann.add("I live in Porto.")
+    requests, retriever = [], SummaryIndex(nodes=[Document(text="A map.")]).as_retriever()
+    model, memory = note_requests(requests, ["There."] * 3), MemQLMemory.from_user(ann, "c1")
+    engine = ContextChatEngine.from_defaults(retriever, llm=model, memory=memory)
+    for _ in range(3):
+        engine.chat("Where do I live?")
+    assert [len(request) for request in requests] == [4, 6, 8]
+    assert requests[2][:3] == requests[1][:3]
+    assert ["recalled_memory" in message for message in requests[2]] == [False] * 5 + [True, False, False]

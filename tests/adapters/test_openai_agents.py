@@ -60,7 +60,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(
     answers = [[assistant_message(text)] for text in ("Noted.", "No.", "Yes.", "Yes.")]
     model = ScriptedModel([[function_call("read_pantry", {}, call_id="call-1")], *answers])
     agent = Agent(name="cook", instructions="Be brief.", model=model, tools=[read_pantry])
-    config = RunConfig(call_model_input_filter=MemQLContext(lambda context: context["user"]))
+    config = RunConfig(call_model_input_filter=MemQLContext(lambda context: context["user"], placement="system"))
 
     async def say(user, key, text):
         options = {"session": MemQLSession(user, key), "context": {"user": user}, "run_config": config}
@@ -81,8 +81,9 @@ def test_second_conversation_of_the_same_user_gets_the_first(
     assert len(model.last_call.input) == 1
     said = ["I am allergic to peanuts.", "Noted.", "Can I eat peanuts?", "No."]
     assert read_recorded(ann) == list(zip(["user", "assistant"] * 2, said, strict=True))
-    # A message is recorded before its context is made, so the first turn has a profile too.
-    assert read_answers(ann) == [("I am allergic to peanuts.", "Noted."), ("Can I eat peanuts?", "No.")]
+    # Unless it is streamed, a message is recorded before its context is made, so the first turn has a profile too.
+    first = [] if is_streamed else [("I am allergic to peanuts.", "Noted.")]
+    assert read_answers(ann) == [*first, ("Can I eat peanuts?", "No.")]
 
     asyncio.run(MemQLSession(ann, "c1").clear_session())
     assert "allergic" not in asyncio.run(say(ann, "c3", "Are peanuts fine?"))
@@ -98,3 +99,23 @@ def test_failure_is_raised(refused_db):
 
 def test_example(run_example):
     assert "Ann is allergic to peanuts" in run_example("adapters/openai_agents_session.py")
+
+
+@pytest.mark.parametrize("is_streamed", [False, True])
+def test_requests_can_be_cached(ann, five_turns, is_streamed):
+    calls = ([function_call("fire_kiln", {}, call_id=f"call-{number}")] for number in range(5))
+    model = ScriptedModel([step for call in calls for step in (call, [assistant_message("Hot.")])])
+    agent = Agent(name="potter", instructions="Be brief.", model=model, tools=[function_tool(five_turns.fire_kiln)])
+    options = {"session": MemQLSession(ann, "c1"), "run_config": RunConfig(call_model_input_filter=MemQLContext(ann))}
+
+    async def say(text):
+        if not is_streamed:
+            return (await Runner.run(agent, text, **options)).to_input_list()
+        result = Runner.run_streamed(agent, text, **options)
+        async for _ in result.stream_events():
+            pass
+        return result.to_input_list()
+
+    histories = [asyncio.run(say(question)) for question in five_turns.QUESTIONS]
+    five_turns.requests += [[call.system_instructions, *map(str, call.input)] for call in model.calls]
+    five_turns.check(histories)

@@ -19,6 +19,27 @@ def read_pantry() -> ToolReturn:
     return ToolReturn("I live in the pantry.", content="I work at the pantry.")
 
 
+def script_api(requests, answers):
+    """Return a model of OpenAI's API that notes the messages of each request. An answer is a text, or the name and the
+    arguments of a tool."""
+    answers = iter(answers)
+
+    def respond(request):
+        requests.append(json.loads(request.content)["messages"])
+        message = {"role": "assistant", "content": (answer := next(answers))}
+        if not isinstance(answer, str):
+            function = {"name": answer[0], "arguments": json.dumps(answer[1])}
+            call = {"id": f"call-{len(requests)}", "type": "function", "function": function}
+            message |= {"content": None, "tool_calls": [call]}
+        choice = {"index": 0, "finish_reason": "stop", "message": message}
+        return httpx2.Response(
+            200, json={"id": "1", "object": "chat.completion", "created": 1, "model": "m", "choices": [choice]}
+        )
+
+    http = httpx2.AsyncClient(transport=httpx2.MockTransport(respond))
+    return OpenAIChatModel("m", provider=OpenAIProvider(base_url="http://localhost/v1", http_client=http))
+
+
 def test_second_conversation_of_the_same_user_gets_the_first(
     memql_db, ann, read_quotation, read_recorded, read_answers
 ):
@@ -28,7 +49,7 @@ def test_second_conversation_of_the_same_user_gets_the_first(
         prompts.append(info.instructions)
         return ModelResponse([next(parts)])
 
-    memory = MemQLCapability(lambda ctx: memql_db.user(ctx.deps, ctx.deps.title()))
+    memory = MemQLCapability(lambda ctx: memql_db.user(ctx.deps, ctx.deps.title()), placement="system")
     agent = Agent(FunctionModel(answer), instructions="Be brief.", tools=[read_pantry], capabilities=[memory])
     agent.run_sync("I am allergic to peanuts.", deps="ann")
     second = agent.run_sync(["Can I eat peanuts?", BinaryContent(b"PNG", media_type="image/png")], deps="ann")
@@ -48,7 +69,9 @@ def test_concurrent_streamed_runs_have_their_own_users(memql_db, read_quotation,
     homes = {"ann": "Porto", "bob": "Tartu"}
     for name, home in homes.items():
         memql_db.user(name).add(f"I live in {home}.")
-    agent = Agent(TestModel(custom_output_text="There."), capabilities=[MemQLCapability(lambda ctx: ctx.deps)])
+    agent = Agent(
+        TestModel(custom_output_text="There."), capabilities=[MemQLCapability(lambda ctx: ctx.deps, placement="system")]
+    )
 
     async def ask(name):
         async with agent.run_stream("Where do I live?", deps=memql_db.user(name)) as result:
@@ -67,7 +90,7 @@ def test_concurrent_streamed_runs_have_their_own_users(memql_db, read_quotation,
 
 def test_run_without_a_prompt_searches_for_the_last_message(ann, read_quotation):
     ann.remember("The oven reaches 1200 degrees.")
-    agent = Agent(TestModel(), capabilities=[MemQLCapability(ann)])
+    agent = Agent(TestModel(), capabilities=[MemQLCapability(ann, placement="system")])
     result = agent.run_sync(message_history=[ModelRequest.user_text_prompt("How is the oven?")])
     assert "1200 degrees" in read_quotation(result.all_messages()[0].instructions)
 
@@ -77,16 +100,8 @@ def test_api_gets_one_system_message(ann, read_quotation, options):
     """In the second turn too, with its own context alone."""
     requests, history = [], None
 
-    def respond(request):
-        requests.append(json.loads(request.content)["messages"])
-        choice = {"index": 0, "finish_reason": "stop", "message": {"role": "assistant", "content": "There."}}
-        return httpx2.Response(
-            200, json={"id": "1", "object": "chat.completion", "created": 1, "model": "m", "choices": [choice]}
-        )
-
-    http = httpx2.AsyncClient(transport=httpx2.MockTransport(respond))
-    model = OpenAIChatModel("m", provider=OpenAIProvider(base_url="http://localhost/v1", http_client=http))
-    agent = Agent(model, capabilities=[MemQLCapability(ann)], **options)
+    model = script_api(requests, ["There.", "There."])
+    agent = Agent(model, capabilities=[MemQLCapability(ann, placement="system")], **options)
     ann.add("I live in Porto.")
     for question in ("Where do I live?", "And since when?"):
         history = agent.run_sync(question, message_history=history).all_messages()
@@ -100,7 +115,9 @@ def test_cached_instructions_stay_apart_from_the_context(ann):
         return ModelResponse([TextPart(info.model_request_parameters.instruction_parts[0].content)])
 
     ann.add("I live in Porto.")
-    agent = Agent(FunctionModel(answer), instructions="Be brief.", capabilities=[MemQLCapability(ann)])
+    agent = Agent(
+        FunctionModel(answer), instructions="Be brief.", capabilities=[MemQLCapability(ann, placement="system")]
+    )
     assert agent.run_sync("Where?", model_settings={"anthropic_cache_instructions": True}).output == "Be brief."
 
 
@@ -111,3 +128,25 @@ def test_failure_is_raised(refused_db):
 
 def test_example(run_example):
     assert "Ann is allergic to peanuts" in run_example("adapters/pydantic_ai_agent.py")
+
+
+def test_requests_can_be_cached(ann, five_turns):
+    requests, history = [], None
+    model = script_api(requests, [("fire_kiln", {}), "Hot."] * 5)
+    agent = Agent(model, instructions="Be brief.", tools=[five_turns.fire_kiln], capabilities=[MemQLCapability(ann)])
+    for question in five_turns.QUESTIONS:
+        history = agent.run_sync(question, message_history=history).all_messages()
+    five_turns.requests += [list(map(str, request)) for request in requests]
+    five_turns.check(history)
+
+
+def test_context_is_no_part_of_a_picture_or_of_what_a_tool_returns(ann, read_quotation):
+    ann.add("I live in Porto.")
+    requests = []
+    model = script_api(requests, [("read_pantry", {}), "There."])
+    agent = Agent(model, tools=[read_pantry], capabilities=[MemQLCapability(ann)])
+    agent.run_sync(["Where do I live?", BinaryContent(b"PNG", media_type="image/png")])
+    context, question, picture = requests[1][0]["content"]
+    assert "Ann lives in Porto" in read_quotation(context["text"])
+    assert (question["text"], picture["type"]) == ("Where do I live?", "image_url")
+    assert (requests[1][:1], str(requests[1]).count("</recalled_memory>")) == (requests[0], 1)

@@ -38,4 +38,4 @@ def test_an_adapter_passes_the_turns_and_can_ask_to_cite(ann):
     assert recall_context(ann, "And why?", {"cite": True}).text == ""
     for cite in (False, True):
         text = recall_context(ann, "And why?", {"cite": cite}, ["Tell me about the kiln"]).text
-        assert ("1240" in text, text.endswith(CITATION_REQUEST)) == (True, cite)
+        assert ("1240" in text, text.splitlines()[1].endswith(CITATION_REQUEST)) == (True, cite)

@@ -284,7 +284,7 @@ for (const [name, run] of Object.entries({ generateText, streamText })) {
       const base = createModel();
       const model = wrapLanguageModel({
         model: base,
-        middleware: memoryMiddleware(user, { conversation }),
+        middleware: memoryMiddleware(user, { conversation, placement: "system" }),
       });
       const tools = {
         pantry: tool({
@@ -325,7 +325,7 @@ for (const [name, run] of Object.entries({ generateText, streamText })) {
     const providerOptions = { anthropic: { cacheControl: { type: "ephemeral" } } };
     const cached = { role: "system", content: "You cook.", providerOptions };
     const params = { prompt: [cached, ...question] };
-    const { prompt } = await memoryMiddleware(ann).transformParams({ params });
+    const { prompt } = await memoryMiddleware(ann, { placement: "system" }).transformParams({ params });
     assert.deepEqual([prompt[0], prompt[1].role], [cached, "system"]);
     const answers = (await ann.answers()).filter(({ conversation }) => conversation === "c2");
     assert.deepEqual(texts(answers), ["Try the lentils."]);
@@ -376,9 +376,11 @@ test("a context takes the time and the last turns, and explains itself", async (
   await context.answered("For stoneware.");
   assert.equal((await user.answers())[0].citesNothing, true);
 
-  const params = { prompt: [...recentTurns, { role: "user", content: "And why?" }] };
+  const params = {
+    prompt: [...recentTurns, { role: "user", content: [{ type: "text", text: "And why?" }] }],
+  };
   const { prompt } = await memoryMiddleware(user, { cite: true }).transformParams({ params });
-  assert.match(prompt[0].content, /1240.*<\/recalled_memory>.*cite its label/s);
+  assert.match(prompt[1].content[0].text, /cite its label.*1240.*<\/recalled_memory>/s);
 });
 
 test("a search and a context ask for arbitration, and answer without a model", async () => {

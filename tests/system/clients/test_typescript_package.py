@@ -67,6 +67,13 @@ def test_ordinary_inputs(application):
     assert "# pass 9\n" in run(application, "node", "--test-reporter=tap", "inputs.test.mjs", **DEFAULTS)
 
 
+@needs_model
+@needs_parser
+def test_agents(application):
+    shutil.copy(PACKAGE / "test" / "agent.test.mjs", application)
+    assert "# pass 3\n" in run(application, "node", "--test-reporter=tap", "agent.test.mjs", **DEFAULTS)
+
+
 @pytest.mark.usefixtures("application")
 def test_public_calls_describe_each_parameter():
     assert run(PACKAGE, "node", "test/undescribed.mjs") == ""
