@@ -1,15 +1,26 @@
-"""Divide events into requests."""
+"""Divide events into requests, and mend those that the server refuses."""
 
 from __future__ import annotations
 
 import json
-from collections.abc import Iterator, Mapping, Sequence
+import re
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from typing import Any
 
-from .core.errors import ConflictError
+from memql.text.attachments import read_attachment
+
+from .core.errors import ConflictError, OperationError
+from .messages import to_payload
 
 BATCH_EVENTS, BATCH_BYTES = 1_000, 8_000_000
 """Events in one request, and their size: what a server with the default limits accepts."""
+PAYLOAD_CHARACTERS = 2_000_000
+"""The default of `limits.payload_characters`. It applies only after a refusal, since a server may accept more."""
+_DATA = re.compile(r"(?:data:[^,]{0,200};base64,)?[A-Za-z0-9+/_=\r\n-]{1000,}")
+_NOT_KEPT = (
+    "a message is recorded without a picture, recording or file that is too large; "
+    "make it smaller, or raise `limits.payload_characters`"
+)
 
 
 def split_batches(events: Sequence[Mapping[str, Any]]) -> Iterator[list[Mapping[str, Any]]]:
@@ -34,3 +45,61 @@ def without_recorded(events: Sequence[Mapping[str, Any]], error: ConflictError) 
     if len(remaining) == len(events):
         raise error
     return remaining
+
+
+def without_large_data(
+    events: Sequence[Mapping[str, Any]], error: OperationError, warn: Callable[[str], None]
+) -> list[Mapping[str, Any]]:
+    """Return the events, with those that exceed a limit less their largest data. Raise the error if they have none."""
+    places = {problem.place.partition(".")[0] for problem in error.problems}
+    is_whole_request = error.status == 413
+    reduced = [
+        {**event, "payload": _reduce_payload(event["payload"])}
+        if "payload" in event and (is_whole_request or f"events[{index}]" in places)
+        else event
+        for index, event in enumerate(events)
+    ]
+    if reduced == list(events):
+        raise error
+    warn(_NOT_KEPT)
+    return reduced
+
+
+def _reduce_payload(payload: str) -> str:
+    """Remove the largest data, and further ones while the payload is longer than a server accepts by default."""
+    message, size = json.loads(payload), len(payload)
+    for data in sorted(set(_find_data(message)), key=len, reverse=True):
+        message, size = _remove_data(message, data), size - len(data)
+        if size < PAYLOAD_CHARACTERS:
+            break
+    return to_payload(message)
+
+
+def _find_data(value: Any, name: str = "") -> Iterator[str]:
+    if isinstance(value, dict):
+        for key, member in value.items():
+            yield from _find_data(member, key)
+    elif isinstance(value, list):
+        for member in value:
+            yield from _find_data(member, name)
+    elif isinstance(value, str) and name not in ("content", "text", "output", "parts") and _DATA.fullmatch(value):
+        yield value
+
+
+def _remove_data(value: Any, data: str) -> Any:
+    """Return a value without these data. A part becomes a text, so that a model's API still accepts the message."""
+    if isinstance(value, list):
+        return [_remove_data(_to_placeholder(member, data), data) for member in value if member != data]
+    if isinstance(value, dict):
+        return {name: _remove_data(member, data) for name, member in value.items() if member != data}
+    return value
+
+
+def _to_placeholder(part: Any, data: str) -> Any:
+    attachment = read_attachment(part)
+    if attachment is None or attachment.transcript or not attachment.data or not data.endswith(attachment.data):
+        return part
+    if "type" not in part:
+        return {"text": attachment.placeholder}
+    is_item = part["type"] in ("input_image", "input_file") or (part["type"] == "input_audio" and "audio" in part)
+    return {"type": "input_text" if is_item else "text", "text": attachment.placeholder}

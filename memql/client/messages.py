@@ -7,12 +7,22 @@ import dataclasses
 import hashlib
 import json
 import re
+import unicodedata
 import warnings
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, date, datetime, time, timedelta
 from typing import Any, TypeAlias
+
+from memql.text.attachments import (
+    Attachment,
+    find_attachments,
+    read_attachment,
+    read_fields,
+    read_parts,
+    read_spoken_reply,
+)
 
 from .variables import to_variable
 
@@ -28,10 +38,20 @@ _CALL_IDS = ("id", "call_id", "tool_call_id", "tool_use_id")
 _OTHER_TIMES = ("created_at", "createdAt", "create_time", "created", "timestamp", "occurred_at", "occurredAt")
 _MIN_SECONDS, _MIN_MILLISECONDS = 1e8, 1e11
 """The year 1973 as a Unix time. A smaller number is something else, such as a place in a recording."""
+IS_USER_FIELD = "memql_is_user"
+"""Tells the server whether a message with a name is the user's own, since only the client knows the user's name. It is
+added to the payload, and taken out when that is read."""
 RECENT_TURNS, _TURN_CHARACTERS = 4, 2_000
 """How much of a conversation is sent with a question."""
 _SURROGATE = re.compile(r"[\ud800-\udfff]")
 """Half of a character, as in output that was cut off. A text can't have it; the payload keeps it."""
+_UNREAD = {
+    "image": "a picture in a message is read only by a server with `vision.model`",
+    "audio": "a recording without a transcript is read only by a server with `transcription.model`",
+    "video": "a video in a message is not read; add a text that says what it shows",
+    "file": "a file in a message is not read; add its text as a document",
+    "link": "a picture or recording that a message only refers to is not fetched, and so not read; pass its data",
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,11 +64,16 @@ class Message:
     id: str | None
     time: str | None
     call_ids: tuple[str, ...]
-    """The IDs of the tool calls that it makes or answers."""
+    """The IDs of the tool calls that it makes or answers; without a text, also what tells its attachments apart."""
     original: Mapping[str, Any]
     other_time: str | None = None
     """The time in a field such as `created_at`. Unlike `time` it is not part of the key: 0.2.0 ignored these fields,
     and the messages that it recorded must stay known."""
+    content: str = ""
+    """What is recorded, if that isn't `text`: the transcript of a spoken reply, which later prompts have only by its
+    ID, or a mark such as `[image]` for a message without words."""
+    earlier: Message | None = None
+    """The message as 0.3.0 read it, without transcripts and attachments, if it had another key then."""
 
     @property
     def digest(self) -> str:
@@ -57,21 +82,24 @@ class Message:
 
     def to_event(self, user_name: str | None) -> dict[str, Any]:
         """Return an `EventInput`. Only what people and assistants say becomes a memory."""
-        event: dict[str, Any] = {"content": self.text, "role": self.role}
+        event: dict[str, Any] = {"content": self.content or self.text, "role": self.role}
         if author := self.author or (user_name if self.role == "user" else None):
             event["author"] = author
         if occurred_at := self.time or self.other_time:
             event["occurredAt"] = occurred_at
         is_skipped_tool = self.role == "tool" and self.original.get("consolidate") is not True
-        if not self.text or self.role == "system" or is_skipped_tool:
+        if not event["content"] or self.role == "system" or is_skipped_tool:
             event["consolidate"] = False
         if not self.text or self.original != {"role": self.role, "content": self.text}:
-            event["payload"] = to_payload(self.original)
+            is_named = self.role == "user" and self.author and user_name
+            mark = {IS_USER_FIELD: _is_same_name(str(self.author), str(user_name))} if is_named else {}
+            event["payload"] = to_payload({**self.original, **mark})
         return event
 
 
-def read_messages(messages: Messages, warn: Callable[[str], None] = warnings.warn) -> list[Message]:
-    """Raise `TypeError` or `ValueError`, with the number of the message, if one can't be read."""
+def read_messages(messages: Messages, warn: Callable[[str], None] | None = None) -> list[Message]:
+    """Raise `TypeError` or `ValueError`, with the number of the message, if one can't be read. `warn` is told what is
+    ignored."""
     is_single = isinstance(messages, str | bytes | Mapping) or hasattr(messages, "model_dump") or _is_pair(messages)
     entries = messages if isinstance(messages, Iterable) and not is_single else [messages]
     return [_read_message(_to_fields(entry, index), index, warn) for index, entry in enumerate(entries)]
@@ -98,6 +126,16 @@ def to_payload(value: object) -> str:
 def replace_surrogates(text: str) -> str:
     """Return a text that can be encoded, and so sent to the server."""
     return _SURROGATE.sub("\ufffd", text)
+
+
+def _is_same_name(author: str, user_name: str) -> bool:
+    """Return whether two names are the same, or the author has the user's first name alone. Some APIs allow only
+    letters without accents, digits and `_` in a name."""
+    one, other = (
+        re.findall(r"[^\W_]+", re.sub("[\u0300-\u036f]", "", unicodedata.normalize("NFKD", name)).lower())
+        for name in (author, user_name)
+    )
+    return author == user_name or bool(one and other and ("".join(one) == "".join(other) or one == other[:1]))
 
 
 def _is_pair(value: object) -> bool:
@@ -134,18 +172,16 @@ def _to_plain(value: Any) -> Any:
     return str(value)  # Such as the URL of an image, or a UUID.
 
 
-def _read_message(original: Mapping[str, Any], index: int, warn: Callable[[str], None]) -> Message:
-    # LangChain's `messages_to_dict` nests the fields.
-    fields = {**original, **original["data"]} if isinstance(original.get("data"), dict) else original
-    content = fields.get("content", fields.get("parts", fields.get("output")))
-    parts: list[Any] = content if isinstance(content, list) else [content]
+def _read_message(original: Mapping[str, Any], index: int, warn: Callable[[str], None] | None) -> Message:
+    fields = read_fields(original)
+    parts = read_parts(fields)
     role = _read_role(fields, parts, index)
     results = [part.get("content") for part in parts if _is_tool_result(part)] if role == "tool" else []
     text = replace_surrogates(_read_text([*parts, *results, fields.get("refusal")]))
     calls = [*(fields.get("tool_calls") or ()), *parts, {**fields, "id": None}]
     call_ids = {str(call[name]) for call in calls if isinstance(call, dict) for name in _CALL_IDS if call.get(name)}
     author = None if role == "tool" else fields.get("author") or fields.get("name")
-    return Message(
+    message = Message(
         role,
         text if text.strip() else "",
         author if isinstance(author, str) else None,
@@ -153,8 +189,41 @@ def _read_message(original: Mapping[str, Any], index: int, warn: Callable[[str],
         _read_time(fields.get("time"), index),
         tuple(sorted(call_ids)),
         original,
-        None if fields.get("time") else _read_other_time(fields, warn),
+        None if fields.get("time") else _read_other_time(fields, warn or warnings.warn),
     )
+    attachments = [] if role in ("tool", "system") else find_attachments(fields)
+    for attachment in attachments:
+        if warn and (problem := _describe_unread(attachment)):
+            warn(problem)
+    return _add_attachments(message, attachments, read_spoken_reply(fields)) if attachments else message
+
+
+def _add_attachments(message: Message, attachments: Sequence[Attachment], reply: Attachment | None) -> Message:
+    """Return a message with the words of its transcripts. One with typed words keeps its key whatever is attached,
+    since applications take pictures out of older turns."""
+    spoken = [each for each in attachments if each.transcript]
+    is_known_by_id = reply is not None and bool(reply.reference)
+    text = _join_words(message.text, [each for each in spoken if not (is_known_by_id and each == reply)])
+    marks = (
+        [] if text else [each.reference if each == reply and is_known_by_id else each.checksum for each in attachments]
+    )
+    content = _join_words(message.text, spoken) or " ".join(dict.fromkeys(f"[{each.kind}]" for each in attachments))
+    earlier = dataclasses.replace(message, content=content)
+    if (text, marks) == (message.text, []):
+        return earlier
+    return dataclasses.replace(earlier, text=text, call_ids=(*message.call_ids, *marks), earlier=earlier)
+
+
+def _join_words(text: str, spoken: Sequence[Attachment]) -> str:
+    """Some SDKs repeat a transcript as the text."""
+    transcripts = (replace_surrogates(each.transcript) for each in spoken)
+    return "\n".join(filter(None, [text, *(each for each in transcripts if each.strip() != text.strip())]))
+
+
+def _describe_unread(attachment: Attachment) -> str:
+    if attachment.transcript or attachment.removed_checksum:
+        return ""
+    return _UNREAD["link" if attachment.kind in ("image", "audio") and not attachment.data else attachment.kind]
 
 
 def _read_role(fields: Mapping[str, Any], parts: Sequence[Any], index: int) -> str:
@@ -186,9 +255,10 @@ def _read_text(part: Any) -> str:
         return part
     if isinstance(part, list):
         return "\n".join(filter(None, map(_read_text, part)))
-    if not isinstance(part, dict) or part.get("thought"):
+    if not isinstance(part, dict) or part.get("thought") or part.get("type") not in _TEXT_PARTS:
         return ""
-    return _read_text(part.get("text") or part.get("refusal")) if part.get("type") in _TEXT_PARTS else ""
+    is_placeholder = (attachment := read_attachment(part)) and attachment.removed_checksum
+    return "" if is_placeholder else _read_text(part.get("text") or part.get("refusal"))
 
 
 def _read_time(value: Any, index: int) -> str | None:

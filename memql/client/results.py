@@ -8,6 +8,8 @@ from dataclasses import dataclass, field
 from datetime import datetime
 from typing import Any
 
+from .messages import IS_USER_FIELD
+
 _TEXT_PROPERTIES = ("text", "content", "title", "name")
 
 
@@ -95,9 +97,12 @@ class Item:
         """The value that was stored with it, or None. A text that is not JSON is returned as it is."""
         text = self.properties.get("payload")
         try:
-            return None if text is None else json.loads(text)
+            value = None if text is None else json.loads(text)
         except ValueError:
             return text
+        if self.kind == "Event" and isinstance(value, dict):
+            value.pop(IS_USER_FIELD, None)
+        return value
 
     @property
     def message(self) -> dict[str, Any]:

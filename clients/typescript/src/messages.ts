@@ -1,5 +1,7 @@
 /** Reads messages as OpenAI, Anthropic, LangChain, Gemini and the Vercel AI SDK have them. */
 
+import { findAttachments, readAttachment, toChecksum } from "./attachments.js";
+import type { Attachment } from "./attachments.js";
 import { isObject, toPayload } from "./variables.js";
 
 /** A text, a message such as `{ role: "user", content: "Hello" }`, or a list of them. */
@@ -8,6 +10,12 @@ export type Messages = string | object | readonly (string | object)[];
 /** How much of a conversation is sent with a question. */
 const RECENT_TURNS = 4;
 const TURN_CHARACTERS = 2000;
+
+/**
+ * Tells the server whether a message with a name is the user's own, since only the client knows the user's name. It is
+ * added to the payload, and taken out when that is read.
+ */
+export const IS_USER_FIELD = "memql_is_user";
 
 type Fields = Record<string, unknown>;
 type Warn = (problem: string) => void;
@@ -21,9 +29,16 @@ export interface Message {
   readonly time: string | null;
   /** The time in a field such as `createdAt`. Unlike `time` it is not part of the key, as in release 0.2.0. */
   readonly otherTime: string | null;
-  /** The IDs of the tool calls that it makes or answers. */
+  /** The IDs of the tool calls that it makes or answers; without a text, also what tells its attachments apart. */
   readonly callIds: readonly string[];
   readonly original: Fields;
+  /**
+   * What is recorded, if that isn't `text`: the transcript of a spoken reply, which later prompts have only by its ID,
+   * or a mark such as `[image]` for a message without words.
+   */
+  readonly content?: string;
+  /** The message as 0.3.0 read it, without transcripts and attachments, if it had another key then. */
+  readonly earlier?: Message;
 }
 
 const ROLES = new Map(
@@ -42,6 +57,13 @@ const ZONED_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\
 /** The year 1973 as a Unix time. A smaller number has seconds, or is something else, such as a place in a recording. */
 const MIN_MILLISECONDS = 1e11;
 const DAY_MILLISECONDS = 86_400_000;
+const UNREAD: Record<string, string> = {
+  image: "a picture in a message is read only by a server with `vision.model`",
+  audio: "a recording without a transcript is read only by a server with `transcription.model`",
+  video: "a video in a message is not read; add a text that says what it shows",
+  file: "a file in a message is not read; add its text as a document",
+  link: "a picture or recording that a message only refers to is not fetched, and so not read; pass its data",
+};
 
 export function readMessages(messages: Messages, warn: Warn): Message[] {
   return [messages].flat().map((entry: unknown, index) => readMessage(toFields(entry, index), index, warn));
@@ -49,18 +71,37 @@ export function readMessages(messages: Messages, warn: Warn): Message[] {
 
 /** Returns an `EventInput`. The result of a tool becomes a memory only on request. */
 export function toEvent(
-  { role, text, author, time, otherTime, original }: Message,
+  { role, text, author, time, otherTime, original, content = text }: Message,
   userName: string | undefined,
 ): Fields {
-  const payload = toPayload(original);
+  const mark = role === "user" && author && userName ? { [IS_USER_FIELD]: isSameName(author, userName) } : {};
+  const payload = toPayload({ ...original, ...mark });
   return {
-    content: text,
+    content,
     role,
     author: author ?? (role === "user" ? userName : undefined),
     occurredAt: time ?? otherTime ?? undefined,
-    consolidate: text !== "" && role !== "system" && (role !== "tool" || original["consolidate"] === true),
+    consolidate: content !== "" && role !== "system" && (role !== "tool" || original["consolidate"] === true),
     payload: text && payload === toPayload({ role, content: text }) ? undefined : payload,
   };
+}
+
+/**
+ * Returns whether two names are the same, or the author has the user's first name alone. Some APIs allow only letters
+ * without accents, digits and `_` in a name.
+ */
+function isSameName(author: string, userName: string): boolean {
+  const [one = [], other = []] = [author, userName].map(
+    (name) =>
+      name
+        .normalize("NFKD")
+        .replace(/[\u0300-\u036f]/g, "")
+        .toLowerCase()
+        .match(/[\p{L}\p{N}]+/gu) ?? [],
+  );
+  return (
+    author === userName || (one.length > 0 && (one.join("") === other.join("") || one.join(" ") === other[0]))
+  );
 }
 
 function toFields(entry: unknown, index: number): Fields {
@@ -85,7 +126,7 @@ function readMessage(original: Fields, index: number, warn: Warn): Message {
     calls.flatMap((call) => CALL_IDS.map((name) => call[name]).filter(Boolean)).map(String),
   );
   const author = fields["author"] || fields["name"];
-  return {
+  const message = {
     role,
     text: text.trim() ? text : "",
     author: typeof author === "string" && role !== "tool" ? author : null,
@@ -95,6 +136,34 @@ function readMessage(original: Fields, index: number, warn: Warn): Message {
     callIds: [...callIds].sort(),
     original,
   };
+  const attachments = role === "tool" || role === "system" ? [] : findAttachments(fields, parts);
+  for (const { kind, data, transcript, removedChecksum } of attachments) {
+    const isLink = (kind === "image" || kind === "audio") && !data;
+    if (!transcript && !removedChecksum) warn(UNREAD[isLink ? "link" : kind] ?? "");
+  }
+  return attachments.length > 0 ? addAttachments(message, attachments) : message;
+}
+
+/**
+ * Returns a message with the words of its transcripts. One with typed words keeps its key whatever is attached, since
+ * applications take pictures out of older turns.
+ */
+function addAttachments(message: Message, attachments: readonly Attachment[]): Message {
+  const text = joinWords(
+    message.text,
+    attachments.filter(({ replyId }) => !replyId),
+  );
+  const marks = text ? [] : attachments.map((each) => each.replyId || toChecksum(each));
+  const kinds = new Set(attachments.map(({ kind }) => `[${kind}]`));
+  const earlier = { ...message, content: joinWords(message.text, attachments) || [...kinds].join(" ") };
+  if (text === message.text && marks.length === 0) return earlier;
+  return { ...earlier, text, callIds: [...message.callIds, ...marks], earlier };
+}
+
+/** Some SDKs repeat a transcript as the text. */
+function joinWords(text: string, attachments: readonly Attachment[]): string {
+  const transcripts = attachments.map(({ transcript = "" }) => replaceSurrogates(transcript));
+  return [text, ...transcripts.filter((each) => each.trim() !== text.trim())].filter(Boolean).join("\n");
 }
 
 /**
@@ -139,7 +208,7 @@ export function readText(part: unknown): string {
   if (typeof part === "string") return part;
   if (Array.isArray(part)) return part.map(readText).filter(Boolean).join("\n");
   if (!isObject(part) || part["thought"] || !TEXT_PARTS.includes(part["type"])) return "";
-  return readText(part["text"] || part["refusal"]);
+  return readAttachment(part)?.removedChecksum ? "" : readText(part["text"] || part["refusal"]);
 }
 
 /** Returns a text without halves of characters, as in output that was cut off. The server refuses them. */

@@ -4,6 +4,8 @@ import type { AnswerOptions } from "./answers.js";
 import { parseExpectedLine, parseLine } from "./context_lines.js";
 import type { ContextLine, ContextLineJson, ExpectedLine, ExpectedLineJson } from "./context_lines.js";
 import type { DateTime, Json } from "./core/values.js";
+import { IS_USER_FIELD } from "./messages.js";
+import { isObject } from "./variables.js";
 
 /** One version of a memory, fact, event or any other item. */
 export interface Item {
@@ -176,7 +178,7 @@ export function parseItem({ stream, sources = [], provenance, ...item }: ItemJso
     author: read("author"),
     role: read("role"),
     metadata: (item.properties["metadata"] ?? {}) as Item["metadata"],
-    payload: parsePayload(read("payload")),
+    payload: parsePayload(read("payload"), item.kind),
     conversation: stream?.externalKey ?? null,
     sources: sources.map(parseItem),
     actor: provenance?.actor ?? null,
@@ -185,9 +187,11 @@ export function parseItem({ stream, sources = [], provenance, ...item }: ItemJso
   };
 }
 
-function parsePayload(text: string | null): Json {
+function parsePayload(text: string | null, kind: string): Json {
   try {
-    return JSON.parse(text ?? "null") as Json;
+    const value: unknown = JSON.parse(text ?? "null");
+    if (kind === "Event" && isObject(value)) Reflect.deleteProperty(value, IS_USER_FIELD);
+    return value as Json;
   } catch {
     return text;
   }

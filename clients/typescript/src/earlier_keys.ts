@@ -1,0 +1,33 @@
+/**
+ * Recognizes the messages that releases up to 0.3.0 have recorded without their transcripts and attachments. All
+ * messages without typed words had the same digest then, so only the payload tells which of them an event is.
+ */
+
+import { assignKeys } from "./event_keys.js";
+import { readMessages } from "./messages.js";
+import type { Message } from "./messages.js";
+import type { Item } from "./results.js";
+import { isObject } from "./variables.js";
+
+const DIGEST_LENGTH = 20;
+
+/** Returns the messages, with those that are recorded under an earlier one of `keys` in their earlier form. */
+export async function useEarlierKeys(
+  messages: Message[],
+  keys: readonly (string | null)[],
+  readEvents: () => Promise<Item[]>,
+): Promise<Message[]> {
+  const digests = await toDigests(messages.flatMap(({ earlier }) => earlier ?? []));
+  const isEarlier = (key: string | null) => digests.includes(key?.slice(0, DIGEST_LENGTH) ?? "");
+  if (!keys.some(isEarlier)) return messages;
+  const payloads = (await readEvents()).filter(({ key }) => isEarlier(key)).map(({ payload }) => payload);
+  const recorded = await toDigests(readMessages(payloads.filter(isObject), () => undefined));
+  const given = await toDigests(messages);
+  return messages.map((message, index) =>
+    message.earlier && recorded.includes(given[index] ?? "") ? message.earlier : message,
+  );
+}
+
+async function toDigests(messages: readonly Message[]): Promise<string[]> {
+  return (await assignKeys(messages, null, [])).map((key) => key.slice(0, DIGEST_LENGTH));
+}
