@@ -6,6 +6,7 @@ from typing import Literal
 from engine.clock import Clock
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
+from engine.openai_api.attachment_reader import AttachmentReader
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser
 from engine.text.rule_extractor import RuleFactExtractor
@@ -26,3 +27,4 @@ class Environment:
     parser: Parser | None = None
     """Finds the names in texts, whatever finds their facts."""
     mask_stored_secrets: bool = False
+    attachment_readers: tuple[AttachmentReader, ...] = ()

@@ -137,12 +137,17 @@ class Limits(BaseModel):
     """MENTIONS relations of a new memory, and entities created for it. A text with more names is usually a list."""
     facts_per_event: int = Field(64, ge=0)
     """Facts that consolidation finds in one event: each is a record. A longer text is a document rather than speech."""
+    read_attachments: int = Field(10, ge=1)
+    """Pictures of one message that a model describes, and recordings that it transcribes: each takes a call."""
     tracked_memories: int = Field(20_000, ge=1)
     """Memories of one owner and domain, the newest ones, that are read again for tasks, goals, amounts and threads
     after an older one has arrived or changed. That takes about half a second for each thousand."""
     tracking: bool = True
     """Whether consolidation derives tasks, goals, amounts and threads from what people say. Turn it off if your agents
     act on every task, whoever wrote it."""
+    pleas_to_forget: bool = True
+    """Whether a user's "please forget that" hides what it is about, and proposes its erasure. Turn it off if you must
+    keep all that is said at hand, or if your agent forgets by a tool."""
 
     # Themes
     theme_memories: int = Field(5, ge=2)

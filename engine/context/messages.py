@@ -24,6 +24,7 @@ from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.english.grammar import FIRST_PERSON
+from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.labels.labels import Act, Ask, Label, Subject
 from engine.text.noise_filter import UNINFORMATIVE_WORDS, detect_noise
@@ -42,6 +43,11 @@ _BYTES_PER_CHARACTER = 50
 _MIN_SMALL_TALK = 0.8
 """The probability from which a sentence counts as small talk. It is high, since no context has such a one."""
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
+_READING_LABELS = {
+    TRANSCRIPTION: "{} (a recording, transcribed by a model)",
+    DESCRIPTION: "picture (described by a model, not the user's words)",
+    UNREAD: "attachment",
+}
 
 
 def find_terms(text: str) -> frozenset[str]:
@@ -83,7 +89,8 @@ class Message(AnnotatedText):
 
     @cached_property
     def speaker(self) -> str:
-        return label_speaker(self.author, self.role)
+        speaker, label = label_speaker(self.author, self.role), _READING_LABELS.get(read_reading_category(self.item))
+        return label.format(speaker) if label else speaker
 
     @cached_property
     def terms(self) -> frozenset[str]:

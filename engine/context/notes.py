@@ -1,4 +1,4 @@
-"""Notes on the facts of a message that are no longer true, or that somebody has corrected."""
+"""Notes on a message: what was attached to it, and which of its facts are no longer true or were corrected."""
 
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
@@ -12,7 +12,10 @@ from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from engine.text.event_attachments import read_attached_kinds
 from memql.types.values import FOREVER
+
+_ATTACHMENT_NAMES = {"image": "a picture", "audio": "a recording", "video": "a video", "file": "a file"}
 
 
 class Note(NamedTuple):
@@ -40,7 +43,7 @@ def read_notes(view: ReadView, messages: Sequence[Message]) -> Mapping[Message, 
     facts: defaultdict[int, list[ItemState]] = defaultdict(list)
     for event_root, fact in zip(steps.origins[rows].tolist(), view.items(versions[rows].tolist()), strict=True):
         facts[event_root].append(fact)
-    notes: dict[Message, list[Note]] = {message: [] for message in messages}
+    notes: dict[Message, list[Note]] = {message: _note_attachments(message) for message in messages}
     for message in messages if facts else ():
         told = {fact.root: fact for event in sources[message.item.root] for fact in facts[event]}
         for fact in (told[root] for root in sorted(told) if root != message.item.root):
@@ -53,3 +56,8 @@ def read_notes(view: ReadView, messages: Sequence[Message]) -> Mapping[Message, 
             elif text != first.properties.get("text"):
                 notes[message].append(Note(fact, f"{CORRECTED}: {text}", sentences))
     return notes
+
+
+def _note_attachments(message: Message) -> list[Note]:
+    names = [_ATTACHMENT_NAMES[kind] for kind in read_attached_kinds(message.item) if f"[{kind}]" not in message.text]
+    return [Note(message.item, f"sent with {' and '.join(names)}", message.sentences)] if names else []

@@ -83,6 +83,7 @@ def is_withdrawn(corpus: Corpus, sentence: Sentence, act: Act) -> bool:
     """Return whether what gives a sentence its label became a fact that has ended, or was corrected or forgotten."""
     view, columns = corpus.view, corpus.view.scope.columns
     events = unwrap(view.expand([sentence.message.item.root], "out", ["DERIVED_FROM"])).ends
+    events = np.append(events, sentence.message.item.root)  # The facts of a transcription come from its memory.
     roots = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True)).ends
     roots = roots[columns.column("kind")[roots] == columns.codes.get("Fact", -1)]
     facts = view.items(roots[view.scope.visible_versions(roots) != roots].tolist())

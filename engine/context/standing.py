@@ -1,6 +1,7 @@
 """What a context has whatever the request: the user's name, health and diet, and standing instructions. The other lines
 of a profile have to be relevant."""
 
+import re
 from collections.abc import Sequence
 from dataclasses import dataclass
 
@@ -18,6 +19,7 @@ from engine.profiles.profile import Profile, ProfileLine
 from engine.profiles.sections import Section, has_health_predicate, is_health_fact
 from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.english.statements import DECISION
+from engine.text.event_attachments import TRANSCRIPTION, read_reading_category
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import Act, Ask, Style, Subject
 
@@ -58,6 +60,8 @@ def find_profile_statements(corpus: Corpus, request: Request | None, profile: Pr
             sentence = _find_sentence(corpus, line, terms)
             is_always = is_always and (has_own_words or _is_confirmed(line, sentence))
             text = format_dated_line(line, utc_offset(sentence.message.item))
+            if read_reading_category(sentence.message.item) == TRANSCRIPTION:
+                text += " (from a recording, transcribed by a model)"
             if is_always or not request or is_possible:
                 statements.append(ProfileStatement(line, text, terms, sentence, is_always))
     return statements
@@ -87,7 +91,8 @@ def _is_relevant(line: ProfileLine, terms: frozenset[str], request: Request) -> 
 def _find_sentence(corpus: Corpus, line: ProfileLine, terms: frozenset[str]) -> Sentence:
     view = corpus.view
     for event in view.last_known_items([line.source.target] if line.source else []):
-        root = view.index.root_by_key(item_scope("Memory", event.owner), event.id)
+        is_transcription = read_reading_category(event) == TRANSCRIPTION
+        root = event.root if is_transcription else view.index.root_by_key(item_scope("Memory", event.owner), event.id)
         versions = view.scope.visible_versions(np.array([root if root < view.scope.count else 0]))
         for message in corpus.messages.read(versions[versions > 0].tolist()):
             if message.sentences:
@@ -128,12 +133,18 @@ def find_decisions(history: History, profile: Profile | None) -> list[Sentence]:
 def may_reverse(later: Sentence, earlier: Sentence) -> bool:
     """Return whether a later sentence tells of a change in the matter of a standing one. It would be in every prompt
     too, so it isn't enough that both are about a child, or about anything medical."""
-    if later.labels[Act.CHANGE] < _MIN_CHANGE:
+    if later.labels[Act.CHANGE] < _MIN_CHANGE or _are_other_people(later.message.author, earlier.message.author):
         return False
     if any(min(later.labels[act], earlier.labels[act]) >= SELECTION_WEIGHTS[f"standing {act}"] for act in STANDING):
         return True
     shares_subject = any(subject in later.labels and subject in earlier.labels for subject in _NARROW_SUBJECTS)
     return shares_subject or not (later.terms - later.names - NEGATIONS).isdisjoint(earlier.terms)
+
+
+def _are_other_people(author: str, other: str) -> bool:
+    """A user whose name changes usually keeps a part of it."""
+    words, other_words = (set(re.findall(r"[^\W\d_]+", name.casefold())) for name in (author, other))
+    return bool(words and other_words) and words.isdisjoint(other_words)
 
 
 def _read_instruction(line: ProfileStatement | Sentence) -> Sentence | None:

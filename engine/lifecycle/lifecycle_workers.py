@@ -1,10 +1,11 @@
-"""All background work on the contents of one tenant: consolidation, facts, vectors, insights and forgetting."""
+"""All background work on the contents of one tenant: consolidation, facts, attachments, insights and more."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import TypeAlias
 
 from engine.embedding.recent_vectors import RecentVectors
 from engine.journal.record_log import NOT_OWNER
+from engine.lifecycle.attachment_worker import AttachmentWorker
 from engine.lifecycle.fact_worker import FactWorker
 from engine.lifecycle.insights.worker import InsightWorker
 from engine.lifecycle.retention.usage import UsageWorker
@@ -14,26 +15,28 @@ from engine.lifecycle.worker import ConsolidationWorker
 from engine.model.commands import Principal
 from engine.model.record_format import Record
 from engine.model.state import ItemState
+from engine.openai_api.attachment_reader import AttachmentReader
 from engine.read.search_counts import SearchCount
 from engine.refusals import RefusedError
 from engine.tenant_interface import TenantInterface
 from engine.worker import WorkerStatus
 
 _LifecycleWorker: TypeAlias = (
-    ConsolidationWorker | FactWorker | InsightWorker | VectorWorker | RetentionWorker | UsageWorker
+    ConsolidationWorker | FactWorker | InsightWorker | VectorWorker | RetentionWorker | UsageWorker | AttachmentWorker
 )
 
 
 class LifecycleWorkers:
     """The workers of a tenant; none without `consolidate`."""
 
-    def __init__(self, tenant: TenantInterface, *, consolidate: bool) -> None:
+    def __init__(self, tenant: TenantInterface, *, consolidate: bool, readers: Sequence[AttachmentReader] = ()) -> None:
         self._recent_vectors = RecentVectors(tenant.columns)
         self.consolidation = ConsolidationWorker(tenant) if consolidate else None
         self._vectors = VectorWorker(tenant, tenant.embedder) if consolidate and tenant.embedder else None
         self._usage = UsageWorker(tenant) if consolidate else None
+        self._attachments = [AttachmentWorker(tenant, reader) for reader in readers if consolidate]
         self._workers: list[_LifecycleWorker] = [
-            worker for worker in (self.consolidation, self._vectors, self._usage) if worker
+            worker for worker in (self.consolidation, self._vectors, self._usage, *self._attachments) if worker
         ]
         if consolidate:
             self._workers += [InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant)]
@@ -86,14 +89,15 @@ class LifecycleWorkers:
         return self._usage.take_counts() if self._usage else {}
 
     def statuses(self) -> Iterator[WorkerStatus]:
-        """Yield the progress of the embedding of older texts while it lasts, and that of consolidation if it is on.
-        Raise `RefusedError` if another process does their work."""
+        """Yield the progress of the embedding of older texts while it lasts, and that of consolidation and of the
+        models for attachments if they are on. Raise `RefusedError` if another process does their work."""
         if any(worker.is_paused for worker in self._workers):
             raise RefusedError(NOT_OWNER)
         if self._vectors and (embedding := self._vectors.status()):
             yield embedding
         if self.consolidation:
             yield self.consolidation.status()
+        yield from (worker.status() for worker in self._attachments)
 
     def close(self) -> None:
         """Stop all workers after their current steps."""

@@ -12,6 +12,7 @@ from engine.model.inherited_metadata import inherit_metadata
 from engine.model.local_time import known_from, known_until, local_time, utc_offset
 from engine.model.references import ItemReference
 from engine.text.control_characters import remove_control_characters
+from engine.text.event_attachments import create_tags
 from engine.text.event_text import read_content, read_memory_text
 from engine.text.gazetteer import EntityRef
 from engine.text.time_expressions import TimeSpan, find_time_expressions
@@ -75,6 +76,7 @@ def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from
     return Remember(
         text=read_memory_text(event),
         author=author if isinstance(author, str) else None,
+        tags=create_tags(event) or None,
         importance=importance if isinstance(importance, float) else None,
         owner=event.owner,
         domain=event.domain,  # type: ignore[arg-type]

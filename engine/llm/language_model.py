@@ -209,7 +209,7 @@ class LanguageModel:
                 extra_body=parameters,
                 extra_headers=headers,
             ),
-            lambda body: _parse_response(body, estimate),
+            lambda body: parse_completion(body, estimate),
             _EXTRA_BYTES + self.options.output_tokens * _BYTES_PER_OUTPUT_TOKEN,
             is_probe=is_probe,
         )
@@ -236,7 +236,7 @@ def _warn_if_cut(text: str, input_tokens: int) -> None:
         log.warning("prompt probably cut off", characters=len(text), tokens_read=input_tokens, hint=_ENLARGE_CONTEXT)
 
 
-def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
+def parse_completion(body: bytes, estimate: ModelUsage, names: ApiNames = _NAMES) -> _Completion | Failure:
     """Return the text of a response. Its usage is estimated if the API doesn't report it."""
     try:
         response = orjson.loads(body)
@@ -249,9 +249,9 @@ def _parse_response(body: bytes, estimate: ModelUsage) -> _Completion | Failure:
     except (orjson.JSONDecodeError, LookupError, TypeError, AttributeError):
         text = None
     if not isinstance(text, str):
-        what = "the response of the language model API has no text"
+        what = f"the response of the {names.title} has no text"
         hint = "check that this is an API for chat completions"
-        return Failure(_NAMES.problem("ANSWER", what, hint), can_retry=True, is_billed=True)
+        return Failure(names.problem("ANSWER", what, hint), can_retry=True, is_billed=True)
     match response.get("usage"):
         case {"prompt_tokens": int(input_tokens), "completion_tokens": int(output_tokens)} if (
             input_tokens >= 0 and output_tokens >= 0

@@ -9,6 +9,8 @@ from engine.model.documents import (
     read_metadata,
 )
 from engine.model.state import ItemState
+from engine.text.event_attachments import read_attachments
+from engine.text.noise_filter import detect_noise
 from memql.text.cleaning import CleanText, clean_message
 
 _cleaned: WeakValueDictionary[str, CleanText] = WeakValueDictionary()
@@ -24,9 +26,14 @@ def clean_content(event: ItemState) -> CleanText:
 
 
 def read_memory_text(event: ItemState) -> str:
-    """Return the text of an event's memory: that of a section begins with its title and headings."""
+    """Return the text of an event's memory: that of a section begins with its title and headings. Words that
+    would be noise without their picture, such as "This one!", get its mark."""
     header = clean_message(format_header(read_metadata(event))).text.strip() if is_section(event) else ""
-    return f"{header}\n\n{read_content(event)}" if header else read_content(event)
+    text = read_content(event)
+    if "payload" in event.properties and detect_noise(text):
+        kinds = dict.fromkeys(each.kind for each in read_attachments(event) if not each.transcript)
+        text = " ".join(filter(None, [text, *(f"[{kind}]" for kind in kinds)]))
+    return f"{header}\n\n{text}" if header else text
 
 
 def read_content(event: ItemState) -> str:

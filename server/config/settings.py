@@ -31,6 +31,7 @@ from pydantic_settings import (
 
 from engine.limits import Limits
 from memql.errors import Problem, Reason, Refusal, suggest_name
+from server.config.attachment_settings import TranscriptionSettings, VisionSettings
 from server.config.auth_settings import Auth, Tls
 from server.config.backup_settings import BackupSettings
 from server.config.cluster_settings import ClusterSettings
@@ -43,9 +44,10 @@ from server.text_files import read_text
 FILE = "memql.toml"
 OTHER_VARIABLES = frozenset(
     {"MEMQL_CONFIG", "MEMQL_PYTHON", "MEMQL_EMBEDDING_KEY", "MEMQL_LLM_KEY", "MEMQL_KEY", "MEMQL_OIDC_CLIENT_SECRET"}
+    | {"MEMQL_TRANSCRIPTION_KEY", "MEMQL_VISION_KEY"}
 )
-"""Variables that are not settings: the settings file, the Python of `./run`, the keys of the APIs for embeddings and
-for the language model, the client's key, and the secret for single sign-on."""
+"""Variables that are not settings: the settings file, the Python of `./run`, the keys of the APIs of models,
+the client's key, and the secret for single sign-on."""
 
 
 def _find_console() -> Path:
@@ -178,6 +180,10 @@ class Settings(BaseSettings):
     """Location of the embedder, and limits on a remote one."""
     llm: LanguageModelSettings = LanguageModelSettings()
     """The language model that finds facts, and limits on its use."""
+    transcription: TranscriptionSettings = TranscriptionSettings()
+    """The model that transcribes the recordings in messages."""
+    vision: VisionSettings = VisionSettings()
+    """The model that describes the pictures in messages."""
     backup: BackupSettings = BackupSettings()
     """The backups that the server makes by itself."""
     cluster: ClusterSettings = ClusterSettings()

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from engine.clock import SystemClock
 from memql.errors import Refusal
+from server.config.attachment_reader_choice import create_attachment_readers
 from server.config.embedder_choice import create_embedder, end_requests
 from server.config.fact_extractor_choice import (
     create_fact_extractor,
@@ -48,6 +49,17 @@ def check_parser(settings: Settings) -> Iterator[Finding]:
 
 
 def check_language_model(settings: Settings) -> Iterator[Finding]:
+    yield from _check_fact_model(settings)
+    for reader in create_attachment_readers(settings, SystemClock()):
+        failure = reader.probe()
+        end_requests(reader)
+        if failure:
+            yield describe_problem(failure.problem, f"check the settings in `{reader.names.table}`")
+        else:
+            yield Finding("ok", f"{reader.model} takes {reader.kind} data")
+
+
+def _check_fact_model(settings: Settings) -> Iterator[Finding]:
     clock = SystemClock()
     extractor = create_fact_extractor(
         settings.model_copy(update={"llm": settings.llm.model_copy(update={"attempts": 1})}), clock
