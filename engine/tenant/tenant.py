@@ -125,7 +125,9 @@ class Tenant:
         """Requests that have written something, and may still read it. Only the event loop's thread changes it."""
         self.needs_repair = False
         """The journal could not be read completely: close the tenant, so that opening it again repairs the index."""
-        self._lifecycle = LifecycleWorkers(self, consolidate=environment.consolidate)
+        self._lifecycle = LifecycleWorkers(
+            self, consolidate=environment.consolidate, readers=environment.attachment_readers
+        )
         self.readiness = Readiness(
             journal, self.columns, self._workers, self._lifecycle.consolidation, self.clock, self.limits
         )

@@ -36,6 +36,7 @@ from server.auth.origins import is_origin_allowed
 from server.auth.startup import open_key_store
 from server.cluster.contract import Cluster
 from server.config.auth_settings import split_list
+from server.config.attachment_reader_choice import create_attachment_readers
 from server.config.embedder_choice import end_requests
 from server.config.fact_extractor_choice import MISSING_PARSER_NOTICE, choose_fact_extractor, create_parser
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
@@ -127,7 +128,7 @@ def make_app(
             await webhooks.close()
             await endpoint.streams.close(0)
             await endpoint.forwarder.close()
-            end_requests(registry.embedder, registry.extractor)
+            end_requests(registry.embedder, registry.extractor, *registry.attachment_readers)
             for task in filter(None, (app.state.pending_purges, app.state.idle_retention)):
                 await asyncio.to_thread(task.close)
             await asyncio.to_thread(registry.close)
@@ -351,6 +352,7 @@ def make_app_from_settings(
             extractor=choose_fact_extractor(settings, clock, parser),
             parser=parser,
             mask_stored_secrets=settings.mask_stored_secrets,
+            attachment_readers=create_attachment_readers(settings, clock),
         ),
         peers.tenants if peers else None,
         is_shared=isinstance(peers, ServerProcess),

@@ -175,11 +175,12 @@ def _read_mentions(view: ReadView, items: Sequence[ItemState]) -> defaultdict[in
 
 
 def _find_memories_by_programs(view: ReadView, items: Sequence[ItemState]) -> set[int]:
-    """Return the memories that quote an assistant, a tool or a system prompt. Only their events have the role."""
+    """Return the memories that quote an assistant, a tool or a system prompt. Older ones lack their event's role."""
     steps = unwrap(view.expand([item.root for item in items if item.stream], "out", ["DERIVED_FROM"]))
     sources = view.last_known_items(np.unique(steps.ends).tolist())
     by_programs = [source.root for source in sources if read_role(source.properties.get("role")) != "user"]
-    return set(steps.origins[np.isin(steps.ends, by_programs)].tolist())
+    by_own_role = {item.root for item in items if item.stream and read_role(item.properties.get("role")) != "user"}
+    return by_own_role | set(steps.origins[np.isin(steps.ends, by_programs)].tolist())
 
 
 def _read_vectors(view: ReadView, versions: Numbers) -> Vectors:

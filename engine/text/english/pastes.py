@@ -13,11 +13,15 @@ ORIGINAL_MAIL = re.compile(
 SENDER = re.compile(r"\W{0,2}from:\W{0,3}(?P<name>[^\n]*)\n\W{0,2}(?:sent|date|to|cc|subject|reply-to):", re.IGNORECASE)
 """The header of a mail."""
 _CLOCK = r"(?:\[[^\]\n]{0,30}\d:\d\d[^\]\n]{0,9}\]|\d{1,2}:\d\d(?::\d\d)?(?: ?[ap]m)?)"
+_NAME_WORD = r"[^\W\d_a-zß-ÿ][\w.'’-]{0,40}"
+_ASIDE = r"(?: ?(?:\([^()\n]{1,40}\)|\[[^\[\]\n]{1,40}\]))?"
 SPEAKER_LABEL = re.compile(
-    rf"\W{{0,4}}(?:{_CLOCK}\W{{1,3}})?"
-    r"(?P<name>[A-Z][\w.'’-]*(?: [A-Z][\w.'’-]*){0,2}|user|assistant|system|human|bot|agent|customer):[ \t]+\S"
+    rf"\W{{0,4}}(?:(?:\d[\d./-]{{4,9}},? )?{_CLOCK}\W{{1,5}})?"
+    rf"(?P<name>{_NAME_WORD}(?: {_NAME_WORD}){{0,2}}|user|assistant|system|human|bot|agent|customer"
+    r"|(?<=[\[<@])\w[\w.#'’ -]{0,40}?(?=[\]>]?:|> ))"
+    rf"(?:[\]>)]?\*{{0,2}}{_ASIDE}:\*{{0,2}}|>|(?<=[a-z])\])[ \t]+\S"
 )
-"""Who says a line of a conversation: "[10:02] Ada Byron: Hello"."""
+"""Who says a line of a conversation: "[10:02] Ada Byron: Hello". In brackets or after @, a name needs no capital."""
 REPORT = re.compile(
     r"(?<![\w’'])(?P<subject>[\w’']{1,40}) (?:just |always |also |then |once )?"
     r"(?:said|says|wrote|writes|replied|answered|texted|posted|asked|told (?:me|us|him|her|them))\b"
