@@ -21,7 +21,8 @@ from memql.types.values import FOREVER
 DOMAIN_NUMBERS: Mapping[str, int] = {domain: number for number, domain in enumerate(DOMAINS)}
 
 _NAMED_KINDS = ("Entity", "Fact")
-"""Kinds with other names than an external key, which never changes."""
+"""Kinds with names that can change."""
+_FIXED_NAMES = frozenset({"external_key", "message_id"})
 _Row = tuple[bytes, int, int, int, int]
 CodeLookup = Callable[[str], int]
 """Returns the number of the name of a kind or owner; 0 if it has none."""
@@ -32,7 +33,7 @@ def insert_names(db: sqlite3.Connection, versions: Iterable[ItemRecorded], code_
     named_versions = (
         event
         for event in versions
-        if event.kind in _NAMED_KINDS or (event.version == 1 and "external_key" in event.properties)
+        if event.kind in _NAMED_KINDS or (event.version == 1 and event.properties.keys() & _FIXED_NAMES)
     )
     rows = [row for event in named_versions for row in _rows(event, code_of)]
     if rows:

@@ -115,6 +115,7 @@ class EventInput(FrozenModel):
     payload: str | None = None
     consolidate: bool = True
     valid_to: Time | None = None
+    message_id: str | None = None
 
 
 class RecordEvents(Command):

@@ -43,12 +43,19 @@ def fact_endings(subject: Value, predicate: Value) -> str:
     return f"endings {subject} {predicate}"
 
 
+def message_name(message_id: str) -> str:
+    """Return the name under which the versions of a message are found."""
+    return f"message {message_id}"
+
+
 def item_names(kind: str, properties: Mapping[str, Value]) -> list[str]:
     """Return the names under which an item of that kind can be found, the one that identifies it best first."""
     names: list[Value] = [properties.get("external_key")]
     if kind == "Entity":
         aliases = properties.get("aliases")
         names += [properties.get("name"), *(aliases if isinstance(aliases, list) else ())]
+    elif kind == "Event" and isinstance(message_id := properties.get("message_id"), str):
+        names.append(message_name(message_id))
     elif kind == "Fact":
         topic = fact_topic(*(properties.get(name) for name in ("subject", "predicate", "qualifier")))
         names += [topic, fact_claim(topic, properties.get("object"))]

@@ -28,7 +28,7 @@ RESERVED = frozenset(
 """Properties that every item has. A kind cannot declare a property with one of these names."""
 
 
-_NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate")
+_NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id")
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
 ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
@@ -42,6 +42,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Insight", "summary"): "string", ("Task", "category"): "string",
     ("Goal", "target"): "float", ("Goal", "unit"): "string", ("Goal", "period"): "string",
     ("Goal", "is_maximum"): "boolean", ("Goal", "tags"): "string[]", ("Goal", "method"): "string",
+    ("Event", "message_id"): "string",
     ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
@@ -180,6 +181,7 @@ KINDS = (
             author="string",
             importance="float",
             reply_to="string",
+            message_id="string",
             payload="string",
             consolidate="boolean",
             utc_offset="integer",

@@ -7,9 +7,10 @@ from typing import Any
 
 from . import operations
 from .connection import AsyncConnection
-from .core.errors import ConflictError, NotFoundError
-from .event_batches import split_batches, without_recorded
-from .event_keys import assign_keys, create_own_key, is_one_turn
+from .core.errors import ConflictError, NotFoundError, OperationError
+from .earlier_keys import may_have_earlier_keys, use_earlier_keys
+from .event_batches import split_batches, without_large_data, without_recorded
+from .event_keys import assign_keys, create_own_key, find_discarded, find_message_ids, is_one_turn
 from .messages import Message, Messages, read_messages
 from .results import Added, Item
 from .variables import Lifetime, to_expiry, without_none
@@ -17,8 +18,10 @@ from .variables import Lifetime, to_expiry, without_none
 PAGE_SIZE = 200
 COMPARED_EVENTS = 999
 """The last events with which added messages are compared."""
-FIRST_TURN_EVENTS = 20
-"""Further events that are read to see whether a conversation is still in its first turn."""
+TURN_EVENTS = 20
+"""Further events that are read to see whether a conversation is still in its first turn, or has another answer."""
+WITHDRAWN = "withdrawn by the application"
+"""With this reason, the server records a forgotten message again when it is added again."""
 
 
 class AsyncConversation:
@@ -41,15 +44,20 @@ class AsyncConversation:
         spoken = [message for message in given if message.role != "system"]
         if not spoken:
             return Added((), 0, len(given))
-        first_key, last_keys = await self._read_keys(spoken)
+        first_key, last_events = await self._read_keys(spoken)
+        last_keys = [event["externalKey"] for event in last_events[-len(spoken) :]]
+        if may_have_earlier_keys(spoken, [first_key, *last_keys]):
+            spoken = use_earlier_keys(spoken, await self.events(len(spoken) + TURN_EVENTS))
+        keys, recorded = assign_keys(spoken, first_key, last_keys), set(last_keys)
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
-        recorded = set(last_keys)
         events = [
-            {**message.to_event(self._user_name), **common, "externalKey": key}
-            for message, key in zip(spoken, assign_keys(spoken, first_key, last_keys), strict=True)
+            message.to_event(self._user_name) | common | without_none(externalKey=key, messageId=message_id)
+            for message, key, message_id in zip(spoken, keys, find_message_ids(spoken), strict=True)
             if key not in recorded
         ]
         ids = await self._record(events)
+        for id_ in find_discarded(spoken, keys, last_events):
+            await self._withdraw(id_)
         return Added(ids, len(spoken) - len(ids), len(given) - len(spoken))
 
     async def append(
@@ -88,14 +96,10 @@ class AsyncConversation:
         return [event.message for event in await self.events(last)]
 
     async def pop(self) -> dict[str, Any] | None:
-        """Forget the last message, with what was derived from it. Return it, or None if there is none."""
+        """Forget the last message, with what was derived from it. Return it, or None if there is none. It can be added
+        again, as in a retry."""
         while events := await self.events(last=1):
-            try:
-                await self._connection.execute(operations.FORGET, {"input": {"id": events[0].id}})
-            except ConflictError as error:
-                if error.code != "RETIRED":  # Else somebody has been faster.
-                    raise
-            else:
+            if await self._withdraw(events[0].id):
                 return events[0].message
         return None
 
@@ -110,18 +114,28 @@ class AsyncConversation:
     def _read_messages(self, messages: Messages) -> list[Message]:
         return read_messages(messages, self._connection.state.warn_once)
 
-    async def _read_keys(self, messages: Sequence[Message]) -> tuple[str | None, list[str | None]]:
-        """Return the external keys of the first event and of the last ones. There is no first key for one turn after
-        several: if that equals the first turn, it is said again."""
+    async def _withdraw(self, id_: str) -> bool:
+        """Forget an event, and return whether nobody has been faster."""
+        try:
+            await self._connection.execute(operations.FORGET, {"input": {"id": id_, "reason": WITHDRAWN}})
+        except ConflictError as error:
+            if error.code != "RETIRED":
+                raise
+            return False
+        return True
+
+    async def _read_keys(self, messages: Sequence[Message]) -> tuple[str | None, list[Mapping[str, Any]]]:
+        """Return the external key of the first event, and the last events with their keys. There is no first key for
+        one turn after several: if that equals the first turn, it is said again."""
         is_turn = len(messages) > 1 and is_one_turn(messages)
-        count = min(len(messages) + (FIRST_TURN_EVENTS if is_turn else 0), COMPARED_EVENTS)
+        count = min(len(messages) + (TURN_EVENTS if len(messages) > 1 else 0), COMPARED_EVENTS)
         try:
             data = await self._connection.execute(operations.EVENT_KEYS, {"stream": {"key": self.key}, "last": count})
         except NotFoundError:
             return None, []
         first, last = ([node["externalKey"] for node in data[name]["nodes"]] for name in ("first", "last"))
         has_later_turn = first != last[:1] or sum(node["role"] == "user" for node in data["last"]["nodes"]) > 1
-        return None if is_turn and has_later_turn else next(iter(first), None), last[-len(messages) :]
+        return None if is_turn and has_later_turn else next(iter(first), None), data["last"]["nodes"]
 
     async def _record(self, events: Sequence[Mapping[str, Any]]) -> tuple[str, ...]:
         """Record events, and return the IDs of those that are new."""
@@ -134,6 +148,14 @@ class AsyncConversation:
                 receipt = (await self._connection.execute(operations.RECORD_EVENTS, variables))["result"]
             except ConflictError as error:
                 events = without_recorded(events, error)
+            except OperationError as error:
+                if error.code == "LIMIT_EXCEEDED":
+                    events = without_large_data(events, error, self._connection.state.warn_once)
+                    continue
+                if "'messageId' is not defined" not in str(error):
+                    raise
+                self._connection.state.warn_once("the server keeps both versions of an edited message: upgrade it")
+                events = [without_none(**{**event, "messageId": None}) for event in events]
             else:
                 self._connection.state.note_events(self._connection.principal, receipt["position"])
                 unchanged = set(receipt["unchangedIds"])

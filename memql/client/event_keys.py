@@ -12,10 +12,17 @@ engine/text/speakers.py.
 
 from __future__ import annotations
 
+import re
 import uuid
-from collections.abc import Sequence
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from itertools import takewhile
+from typing import Any
 
 from .messages import Message, hash_values
+
+_PLACEHOLDER_ID = re.compile(r"__\w+__")
+"""What an SDK gives to all messages of a provider that has no IDs."""
 
 
 def assign_keys(messages: Sequence[Message], first_key: str | None, last_keys: Sequence[str | None]) -> list[str]:
@@ -29,6 +36,39 @@ def assign_keys(messages: Sequence[Message], first_key: str | None, last_keys: S
             return from_start
     known = [str(key) for key in last_keys[len(last_keys) - overlap :]]
     return known + _chain(messages[overlap:], (last_keys[-1] or "") if last_keys else None)
+
+
+def find_message_ids(messages: Sequence[Message]) -> list[str | None]:
+    """Return the ID by which the server recognizes an edit of each message. One that several have identifies none."""
+    counts = Counter((message.role, message.id) for message in messages)
+    return [
+        each.id if each.id and each.text and counts[each.role, each.id] == 1 and not _PLACEHOLDER_ID.fullmatch(each.id)
+        else None
+        for each in messages
+    ]  # fmt: skip
+
+
+def find_discarded(messages: Sequence[Message], keys: Sequence[str], events: Sequence[Mapping[str, Any]]) -> list[str]:
+    """Return the IDs of the answer among the last `events` in whose place the messages have another one, with its calls
+    of tools. What the user said is never discarded: two chats in one conversation may begin alike."""
+    places = {event["externalKey"]: place for place, event in enumerate(events)}
+    by_identity = {key.partition("=")[2]: place for key, place in places.items() if key and "=" in key}
+    for message, key in zip(messages, keys, strict=True):  # The answer to an edited question follows its old version.
+        if message.role == "user" and message.id and (identity := key.partition("=")[2]) in by_identity:
+            places[key] = by_identity[identity]
+    known = [index for index, key in enumerate(keys) if key in places]
+    if not known:
+        return []
+    last = next((index for index in reversed(known) if messages[index].role == "user"), known[0])
+    given = list(takewhile(lambda message: message.role != "user", messages[last + 1 :]))
+    recorded = takewhile(lambda event: event["role"] != "user", events[places[keys[last]] + 1 :])
+    digests, authors = tuple(each.digest for each in given), {each.author for each in given if each.text}
+    discarded = [each for each in recorded if each["externalKey"] and each["author"] in (None, *authors)]
+    answers = [each["externalKey"] for each in discarded if each["role"] == "assistant"]
+    # An application may leave calls of tools out of its history, or pass the first part of a turn again.
+    if not answers or answers[-1].startswith(digests) or all(key in places for key in keys[last + 1 :][: len(given)]):
+        return []
+    return [each["id"] for each in discarded if each["externalKey"] not in keys] if authors else []
 
 
 def is_one_turn(messages: Sequence[Message]) -> bool:

@@ -3,7 +3,10 @@
 import type { Connection } from "./connection.js";
 import { ConflictError, OperationError } from "./core/errors.js";
 import type { Json } from "./core/values.js";
-import { assignKeys, createOwnKey, isOneTurn } from "./event_keys.js";
+import { useEarlierKeys } from "./earlier_keys.js";
+import { assignKeys, createOwnKey, findDiscarded, findMessageIds, isOneTurn } from "./event_keys.js";
+import type { RecordedEvent } from "./event_keys.js";
+import { withoutLargeData } from "./large_data.js";
 import { readMessages, toEvent } from "./messages.js";
 import type { Message, Messages } from "./messages.js";
 import { operations } from "./operations.js";
@@ -18,8 +21,10 @@ export const PAGE_SIZE = 200;
 const [BATCH_EVENTS, BATCH_BYTES] = [1000, 8_000_000];
 /** The last events with which added messages are compared. */
 const COMPARED_EVENTS = 999;
-/** Further events that are read to see whether a conversation is still in its first turn. */
-const FIRST_TURN_EVENTS = 20;
+/** Further events that are read to see whether a conversation is still in its first turn, or has another answer. */
+const TURN_EVENTS = 20;
+/** With this reason, the server records a forgotten message again when it is added again. */
+const WITHDRAWN = "withdrawn by the application";
 
 export interface AddOptions {
   /** Values by which `where` finds the messages, and their memories and facts. */
@@ -28,10 +33,7 @@ export interface AddOptions {
   readonly expires?: Lifetime | undefined;
 }
 
-type KeysJson = Record<
-  "first" | "last",
-  { readonly nodes: readonly { readonly externalKey: string | null; readonly role?: string | null }[] }
->;
+type KeysJson = Record<"first" | "last", { readonly nodes: readonly RecordedEvent[] }>;
 type ReceiptJson = { readonly position: number } & Record<"ids" | "unchangedIds", readonly string[]>;
 
 /** The messages that a user has exchanged under one key, in their order. `User.conversation` returns it. */
@@ -46,15 +48,21 @@ export class Conversation {
   async add(messages: Messages, options: AddOptions = {}): Promise<Added> {
     this.connection.checkOptions("add", options, ADD_OPTIONS);
     const given = this.readMessages(messages);
-    const spoken = given.filter(({ role }) => role !== "system");
+    let spoken = given.filter(({ role }) => role !== "system");
     if (spoken.length === 0) return { ids: [], knownCount: 0, systemCount: given.length };
-    const [firstKey, lastKeys] = await this.readKeys(spoken);
+    const [firstKey, lastEvents] = await this.readKeys(spoken);
+    const lastKeys = lastEvents.slice(-spoken.length).map(({ externalKey }) => externalKey);
+    const count = spoken.length + TURN_EVENTS;
+    spoken = await useEarlierKeys(spoken, [firstKey, ...lastKeys], () => this.events(count));
+    const messageIds = findMessageIds(spoken);
     const keys = await assignKeys(spoken, firstKey, lastKeys);
     const events = this.toEvents(spoken, options).map((event, index) => ({
       ...event,
       externalKey: keys[index],
+      messageId: messageIds[index],
     }));
     const ids = await this.record(events.filter(({ externalKey = "" }) => !lastKeys.includes(externalKey)));
+    for (const id of await findDiscarded(spoken, keys, lastEvents)) await this.withdraw(id);
     return { ids, knownCount: spoken.length - ids.length, systemCount: given.length - spoken.length };
   }
 
@@ -98,13 +106,15 @@ export class Conversation {
     return (await this.events(last)).map(toMessage);
   }
 
-  /** Forgets the last message, with what was derived from it. Returns it, or null if there is none. */
+  /**
+   * Forgets the last message, with what was derived from it. Returns it, or null if there is none. It can be added again,
+   * as in a retry.
+   */
   async pop(): Promise<Record<string, unknown> | null> {
     for (;;) {
       const [event] = await this.events(1);
       if (!event) return null;
-      // Somebody may have been faster.
-      if (await unless(["RETIRED"], this.forget({ id: event.id }))) return toMessage(event);
+      if (await this.withdraw(event.id)) return toMessage(event);
     }
   }
 
@@ -118,21 +128,26 @@ export class Conversation {
   }
 
   /**
-   * Returns the external keys of the first event and of the last ones. There is no first key for one turn after several:
-   * if that equals the first turn, it is said again.
+   * Returns the external key of the first event, and the last events with their keys. There is no first key for one turn
+   * after several: if that equals the first turn, it is said again.
    */
-  private async readKeys(messages: readonly Message[]): Promise<[string | null, (string | null)[]]> {
+  private async readKeys(messages: readonly Message[]): Promise<[string | null, readonly RecordedEvent[]]> {
     const isTurn = messages.length > 1 && isOneTurn(messages);
-    const count = Math.min(messages.length + (isTurn ? FIRST_TURN_EVENTS : 0), COMPARED_EVENTS);
+    const count = Math.min(messages.length + (messages.length > 1 ? TURN_EVENTS : 0), COMPARED_EVENTS);
     const variables = { stream: { key: this.key }, last: count };
     const data = await unless(
       ["NOT_FOUND"],
       this.connection.query<KeysJson>(operations.eventKeys, variables),
     );
     const [firstKey, last] = [data?.first.nodes[0]?.externalKey ?? null, data?.last.nodes ?? []];
-    const lastKeys = last.map((node) => node.externalKey);
-    const hasLaterTurn = firstKey !== lastKeys[0] || last.filter(({ role }) => role === "user").length > 1;
-    return [isTurn && hasLaterTurn ? null : firstKey, lastKeys.slice(-messages.length)];
+    const hasLaterTurn =
+      firstKey !== last[0]?.externalKey || last.filter(({ role }) => role === "user").length > 1;
+    return [isTurn && hasLaterTurn ? null : firstKey, last];
+  }
+
+  /** Forgets an event, and returns whether nobody has been faster. */
+  private async withdraw(id: string): Promise<boolean> {
+    return (await unless(["RETIRED"], this.forget({ id, reason: WITHDRAWN }))) !== null;
   }
 
   private forget(input: object): Promise<object> {
@@ -158,6 +173,12 @@ export class Conversation {
       this.connection.noteEvents(receipt.position);
       return [...new Set(receipt.ids)].filter((id) => !receipt.unchangedIds.includes(id));
     } catch (error) {
+      if (error instanceof OperationError && error.message.includes("'messageId' is not defined")) {
+        this.connection.warnOnce("the server keeps both versions of an edited message: upgrade it");
+        return this.record(events.map((event) => ({ ...event, messageId: undefined })));
+      }
+      if (error instanceof OperationError && error.code === "LIMIT_EXCEEDED")
+        return this.record(withoutLargeData(events, error, (problem) => this.connection.warnOnce(problem)));
       // A key that is taken belongs to the same message in another form.
       const taken =
         error instanceof ConflictError

@@ -8,6 +8,17 @@ import { toPayload } from "./variables.js";
 
 type Key = string | null;
 
+/** One of the last events of a conversation. */
+export interface RecordedEvent {
+  readonly id: string;
+  readonly externalKey: Key;
+  readonly role: string | null;
+  readonly author: string | null;
+}
+
+/** What an SDK gives to all messages of a provider that has no IDs. */
+const PLACEHOLDER_ID = /^__\w+__$/;
+
 /** The digest of a message, and the key that it has wherever it stands if it has an ID or a time. */
 type Identity = readonly [digest: string, ownKey: Key];
 
@@ -28,6 +39,51 @@ export async function assignKeys(
     ...lastKeys.slice(lastKeys.length - overlap).map(String),
     ...(await chain(identities.slice(overlap), lastKey)),
   ];
+}
+
+/** Returns the ID by which the server recognizes an edit of each message. One that several have identifies none. */
+export function findMessageIds(messages: readonly Message[]): (string | undefined)[] {
+  const counts = new Map<string, number>();
+  for (const { role, id } of messages) counts.set(`${role} ${id}`, (counts.get(`${role} ${id}`) ?? 0) + 1);
+  return messages.map(({ role, id, text }) =>
+    id && text && counts.get(`${role} ${id}`) === 1 && !PLACEHOLDER_ID.test(id) ? id : undefined,
+  );
+}
+
+/** Returns the IDs of the answer among the last `events` in whose place the messages have another one, with its calls of tools. */
+export async function findDiscarded(
+  messages: readonly Message[],
+  keys: readonly Key[],
+  events: readonly RecordedEvent[],
+): Promise<string[]> {
+  const places = new Map(events.map(({ externalKey }, place) => [externalKey, place]));
+  const byIdentity = new Map(events.map(({ externalKey }, place) => [externalKey?.split("=")[1], place]));
+  keys.forEach((key, index) => {
+    // The answer to an edited question follows its old version.
+    const [identity, message] = [key?.split("=")[1], messages[index]];
+    const place = identity && message?.role === "user" && message.id ? byIdentity.get(identity) : undefined;
+    if (place !== undefined) places.set(key, place);
+  });
+  const known = keys.flatMap((key, index) => (places.has(key) ? [index] : []));
+  const last = known.filter((index) => messages[index]?.role === "user").at(-1) ?? known[0];
+  if (last === undefined) return [];
+  const given = takeAnswer(messages.slice(last + 1));
+  const recorded = takeAnswer(events.slice((places.get(keys[last] ?? null) ?? 0) + 1));
+  const digests = (await Promise.all(given.map(identify))).map(([digest]) => digest);
+  const authors = new Set(given.filter(({ text }) => text).map(({ author }) => author));
+  const discarded = recorded.filter(
+    ({ externalKey, author }) => externalKey && (!author || authors.has(author)),
+  );
+  const answer = discarded.filter(({ role }) => role === "assistant").at(-1)?.externalKey;
+  const isKnown = keys.slice(last + 1, last + 1 + given.length).every((key) => places.has(key));
+  if (!answer || digests.some((digest) => answer.startsWith(digest)) || isKnown || authors.size === 0)
+    return [];
+  return discarded.filter(({ externalKey }) => !keys.includes(externalKey)).map(({ id }) => id);
+}
+
+function takeAnswer<T extends { readonly role: string | null }>(messages: readonly T[]): readonly T[] {
+  const end = messages.findIndex(({ role }) => role === "user");
+  return end < 0 ? messages : messages.slice(0, end);
 }
 
 /** Returns whether the user speaks once in these messages, and they don't end in a call of a tool. */

@@ -1,5 +1,6 @@
 """Decide whether an external key is free. Of the items that have had a key, at most one is true now or later: its
-holder. The keys of events are never free again, so that sending a conversation twice brings nothing forgotten back."""
+holder. The keys of forgotten events are not free again, so that sending a conversation twice brings nothing back;
+`message_versions` has the exception."""
 
 from collections.abc import Sequence
 

@@ -13,7 +13,9 @@ from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, find_owner
+from engine.write.decide.event_offsets import find_local_offset
 from engine.write.decide.external_keys import find_key_holder
+from engine.write.decide.message_versions import find_earlier_version, is_withdrawn, replace_versions
 from engine.write.decide.validation import MAX_PROBLEMS, Validator
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
 from memql.text.cleaning import clean_json, clean_message, clean_text
@@ -63,7 +65,8 @@ class TargetStream:
 
 def record_events(view: DecisionView, command: RecordEvents, principal: Principal) -> Decision:
     """Append all events, or none; with `on_error` skip, all that have no error. An event whose external key and content
-    already exist in the stream is not repeated; its existing id is returned."""
+    already exist in the stream is not repeated; its existing id is returned. One with the `message_id` of an earlier
+    event replaces that."""
     validator = Validator(view.catalog, view.limits)
     if not command.events:
         raise RefusedError(invalid("EMPTY", "there are no events here", "events", "send at least one"))
@@ -82,7 +85,8 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
     skipped_events = tuple(
         SkippedEvent(index, command.events[index].external_key, refusal.problems) for index, refusal in refusals.items()
     )
-    return Decision(tuple(batch.new_events) if batch.ids else (), tuple(batch.ids), skipped_events)
+    replacements = replace_versions(view, batch.new_events, [*batch.edits.values()], principal) if batch.edits else []
+    return Decision((*batch.new_events, *replacements) if batch.ids else (), tuple(batch.ids), skipped_events)
 
 
 def _merge_refusals(refusals: Mapping[int, Refusal], events: Sequence[EventInput]) -> Refusal:
@@ -105,6 +109,8 @@ class _EventBatch:
     principal: Principal
     new_events: list[ItemRecorded]
     ids: list[str] = field(default_factory=list)
+    edits: dict[int, tuple[ItemState, ItemRecorded]] = field(default_factory=dict)
+    """Each earlier version with the event that replaces it, by its root."""
     _by_key: dict[str, ItemRecorded] = field(default_factory=dict)
 
     def add(self, entry: EventInput) -> None:
@@ -147,6 +153,13 @@ class _EventBatch:
                 **self.target.metadata,
                 **(own_metadata if isinstance(own_metadata, dict) else {}),
             }
+        earlier = find_earlier_version(view, stream, self.target.owner, properties)
+        if earlier and entry.occurred_at is None and earlier.valid_from < valid_to:
+            # A mended typo is no news: what was said after the message still comes after it.
+            occurred_at = earlier.valid_from
+            properties |= {name: earlier.properties[name] for name in earlier.properties.keys() & {"utc_offset"}}
+        if "utc_offset" not in properties and self.target.domain != "organization":
+            properties |= find_local_offset(view, self.target.owner, occurred_at)
         dense = view.next_dense + len(self.new_events)
         event = ItemRecorded(
             view.generate_id("evt"), dense, dense, 1, 0, "Event", self.target.owner, self.target.domain, occurred_at,
@@ -156,12 +169,15 @@ class _EventBatch:
         self.ids.append(event.id)
         if key is not None:
             self._by_key[key] = event
+        if earlier:
+            self.edits[earlier.root] = earlier, event
 
     def _find_existing_event(self, key: str) -> ItemRecorded | ItemState | None:
         if key in self._by_key:
             return self._by_key[key]
         root = self.view.root_by_key(event_scope(self.target.root), key)
-        return self.view.item_by_root(root) if root else None
+        event = self.view.item_by_root(root) if root else None
+        return None if event and is_withdrawn(self.view, event) else event
 
 
 def find_stream(
@@ -194,9 +210,10 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
     validator.check_name(entry.role, "role")
     validator.check_name(entry.author, "author")
     validator.check_key(entry.external_key, "external_key")
+    validator.check_key(entry.message_id, "message_id")
     validator.check_fraction(entry.importance, "importance")
     properties: dict[str, Value] = {"content": entry.content}
-    for name in ("role", "author", "external_key", "importance"):
+    for name in ("role", "author", "external_key", "message_id", "importance"):
         if (value := getattr(entry, name)) is not None:
             properties[name] = value
     if entry.occurred_at and (offset := entry.occurred_at.utcoffset()):

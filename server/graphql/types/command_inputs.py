@@ -156,7 +156,11 @@ _INPUT_TEXTS: Mapping[type[BaseModel], _InputText] = {
         "An event: something that was said or done.",
         {
             "external_key": "Its key in another system. The same content and payload under it are recorded once, also "
-            "if the event was forgotten or has ended since.",
+            "if the event was forgotten or has ended since. It is free again after an edit, and after `forgetItem` "
+            "with the reason `withdrawn by the application`.",
+            "message_id": "The ID of a message that can be edited. The event replaces an earlier one of its stream "
+            "with this ID, role and author, and takes its time unless it has one. What was derived from that one alone "
+            "is forgotten.",
             "valid_to": "When it ends, with the memories and facts that only it supports: reads of the present no "
             "longer return them. Default: no end.",
         },

@@ -189,6 +189,12 @@ class Item(Node):
         "of recording. If the item is forgotten, searches still find these.",
         directives=[Cost(weight=3, assumed_size=5)],
     )
+    echoes: list["Item"] = strawberry.field(
+        resolver=resolve_loaded,
+        description="Of a user's message, its memory or a fact from it: the memories in which the assistant or another "
+        "person repeats it in the same conversation. If the item is forgotten, searches still find these.",
+        directives=[Cost(weight=200, assumed_size=5)],
+    )
     answers: Annotated["AnswerList", strawberry.lazy("server.graphql.types.answers")] = strawberry.field(
         resolver=resolve_answers,
         description="The answers that cite any version of it, and those that were given one and cite nothing.",
@@ -344,6 +350,7 @@ class Event(Item):
     utc_offset: int | None = property_field(
         "Seconds by which the local time of its `occurredAt` was ahead of UTC; null if it was written in UTC."
     )
+    message_id: str | None = property_field("The ID that all versions of its message have; null if it has none.")
     stream: Stream = strawberry.field(resolver=resolve_loaded, description="The stream of the event.", metadata=SHARED)
     reply_to: "Event | None" = strawberry.field(
         resolver=resolve_loaded,
