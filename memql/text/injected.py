@@ -1,4 +1,5 @@
-"""Find the parts of a message that its sender didn't say: what an agent's program has added, and a model's reasoning.
+"""Find the parts of a message that its sender didn't say: what an agent's program has added, a context of ours, and a
+model's reasoning.
 
 A tag in backticks is only talked about, and stays.
 """
@@ -6,6 +7,8 @@ A tag in backticks is only talked about, and stays.
 import re
 from collections import defaultdict
 from collections.abc import Iterator
+
+from .quoted_contexts import find_quoted_contexts
 
 _REPORT_TAGS = r"(?:task|agent|subagent|bash|system)[-_]notification|teammate-message|subagent[-_]result"
 """These have what another agent or a command wrote, which may imitate their end. All that follows belongs to them."""
@@ -45,7 +48,7 @@ def find_injected(text: str) -> list[tuple[int, int]]:
     if editor_state := _EDITOR_STATE.match(text):
         return [editor_state.span()]
     spans: list[tuple[int, int]] = []
-    for start, end in _find_elements(text) if _TAG.search(text) else ():
+    for start, end in _find_parts(text):
         previous_end = spans[-1][1] if spans else 0
         next_start = _skip_space(text, end)
         if next_start == len(text):
@@ -53,6 +56,16 @@ def find_injected(text: str) -> list[tuple[int, int]]:
         else:
             spans.append((start, next_start if start == previous_end or text[start - 1].isspace() else end))
     return spans
+
+
+def _find_parts(text: str) -> Iterator[tuple[int, int]]:
+    """Yield the elements, and the contexts between them."""
+    position = 0
+    for start, end in (*(_find_elements(text) if _TAG.search(text) else ()), (len(text), len(text))):
+        yield from ((position + first, position + last) for first, last in find_quoted_contexts(text[position:start]))
+        if start < end:
+            yield start, end
+        position = end
 
 
 def _find_elements(text: str) -> Iterator[tuple[int, int]]:
