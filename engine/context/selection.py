@@ -17,7 +17,7 @@ from engine.context.messages import Message, Sentence, find_terms
 from engine.context.omissions import Omission, find_omission, is_turn_between_people, select_likely
 from engine.context.request import Request
 from engine.context.standing import ProfileStatement, may_reverse
-from engine.context.surroundings import find_continuation, find_needed
+from engine.context.surroundings import find_continuation, find_later_correction, find_needed
 from engine.context.text import MAX_SHOWN_DOUBTS
 from engine.read.doubts import Doubt
 from engine.search.weights import SELECTION_WEIGHTS
@@ -51,6 +51,9 @@ class Selection:
         unit = Unit(statement=statement)
         add_later = self._add_reversal if statement.is_always else self._add_later
         add_later(unit, statement.sentence, statement.line.fact.root)
+        for correction in find_later_correction(self._corpus, statement.sentence):
+            unit.sentences.setdefault(correction, Cause(Reason.LATER, statement.line.fact.root))
+            unit.later += [] if correction.message in unit.later else [correction.message]
         self._add_doubts(unit, statement.line.doubts[:MAX_SHOWN_DOUBTS], statement.line.fact.root)
         return self._draft.add(unit, int(share * self._max_bytes))
 

@@ -5,7 +5,7 @@ from collections.abc import Iterator
 from itertools import islice, takewhile
 
 from engine.context.corpus import Corpus
-from engine.context.messages import Message, Sentence
+from engine.context.messages import NEGATIONS, Message, Sentence
 from engine.text.english import cues
 from engine.text.labels.labels import Act
 from engine.text.names import count_names
@@ -17,6 +17,7 @@ _MAX_ANSWER_TERMS = 3
 """Words with a meaning up to which a reply says nothing without its question."""
 _MAX_REFERENCES, _MAX_CORRECTION_DISTANCE = 2, 6
 """Sentences before one that its pronouns may lead to, and those after it among which it may be taken back."""
+_CLEAR_CORRECTION = 0.7
 
 
 def find_needed(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
@@ -131,15 +132,37 @@ def _find_corrections(corpus: Corpus, sentence: Sentence) -> Iterator[Sentence]:
         ),
         1,
     )
-    following = corpus.find_neighbour(message, is_next=True)
-    if following and not _has_same_speaker(following, message):
-        is_asked = following.sentences[-1].is_question  # Then "No, …" answers that.
-        following = None if is_asked else corpus.find_neighbour(following, is_next=True)
-    next_turn = following.sentences[:1] if following and _has_same_speaker(following, message) else []
-    for correction in (*after[:_MAX_CORRECTION_DISTANCE], *next_turn):
+    for correction in (*after[:_MAX_CORRECTION_DISTANCE], *_find_next_turn(corpus, message)):
         if correction.may_correct or Act.CORRECTION in correction.labels:
-            # After "No, wait.", the correction itself is still to come.
-            yield from correction.message.sentences[correction.number :][: 1 if len(correction.terms) > 1 else 2]
+            yield from _complete_correction(correction)
+
+
+def find_later_correction(corpus: Corpus, sentence: Sentence) -> list[Sentence]:
+    """Return the start of the speaker's next message if it corrects this sentence: "That was about my father". It must
+    be clearer than a correction of a match, since every prompt may get it."""
+    message = sentence.message
+    for first in _find_next_turn(corpus, message) if message.is_by_person and message.item.stream else ():
+        correction = _complete_correction(first)
+        terms = {term for each in correction for term in each.terms} - NEGATIONS
+        is_about_it = not terms.isdisjoint(sentence.terms) or terms.isdisjoint(message.terms)
+        if is_about_it and any(Act.CORRECTION in each.labels for each in correction):
+            return correction
+    return []
+
+
+def _find_next_turn(corpus: Corpus, message: Message) -> list[Sentence]:
+    """Return the first sentence of the speaker's next message, unless it answers a question: "No, …"."""
+    following, is_asked = corpus.find_neighbour(message, is_next=True), False
+    if following and not _has_same_speaker(following, message):
+        is_asked = any(each.is_question for each in following.sentences[-1:])
+        following = corpus.find_neighbour(following, is_next=True)
+    first = following.sentences[:1] if following and _has_same_speaker(following, message) else []
+    return [each for each in first if not is_asked or each.labels[Act.CORRECTION] >= _CLEAR_CORRECTION]
+
+
+def _complete_correction(first: Sentence) -> list[Sentence]:
+    """After "No, wait.", the correction itself is still to come."""
+    return first.message.sentences[first.number :][: 1 if len(first.terms) > 1 else 2]
 
 
 def _restricts(sentence: Sentence) -> bool:
