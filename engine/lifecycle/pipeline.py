@@ -27,6 +27,7 @@ from engine.lifecycle.batch import (
 from engine.lifecycle.contradiction_proposals import propose_replacements
 from engine.lifecycle.entity_names import find_new_names, parse_events
 from engine.lifecycle.fact_finder import plan_facts
+from engine.lifecycle.forgetting.step import honour_pleas
 from engine.lifecycle.memory_planner import plan_memories
 from engine.lifecycle.outdated_facts import link_outdated_facts
 from engine.lifecycle.owner_entities import merge_own_entities, read_own_names
@@ -94,6 +95,7 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
         if is_long and step in _SLOW_STEPS:
             yield
         step(context, batch)
+    yield from honour_pleas(context, reader.model, batch)
     yield from track_batch(context, reader, batch)
     record_progress(context, batch)
 

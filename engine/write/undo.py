@@ -25,6 +25,7 @@ from engine.model.events import (
     RelationsErased,
     VersionsErased,
 )
+from engine.model.pleas import read_erased_ids
 from engine.model.record_format import Record
 from engine.model.state import ItemState, RelationState
 from engine.refusals import RefusedError
@@ -122,7 +123,8 @@ def _read_changes(data: StoredItems, records: Sequence[Record]) -> dict[str, _Ch
                     continue
             assert current, "what a record changed is in the index"
             earlier_change = changes.get(event.id)
-            if earlier_change and earlier_change.end < record.position:
+            is_plea = isinstance(current, ItemState) and read_erased_ids(current)
+            if earlier_change and earlier_change.end < record.position and not is_plea:
                 problems += _changes_between(earlier_change, previous, record.position)
             # A previous version that ended before this record was retired: the record restored it.
             before = previous if previous and previous.died == record.position else None
@@ -188,6 +190,8 @@ def _later_changes(changes: Iterable[_Change]) -> Iterator[Problem]:
         if any(isinstance(state, ItemState) and state.erased for state in (before, current)):
             yield Problem("ERASED", f"the content of `{current.id}` was erased since", "position", "it is gone")
             continue
+        if before is None and isinstance(current, ItemState) and read_erased_ids(current):
+            continue  # Who has rejected the erasure may still want the messages back.
         is_same_version = _number_of(current) == _number_of(event)
         if not is_same_version or current.retired != isinstance(event, ItemRetired | RelationRetired):
             position = current.died if is_same_version else current.born

@@ -1,4 +1,5 @@
-"""Select the records that an undo takes back: one, several of the same principal, or a run of consolidation."""
+"""Select the records that an undo takes back: one, several of the same principal, those of a plea to forget, or a run
+of consolidation."""
 
 from collections.abc import Sequence
 
@@ -7,6 +8,8 @@ import orjson
 
 from engine.limits import Limits
 from engine.model.commands import CONSOLIDATION_ID, FoldState, Principal, RecordVectors, Undo
+from engine.model.events import ItemRecorded
+from engine.model.pleas import PLEAS_ID
 from engine.model.record_format import Record
 from engine.refusals import RefusedError
 from engine.write.erasure.stored_items import StoredItems
@@ -30,7 +33,7 @@ def select_records(data: StoredItems, command: Undo, principal: Principal, limit
     if record is None or record.position != position:
         raise RefusedError(unknown_record(position))
     if command.through is None:
-        return [record]
+        return _read_records_of_plea(data, record) if record.actor == PLEAS_ID else [record]
     if command.through < position:
         message = f"`through` is {command.through}, and `position` is {position}"
         raise RefusedError(invalid("BAD_SELECTION", message, "through", "give the first position in `position`"))
@@ -39,6 +42,13 @@ def select_records(data: StoredItems, command: Undo, principal: Principal, limit
 
 def unknown_record(position: int) -> Refusal:
     return not_found("record", str(position), "position")
+
+
+def _read_records_of_plea(data: StoredItems, record: Record) -> list[Record]:
+    """Return all records that have hidden something for the same plea. Each has a version of its proposal."""
+    roots = (each.root for each in record.events if isinstance(each, ItemRecorded) and each.kind == "Proposal")
+    records = (data.record(version.born) for root in roots for version in data.versions(root))
+    return [each for each in records if each.actor == PLEAS_ID] or [record]
 
 
 def _find_run(data: StoredItems, id_: str, principal: Principal) -> tuple[int, int]:

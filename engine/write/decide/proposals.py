@@ -30,6 +30,7 @@ from engine.model.commands import (
     Values,
 )
 from engine.model.events import ItemRecorded, ItemRetired, RelationRetired
+from engine.model.pleas import PLEAS_ID, is_erasure_proposal
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import FrozenModel, ItemReference
 from engine.model.state import ItemState
@@ -63,6 +64,8 @@ def propose(view: DecisionView, command: Propose, principal: Principal) -> Decis
         if link.kind != "DERIVED_FROM" or link.new_entity:
             message = "a proposal has no other relations than DERIVED_FROM, to existing items"
             raise RefusedError(invalid("INVALID_VALUE", message, f"links[{index}]", "put other links into `input`"))
+    if principal.id == PLEAS_ID:  # It alone proposes erasures.
+        return items.create_item(view, command, principal)
     proposed_command = _parse_proposed_command(command.command, command.input)
     if fields := _remove_foreign_owner(view, proposed_command, command.input, principal):
         command = command.model_copy(update={"input": fields})
@@ -73,7 +76,7 @@ def propose(view: DecisionView, command: Propose, principal: Principal) -> Decis
 
 def check_revision(view: DecisionView, command: ReviseItem, decision: Decision, principal: Principal) -> None:
     """Refuse a correction after which a proposal reaches further than the principal does."""
-    proposal = decision.events[0] if decision.events else None
+    proposal = decision.events[0] if decision.events and principal.id != PLEAS_ID else None
     if isinstance(proposal, ItemRecorded) and proposal.kind == "Proposal" and command.set.keys() & {"command", "input"}:
         proposed_command = _read_command(proposal.properties)
         if isinstance(proposed_command, NewItem):
@@ -139,6 +142,9 @@ def accept_proposal(
     """Carry out the proposed command with the permissions of the principal. The ids are those of the proposal and of
     what the command returns."""
     proposal = _find_open_proposal(view, command, command.if_version, principal)
+    if is_erasure_proposal(proposal.properties):
+        message = f"`{proposal.id}` proposes an erasure, which can't be part of a record with other writes"
+        raise RefusedError(invalid("OWN_COMMAND", message, "id", "accept it alone, with the mutation `acceptProposal`"))
     proposed_command = _read_command(proposal.properties)
     text = proposal.properties.get("text")
     if (

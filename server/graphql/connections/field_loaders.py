@@ -7,6 +7,7 @@ from typing import Any
 
 import numpy as np
 
+from engine.forgetting.item_echoes import find_item_echoes
 from engine.journal import provenance
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState
@@ -182,6 +183,13 @@ def _restatements(builder: ResponseBuilder, parents: Sequence[ItemState], field:
     return lambda state: [items[each.root] for each in restatements.get(state.root, ())]
 
 
+def _echoes(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
+    echoes = {state.root: builder.unwrap(find_item_echoes(builder.view, state), []) for state in parents}
+    states = {state.root: state for own in echoes.values() for state in own}
+    items = dict(zip(states, builder.items(list(states.values()), field.inner), strict=True))
+    return lambda state: [items[each.root] for each in echoes[state.root]]
+
+
 def _retirement(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     changes = provenance.read_endings(builder.view.index.db, parents)
     return lambda state: Change(**change_fields(changes[state.dense])) if state.dense in changes else None
@@ -199,6 +207,7 @@ FIELD_LOADERS: Mapping[str, FieldLoader] = {
     "context": related.stream_context,
     "contradictedBy": related.related_items("CONTRADICTS", "in"),
     "derivedItems": _derived_items,
+    "echoes": _echoes,
     "entities": related.related_items("MENTIONS", "out", "Entity"),
     "counts": _run_counts,
     "eventCount": _stream_activity,

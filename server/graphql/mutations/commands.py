@@ -10,10 +10,13 @@ from typing import Any, get_origin
 import strawberry
 
 from engine.model.command_parsing import parse_command
-from engine.model.commands import Command, CreateGrant, RecordEvents
+from engine.model.commands import AcceptProposal, Command, CreateGrant, EraseItem, RecordEvents
+from engine.model.pleas import read_erased_ids
 from engine.model.record_format import Receipt as WriteReceipt
+from engine.model.state import ItemState
 from engine.query.grant_query import add_query_results
 from engine.read.read_options import ReadOptions
+from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.connections.listing import vector_stores
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -95,7 +98,28 @@ async def _run_command(context: Context, command: type[Command], input_: Any) ->
         )
     if isinstance(parsed_command, Refusal):
         return parsed_command
+    if isinstance(parsed_command, AcceptProposal):
+        return await _accept_proposal(context, parsed_command, input_.idempotency_key)
     return await context.write(parsed_command, input_.idempotency_key)
+
+
+async def _accept_proposal(context: Context, command: AcceptProposal, key: str | None) -> WriteReceipt | Refusal:
+    """Accept a proposal. An erasure is a record of its own, and erases its proposal too."""
+
+    def find_proposal(tenant: Tenant) -> ItemState | None:
+        with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
+            return view.item(command.id) if command.id else None
+
+    proposal = await context.run_on_tenant(find_proposal)
+    is_current = isinstance(proposal, ItemState) and command.if_version in (None, proposal.version)
+    if (
+        isinstance(proposal, ItemState)
+        and is_current
+        and "decision" not in proposal.properties
+        and (ids := read_erased_ids(proposal))
+    ):
+        return await context.write(EraseItem(ids=(proposal.id, *ids), reason=command.reason), key)
+    return await context.write(command, key)
 
 
 async def _read_written(

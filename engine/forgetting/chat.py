@@ -1,0 +1,112 @@
+"""The messages among which the matter of a plea is looked for, and how alike their sentences are."""
+
+from collections.abc import Iterable, Sequence, Set
+from dataclasses import dataclass
+from enum import Enum, auto
+from functools import cache, cached_property
+from itertools import pairwise, takewhile
+from typing import Protocol, TypeAlias
+
+import numpy as np
+
+from engine.context.messages import NEGATIONS, find_terms
+from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.english import pleas as words
+from engine.tracking.turns import PhraseModel
+
+MAX_COMPARED = 40
+"""Sentences of a text whose vectors are computed. Those of a longer one are compared by their words."""
+SITTING = 3 * 3_600_000_000
+"""Microseconds without a message after which "that" and "this chat" no longer reach back."""
+_STEM = 5
+
+
+class Speaker(Enum):
+    OWNER = auto()
+    ASSISTANT = auto()
+    """Also a tool."""
+    OTHER = auto()
+    """Another person in a group."""
+    NOTE = auto()
+    """A memory that a program has stored."""
+
+
+@dataclass(eq=False)
+class ChatMessage:
+    """`id` is that of its event, or of a note. `time` is in microseconds."""
+
+    id: str
+    text: AnnotatedText
+    speaker: Speaker
+    time: int
+
+    @cached_property
+    def statements(self) -> list[AnnotatedSentence]:
+        """The sentences with a word that means something."""
+        return [each for each in self.text.sentences if read_terms(each.text)]
+
+
+Chat: TypeAlias = Sequence[ChatMessage]
+"""Adjacent messages of one conversation in their order, also those that were forgotten."""
+
+
+class Archive(Protocol):
+    """The memory of one owner."""
+
+    def read_chat(self, message: ChatMessage) -> Chat:
+        """Return a message with those around it."""
+
+    def search(self, text: str, before: ChatMessage) -> Sequence[ChatMessage]:
+        """Return the earlier messages and notes that match a text best, by their meaning or their words."""
+
+    def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
+        """Return the last messages before one, of any conversation, the oldest first."""
+
+
+def read_terms(text: str) -> frozenset[str]:
+    """Return the terms of a text that may tell what it is about."""
+    return find_terms(text.replace("’", "").replace("'", "")) - _read_empty_terms()
+
+
+def join_terms(sentences: Iterable[AnnotatedSentence]) -> frozenset[str]:
+    return frozenset(term for each in sentences for term in read_terms(each.text))
+
+
+def compare(model: PhraseModel, texts: Sequence[str], others: Sequence[str]) -> float:
+    """Return the cosine of the most similar pair; 0 without an embedder."""
+    if not (texts and others):
+        return 0
+    return float(np.max(model.embed(texts[-MAX_COMPARED:]) @ model.embed(others[-MAX_COMPARED:]).T))
+
+
+def measure_secrecy(model: PhraseModel, sentences: Iterable[AnnotatedSentence]) -> float:
+    """Return how much any of the sentences is like those that people regret."""
+    return compare(model, list_texts(sentences), words.SECRETS)
+
+
+def measure_overlap(terms: Set[str], others: Set[str]) -> float:
+    """Return 0 without a common term, and 1 from two on, or for the only one. "Pregnancy" is as good as "pregnant"."""
+    stems = {term[:_STEM] for term in terms}
+    return min(1, len(stems & {term[:_STEM] for term in others}) / min(len(stems), 2)) if stems else 0
+
+
+def list_texts(sentences: Iterable[AnnotatedSentence]) -> list[str]:
+    return [each.text for each in sentences]
+
+
+def find_replies(chat: Chat, message: ChatMessage) -> list[ChatMessage]:
+    """Return what the assistant says between a message and the next one of a person."""
+    following = chat[chat.index(message) + 1 :]
+    count = next((n for n, each in enumerate(following) if each.speaker is not Speaker.ASSISTANT), len(following))
+    return list(following[:count])
+
+
+def read_sitting(chat: Chat, message: ChatMessage) -> list[ChatMessage]:
+    """Return the messages before one, from the last back to a long pause."""
+    pairs = pairwise(chat[chat.index(message) :: -1])
+    return [earlier for _, earlier in takewhile(lambda pair: pair[0].time - pair[1].time <= SITTING, pairs)]
+
+
+@cache
+def _read_empty_terms() -> frozenset[str]:
+    return find_terms(words.PLEA_WORDS) | NEGATIONS

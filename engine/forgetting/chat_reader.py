@@ -1,0 +1,115 @@
+"""Read the conversations of one owner as the chats in which a plea looks for its matter."""
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from engine.forgetting.chat import Chat, ChatMessage, Speaker
+from engine.model.documents import is_section
+from engine.model.key_scopes import item_scope
+from engine.model.references import DOMAINS
+from engine.model.state import ItemState
+from engine.model.transcript import is_transcript_only
+from engine.projections.columns.visibility import Numbers
+from engine.read.read_view import ReadView
+from engine.read.tracked_items import list_own_versions
+from engine.text.annotated_text import AnnotatedText
+from engine.text.corrections import still_says
+from engine.text.event_text import read_content
+from engine.text.speakers import is_from_owner, is_from_person
+from engine.tracking.turns import PhraseModel
+
+CHAT_EVENTS = 60
+"""Events on each side of a message that count as its chat."""
+_LAST_EVENTS, _HITS, _MIN_COSINE = 30, 10, 0.2
+_MAX_CHARACTERS = 20_000
+"""Of a longer message only the start is read. If that is forgotten whole, so is the rest."""
+
+
+class ChatReader:
+    """An `Archive` of the private messages and notes of an owner in one domain. It has no documents. It reads events,
+    so that a message keeps its place after its memory is forgotten."""
+
+    def __init__(self, view: ReadView, owner: str, domain: str, model: PhraseModel) -> None:
+        self._view, self._owner, self._domain, self._model = view, owner, DOMAINS.index(domain), model
+        self._messages: dict[str, ChatMessage] = {}
+        self._items: dict[ChatMessage, ItemState] = {}
+
+    def read(self, item: ItemState) -> ChatMessage:
+        """Return the message of an event, or of a memory that quotes none."""
+        if item.id not in self._messages:
+            text = AnnotatedText(self._read_text(item)[:_MAX_CHARACTERS], str(item.properties.get("author") or ""))
+            self._messages[item.id] = message = ChatMessage(item.id, text, _find_speaker(item), item.valid_from)
+            self._items[message] = item
+        return self._messages[item.id]
+
+    def find_item(self, message: ChatMessage) -> ItemState:
+        return self._items[message]
+
+    def find_memory(self, message: ChatMessage) -> ItemState | None:
+        """Return the current memory of a message."""
+        return self._find_memory(self._items[message])
+
+    def read_chat(self, message: ChatMessage) -> Chat:
+        item = self._items[message]
+        if item.kind != "Event":
+            return [message]
+        events = self._view.scope.visible_in_stream(item.stream, "Event")
+        index = int(events.searchsorted(item.dense))
+        return self._read_events(events[max(0, index - CHAT_EVENTS) : index + CHAT_EVENTS + 1])
+
+    def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
+        return self._read_events(self._list_earlier("Event", before)[-_LAST_EVENTS:])
+
+    def search(self, text: str, before: ChatMessage) -> Sequence[ChatMessage]:
+        """The view needs the stores of texts and vectors."""
+        view, mask = self._view, np.zeros(self._view.scope.count, np.bool_)
+        mask[self._list_earlier("Memory", None)] = True
+        hits = [view.stores.texts.query(text, frozenset([self._owner])).search(mask=mask, limit=_HITS)]
+        if view.embedder:
+            vectors = self._model.embed([text])
+            hits += view.stores.vectors.find_similar(
+                view.embedder.model, vectors, mask=mask, min_cosine=_MIN_COSINE, limit=2 * _HITS
+            )
+        memories = view.items(list(dict.fromkeys(dense for versions, _ in hits for dense in versions.tolist())))
+        items = (self._find_event(memory) or memory for memory in memories if not is_section(memory))
+        return [self.read(item) for item in items if item.root < self._items[before].root]
+
+    def _list_earlier(self, kind: str, before: ChatMessage | None) -> Numbers:
+        column, versions = self._view.scope.columns.column, list_own_versions(self._view.scope, self._owner, kind)
+        versions = versions[column("domain")[versions] == self._domain]
+        earlier: Numbers = versions[versions < self._items[before].dense] if before else versions
+        return earlier
+
+    def _read_events(self, versions: Numbers) -> list[ChatMessage]:
+        events = self._view.items(versions.tolist())
+        return [self.read(event) for event in events if not (is_section(event) or is_transcript_only(event))]
+
+    def _read_text(self, item: ItemState) -> str:
+        """Return the words of a message: those of its memory if somebody has corrected that."""
+        memory = self._find_memory(item)
+        if item.kind != "Event":
+            return str(item.properties.get("text") or "")
+        content, correction = read_content(item), str(memory.properties.get("text")) if memory else ""
+        return correction if memory and memory.version > 1 and not still_says(content, correction) else content
+
+    def _find_memory(self, item: ItemState) -> ItemState | None:
+        root = (
+            self._view.index.root_by_key(item_scope("Memory", item.owner), item.id)
+            if item.kind == "Event"
+            else item.root
+        )
+        versions = self._view.scope.visible_versions(np.array([root if root < self._view.scope.count else 0]))
+        return next(iter(self._view.items(versions[versions > 0].tolist())), None)
+
+    def _find_event(self, memory: ItemState) -> ItemState | None:
+        key = str(memory.properties.get("external_key"))
+        return self._view.item(key) if key.startswith("evt_") else None
+
+
+def _find_speaker(item: ItemState) -> Speaker:
+    if item.kind != "Event":
+        return Speaker.NOTE
+    if not is_from_person(item):
+        return Speaker.ASSISTANT
+    return Speaker.OWNER if is_from_owner(item) else Speaker.OTHER

@@ -1,0 +1,150 @@
+"""Decide whether a message is a plea, and what that is about.
+
+The likeliest candidate is the anchor: an earlier sentence of the person, or what comes with or after the plea. The
+person's sentences around it that are about the same belong to the matter too.
+"""
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from engine.forgetting.anchor import Anchor
+from engine.forgetting.candidates import Candidate, Candidates
+from engine.forgetting.chat import (
+    MAX_COMPARED,
+    SITTING,
+    Archive,
+    Chat,
+    ChatMessage,
+    Speaker,
+    list_texts,
+    measure_secrecy,
+    read_terms,
+)
+from engine.forgetting.pleas import Plea, normalize
+from engine.forgetting.weights import MATTER_WEIGHTS, PLEA_WEIGHTS, score, to_probability
+from engine.text.annotated_text import AnnotatedSentence
+from engine.text.english import pleas as words
+from engine.text.labels.labels import Act
+from engine.tracking.turns import PhraseModel
+
+_CLEAR_PLEA, _POSSIBLE_PLEA = 0.6, 0.4
+_CLEAR_MATTER, _POSSIBLE_MATTER = 0.4, 0.15
+"""Probabilities from which something is hidden, and from which that is proposed."""
+_SECOND_MATTER = 0.3
+"""The probability from which a further candidate is part of the matter."""
+_MIN_TOLD_TERMS = 3
+"""Words with a meaning from which the sentence of a plea also tells its matter."""
+
+
+@dataclass(slots=True)
+class Matter:
+    """The person's sentences to forget, with those of the plea. If it isn't clear, they are a guess.
+    `is_open`: it is told with or after the plea, and may go on. `is_everything`: all that is known of the person."""
+
+    sentences: dict[ChatMessage, list[AnnotatedSentence]] = field(default_factory=dict)
+    is_clear: bool = True
+    is_open: bool = False
+    is_everything: bool = False
+
+    def add(self, message: ChatMessage, sentences: Sequence[AnnotatedSentence]) -> None:
+        if found := {*self.sentences.get(message, ()), *sentences}:
+            self.sentences[message] = sorted(found, key=lambda each: each.number)
+
+
+def is_possible(plea: Plea) -> bool:
+    """Return whether a plea could count, if it had the best of matters. Only then is that looked for."""
+    return measure_plea(plea, Candidate({"secret": 0.6, "meaning": 0.7})) >= _POSSIBLE_PLEA
+
+
+def measure_plea(plea: Plea, anchor: Candidate) -> float:
+    """Return how likely it is one. "Delete that" is more so after a confession than after a shopping list."""
+    secrecy = max(anchor.signals.get(name, 0) for name in ("secret", "secret in the reply", "ahead, by its secret"))
+    signals = {**plea.signals, "secret matter": secrecy, "named matter": anchor.signals.get("meaning", 0)}
+    return to_probability(score(signals, PLEA_WEIGHTS))
+
+
+def rank_candidates(candidates: Sequence[Candidate]) -> list[tuple[Candidate, float]]:
+    """Return the best candidate of each message with the probability of that message, the likeliest first."""
+    odds = [math.exp(score(each.signals, MATTER_WEIGHTS)) for each in candidates]
+    groups: dict[object, list[int]] = {}
+    for index, each in enumerate(candidates):
+        groups.setdefault(each.message or each.is_ahead, []).append(index)
+    ranked = (
+        (candidates[max(it, key=odds.__getitem__)], sum(odds[n] for n in it) / sum(odds)) for it in groups.values()
+    )
+    return sorted(ranked, key=lambda each: -each[1])
+
+
+def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: PhraseModel) -> Matter | None:
+    """Return what a plea is about; None if it is likely none, or about nothing that the person has told."""
+    candidates, clauses = Candidates(message, plea, archive, model), " ".join(plea.clauses)
+    ranked = rank_candidates(list(candidates))
+    # That the matter is unknown is no reason to pass over a fair guess.
+    guesses = (each for each, share in ranked if (each.message or each.is_ahead) and share >= _POSSIBLE_MATTER)
+    best = next(guesses, ranked[0][0])
+    if (probability := measure_plea(plea, best)) < _POSSIBLE_PLEA:
+        return None
+    if words.EVERYTHING.search(clauses):
+        return Matter(is_clear=False, is_everything=True)
+    speakers = {each.speaker for each in candidates.sitting}
+    is_to_person = Speaker.OTHER in speakers and Speaker.ASSISTANT not in speakers
+    matter = Matter(is_clear=probability >= _CLEAR_PLEA and not is_to_person)
+    if words.CONVERSATION.search(clauses) and not read_terms(words.CONVERSATION.sub("", candidates.topic)):
+        for each in (message, *candidates.sitting):
+            matter.add(each, each.text.sentences)
+    elif best.message:
+        _add_earlier(matter, candidates, best, ranked, model)
+    elif not matter.is_clear or (not best.is_ahead and _is_rule(plea, model)):
+        return None  # A rule such as "never store my passwords" stays.
+    if matter.is_clear:
+        matter.add(message, candidates.own)
+        if best.is_ahead:
+            _add_following(matter, message, plea, candidates.chat, model)
+    return matter
+
+
+def _add_earlier(
+    matter: Matter,
+    candidates: Candidates,
+    best: Candidate,
+    ranked: Sequence[tuple[Candidate, float]],
+    model: PhraseModel,
+) -> None:
+    """Add the likely candidates with what is about the same. A note of a program is never clear."""
+    named = [each.message for each, _ in ranked if each.message and each.signals["words"]]
+    for each, share in ranked:
+        if each.message and each.sentence and (each is best or share >= _SECOND_MATTER):
+            anchor = Anchor(each.message, each.sentence, candidates.read_chat(each.message), candidates.topic, model)
+            for message, sentence in anchor.find_related(named, candidates.message):
+                matter.add(message, [sentence])
+    share = sum(share for each, share in ranked if each.message in matter.sentences)
+    matter.is_clear &= share >= _CLEAR_MATTER and all(each.speaker is Speaker.OWNER for each in matter.sentences)
+
+
+def _add_following(matter: Matter, message: ChatMessage, plea: Plea, chat: Chat, model: PhraseModel) -> None:
+    """Add what the person tells with or after a plea that comes first."""
+    matter.is_open, first, chat = True, plea.sentences[0].number, chat[chat.index(message) :]
+    told = [each for each in message.statements if each.number > first and each not in plea.sentences]
+    told = [*plea.sentences, *told] if _tells_matter(plea) else told
+    following = (each for each in chat[1:] if each.speaker is Speaker.OWNER and each.statements)
+    teller = message if told else next((each for each in following if each.time - message.time <= SITTING), None)
+    if teller is not None:
+        anchor = max((told or teller.statements)[:MAX_COMPARED], key=lambda each: measure_secrecy(model, [each]))
+        for each, sentence in Anchor(teller, anchor, chat, "", model).find_related((), None):
+            if each is not message or sentence.number >= first:
+                matter.add(each, [sentence])
+
+
+def _is_rule(plea: Plea, model: PhraseModel) -> bool:
+    return any(model.classify(each.text)[Act.INSTRUCTION] >= _CLEAR_PLEA for each in plea.sentences)
+
+
+def _tells_matter(plea: Plea) -> bool:
+    """Return whether the sentence of a plea has its matter: "Don't save this, but I have asthma"."""
+    text = normalize(" ".join(list_texts(plea.sentences)))
+    if words.AHEAD.search(text):
+        return bool(words.SPEAKER.search(rest := text.partition(":")[2]) and read_terms(rest))
+    for clause in plea.clauses:
+        text = text.replace(clause, "")
+    return len(read_terms(text)) >= (1 if words.SPEAKER.search(text) else _MIN_TOLD_TERMS)

@@ -1,0 +1,99 @@
+"""The weights of the signals by which a plea and its matter are found. Signals are from 0 to 1, unless noted.
+
+`PLEA_WEIGHTS` are chosen so that the common wordings are certain. `./run train pleas --write` fits the others, and
+keeps their signs.
+"""
+
+import math
+from collections.abc import Mapping
+
+PLEA_WEIGHTS = {
+    "bias": -3.6,
+    "label": 0.8,  # from -1 to 1
+    "label of the clause": 0.8,
+    "memory": 3.8,  # "from your records", "don't remember"
+    "told object": 2.0,  # "what I said", "the part about"
+    "pronoun": 1.2,
+    "own object": 1.2,  # "my address"
+    "forbids keeping": 2.1,
+    "forget": 2.1,
+    "erase": 1.3,
+    "no verb": 1.3,  # The label alone has found it.
+    "request": 0.3,
+    "polite": 0.7,
+    "regret": 1.6,
+    "earlier words": 0.6,
+    "other place": -2.5,  # "from the list"
+    "replacement": -3.0,  # "let's", "instead"
+    "writing": -2.0,
+    "question": -2.0,
+    "goes on": -0.3,
+    "change": -1.0,
+    "secret matter": 4.0,
+    "named matter": 2.0,
+}
+"""Their sum is the logit of a plea."""
+
+MATTER_WEIGHTS = {
+    "unknown": 1.6,
+    "unknown, if named": 4.3,
+    "ahead": 2.4,
+    "ahead, by its words": 3.5,
+    "ahead, after a colon": 1.2,
+    "ahead, as this": 2.0,
+    "ahead, with earlier words": -1.7,
+    "ahead, by its secret": 3.0,
+    "ahead, by its length": 1.1,
+    "meaning": 5.7,
+    "meaning of the reply": 3.9,
+    "words": 0.6,
+    "words of the reply": 0.1,
+    "meaning of the message": 4.1,
+    "words of the message": 1.0,
+    "secret": 3.4,
+    "secret in the reply": 3.4,
+    "confided": 0.9,
+    "length": 2.3,
+    "request": -0.5,
+    "lasting": -1.2,
+    "same message": 0.1,
+    "other sitting": -0.1,
+    "other sitting, if first": 0.7,
+    "other sitting, if dated": 1.3,
+    "distance in other sittings": -2.2,
+    "last": 0.1,
+    "last, if bare": 0.2,
+    "distance, if bare": -0.6,
+    "first": 1.6,
+    "ahead, with more": 1.0,
+    "ahead, at the start": 0.7,
+}
+"""A plea chooses among its candidates by the exponentials of their sums."""
+
+RELATED_WEIGHTS = {
+    "bias": -5.2,
+    "same message": 2.5,
+    "next message": 0.1,
+    "meaning": 3.5,
+    "meaning of the reply": 3.0,
+    "words": 0.1,
+    "named": 4.7,
+    "named by its words": 2.0,
+    "secret": 8.1,
+    "new subject": -0.6,
+    "same subject": 1.8,
+    "lasting": -3.4,
+    "secret in the reply": 1.6,
+    "before a bare plea": 0.4,
+    "health": -0.1,
+    "request": 2.9,
+}
+"""Their sum is the logit that a sentence is about the same as the anchor."""
+
+
+def score(signals: Mapping[str, float], weights: Mapping[str, float]) -> float:
+    return sum(weights[name] * value for name, value in signals.items())
+
+
+def to_probability(logit: float) -> float:
+    return 1 / (1 + math.exp(-logit))

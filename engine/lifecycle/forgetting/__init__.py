@@ -1,0 +1,1 @@
+"""The step of consolidation that honours pleas to forget."""

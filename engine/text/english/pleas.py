@@ -1,0 +1,202 @@
+"""The grammar of a plea to forget. All patterns are for texts in lower case without apostrophes."""
+
+import re
+
+from engine.text.english.cues import any_of
+
+_YOU, _YOUR = r"(?:you|u|ya)", r"(?:your|ur|yr)"
+_FILLER = (
+    r"(?:please|pls|plz|kindly|just|now|then|also|simply|maybe|actually|ever|even|really|completely|permanently|"
+    r"totally|entirely|possibly|perhaps|quietly|bother|go|try to|go ahead and|like|ok|okay)"
+)
+_FILLERS = rf"(?:{_FILLER} ){{0,3}}"
+_STORE = r"(?:memor(?:y|ies)|records?|notes|files?|logs?|history|profile|brain|head|mind|system|database|storage)"
+_YOUR_STORE = rf"{_YOUR} (?:[\w-]+ ){{0,2}}?{_STORE}"
+
+CLAUSE_BREAK = re.compile(
+    r"[,;:!?()—–]|\.(?!\w)| - |\s(?=(?:but|because|bc|cos|cuz|since|as i|as its|so that|otherwise|in case)\b)"
+)
+
+# Verbs
+
+REMOVING = any_of(
+    "forget, (?<=you )forgot, un(?:remember|learn|hear|see|know|save), delete, erase, wipe, remove, purge, expunge, "
+    "(?<=mind )(?:forgett|delet|eras|wip|remov)ing, scrub, strike, redact, discard, destroy, clear, drop, bin, ditch, "
+    r"dump, nuke, lose, scrap, shred, trash, toss, get rid, (?:take|leave|keep|rub|cross|throw) (?:\S+ ){0,9}?"
+    r"(?:out|off|away)"
+)
+KEEPING = any_of(
+    r"(?:remember|keep|retain|record)(?:ing)?, (?:sav|stor|not)(?:e|ing), memori[sz]e, persist, log(?:ging)?, file, "
+    r"add(?:ing)?(?=.* memory), (?:hold|hang)(?:ing)? on(?: ?to)?, (?:write|put|jot|take) (?:\S+ ){0,5}?down, "
+    r"make (?:a|any) (?:note|record), bring(?:ing)? (?:\S+ ){0,6}?up, mention(?:ing)? (?:\S+ ){0,6}?again"
+)
+"""A plea commands the first, or forbids the second."""
+MENTAL = any_of(r"un(?:remember|learn|hear|know), remembering, memori[sz]e, retain(?:ing)?, expunge")
+"""Verbs whose object is never a file or a part of a draft."""
+ERASING = any_of(r"forg[eo]t\w*, eras\w+, wip\w+, purg\w+, scrub\w*, delet\w+")
+"""The verbs of removing that are most often used of memory."""
+REMOVED = re.compile(
+    rf"\b(?:(?:want|like|need|prefer|have) (?:\S+ ){{1,12}}?|(?:be|gets?) {_FILLERS})"
+    r"(?:forgotten|deleted|erased|wiped|removed|purged|expunged|scrubbed|struck|stricken|discarded|gone)\b"
+)
+KEPT = re.compile(
+    r"\b(?:(?:want|like|need|wish|prefer|rather) (?:\S+ ){1,12}?"
+    rf"|(?:be|being|gets?|is|isnt|arent|wasnt|werent) (?:not )?{_FILLERS})"
+    r"(?:remembered|saved|stored|kept|retained|recorded|logged|noted|written down|brought up)\b"
+)
+
+# The words before a verb
+
+NOT = any_of(
+    r"not, no, never, none, nothing, neither, nor, stop, quit, (?:do|does|did|ca|wo|should|must|need|is|are|was|were)nt"
+)
+FORBIDDING = re.compile(
+    rf"(?:{NOT.pattern}|\bno need (?:for {_YOU} )?to|\b(?:not|dont) (?:need|have) to|\bnot to) {_FILLERS}\Z"
+)
+UNWANTED = re.compile(rf"\b(?:dont|not|never) (?:want|need|wish|like) {_YOU}(?: to)? {_FILLERS}\Z")
+UNABLE = re.compile(r"cant|didnt")
+"""A negation that has lost its "I": "can't remember my PIN"."""
+ASKING = re.compile(
+    r"(?:\b(?:please|pls|plz|kindly|lets)"
+    rf"|\b(?:can|could|would|will|if|rather|prefer|wish|request that|ask that|sure|and) {_YOU}(?: mind)?"
+    rf"|\b{_YOU} (?:to|can|could|may|should|must|(?:need|have|got) to|gotta|better|do)"
+    rf"|\b(?:can|could) we|\b(?:possible|able|way|free|ok|okay) to|\A\W*{_FILLERS}(?:do|{_FILLER})) {_FILLERS}\Z"
+)
+"""With these, it is asked of the listener."""
+SUBJECT = re.compile(
+    r"\b(?:i|ill|id|ive|im|we|well|he|she|they|it|its|people|who|me|us|him|them|to|wanna|gonna|a|the|my|his|her|their|"
+    rf"of|for|called|say|always|often|never|will|would|did|do|does|can|cant|could|should|might|must|{_YOU}) "
+    rf"{_FILLERS}\Z"
+)
+"""With these, it is told of somebody, unless `ASKING` has more of them."""
+_REPORT = (
+    r"\b(?:(?<!\bi )(?<!\bi just )(?:said|says|wrote|writes|texted|goes|reads)|i (?:said|say)(?= oh| no\b| to (?!you))"
+    r"|(?:told|tells|asked|asks|begged) me|something like|saying|translate|(?:tell|text|ask|write) (?:him|her|them)"
+    r"|i (?:nearly|almost))\b"
+)
+REPORTING = re.compile(rf"{_REPORT}(?:[^:]{{0,60}}:.*|,?(?: (?!(?:so|but|i|and)\b)[\w-]+){{0,6}}\W*)\Z")
+"""After these, a plea is somebody else's, or a text to be written."""
+INQUIRING = re.compile(
+    r"\A\W*(?:(?:so|and|but|ok|also|btw|wait) )?(?:(?:how|why|when|where|what|who)s? (?!i\b|about\b)"
+    rf"|(?:do|did|have|are) {_YOU}\b|if i (?:ever )?(?:ask|want)\w*"
+    r"|(?:does|did|will|is|are|was) (?!it possible|it ok)(?:it|s?he|they|this|that|my|our|the|anything)\b)"
+)
+"""A question about memory, which asks for nothing to be done."""
+
+# Objects
+
+MEMORY = re.compile(
+    rf"\b(?:{_YOUR_STORE}|(?:from|in|to|into|of) (?:long.term )?memory|memor(?:y|ies) (?:about|of)|on (?:file|record)"
+    r"|(?:from|off|in|of|on|to) (?:the record|my (?:profile|record|file))"
+    rf"|{_YOU} (?:know|remember|have|hold) (?:about|on))\b"
+)
+"""The listener's memory."""
+OFF_THE_RECORD = re.compile(r"\boff[ -]the[ -]record\b")
+WITHOUT_MEMORY = re.compile(
+    rf"{OFF_THE_RECORD.pattern}|\b(?:out of|off) (?:{_YOUR_STORE}|the record)|\bunsend\b|\bno (?:trace|record) of\b"
+    rf"|{NOT.pattern} (?:\S+ ){{0,5}}?(?:on file|(?:for|in|into|on|to) "
+    rf"(?:{_YOUR_STORE}|my profile|memory|the record))\b"
+    r"|\b(?:pretend|act like|as if|as though) (?:\S+ ){0,2}?(?:never|didnt|hadnt) "
+    r"(?:told|tell|said|say|mention|hear|saw|see|read|typed)"
+    rf"|\A\W*{_YOU} (?:never|didnt) heard?\b|\b(?:dont|not) want {_YOU} to know\b"
+)
+"""A plea without one of the verbs."""
+SAYING = re.compile(
+    r"\b(?:i|ive|id|we) (?:(?:just|ever|have|had|never|already|earlier|hadnt|shouldnt|should|not|really|accidentally) )"
+    r"{0,4}(?:said|told|mentioned|shared|typed|wrote|written|asked|gave|given|sent|pasted|confessed|admitted|described|"
+    r"brought up|let slip|blurted|overshared|disclosed|revealed|talked|discussed)\b"
+)
+"""The speaker refers to their own earlier words."""
+TOLD_OBJECT = re.compile(
+    r"\A\W*(?:about )?(?:that (?:i|im|ive|my|we)\b|(?:i|im|ive) |(?:what|where|why|who|how much) (?:i|we)\b"
+    r"|(?:\S+ ){0,2}?(?:everything|anything|stuff|bit|part|things?|details?|info|information|business) "
+    r"(?:about|re|on|regarding|concerning|with)\b|(?:the|that) (?:\S+ ){1,3}?(?:thing|stuff|business)\b"
+    r"|(?:my|that|the|this) (?:whole |last |previous ){0,2}message)"
+)
+"""What follows a verb if its object is something that was told."""
+PRONOUN_OBJECT = re.compile(
+    r"\A\W*(?:of |about )?(?:(?:all|any|both) (?:of )?)?(?P<pronoun>it|that|this|them|those|these|everything)"
+    rf"(?: (?:all|last|one|bit|part|again|anywhere|either|too|though|tho|info|information|for me|lol|{_FILLER}))*\W*\Z"
+)
+PRONOUN = any_of("it, that, this, them")
+OWN_OBJECT = re.compile(r"\A\W*(?:of |about )?(?:my|our)\b")
+OTHER_PLACE = re.compile(
+    r"\b(?:from|off|out of|in|on|to|into) "
+    rf"(?:(?:his|her|their) |(?:the|my|our|this|that) (?!{_STORE}|chat|conv|future))"
+)
+"""Where else something is to be removed: a list, a draft."""
+CONVERSATION = re.compile(
+    r"\b(?:this|our|todays|tonights|the (?:whole|entire)) (?:whole |entire )?(?:chat|conversation|convo|session)\b"
+)
+EVERYTHING = re.compile(
+    r"\b(?:(?:everything|all)(?: \S+){0,6}? (?:about|on|concerning) me|everything i(?:ve)? (?:ever )?(?:told you|said)"
+    r"|all (?:of )?my (?:personal )?(?:data|information))\W*\Z"
+    rf"|\b{_YOUR} (?:whole|entire) memory"
+)
+
+# The rest of the message
+
+POLITE = any_of("please, pls, plz, kindly")
+REGRET = re.compile(
+    r"\b(?:i (?:\w+ )?(?:shouldnt|should not|didnt mean|wish i|regret)|why did i|oops|whoops|crap|oh no|on reflection|"
+    r"second thoughts?|embarrass\w*|ashamed|mortified|private|confidential|personal|secret|sensitive|uncomfortable|"
+    r"(?:not|wasnt) (?:mine to|meant for))\b"
+)
+WRITING = any_of(
+    "(?<!will )(?<!ill )(?<!i )(?<!dont )(?<!not )write, draft, reply, respond, text, translate, story, song, poem, "
+    "scene, character, script"
+)
+REPLACING = any_of(
+    r"lets, instead, never ?mind, nvm, rather (?:do|have|go), i meant?, wrong (?:window|chat|person), make (?:it|that)"
+)
+"""After these, "forget that" drops an idea or corrects a slip."""
+REVOKING = re.compile(rf"\b(?:but no|on second thoughts?|{_YOU} (?:can|may) (?:keep|remember)|just kidding|jk)\b")
+
+# Where the matter is
+
+AHEAD = re.compile(
+    r"\b(?:next|following|follows|coming up|from here|about to|before i|can i (?:tell|share)"
+    r"|(?:going to|gonna|will|ill) (?:tell|say|share|write|give|type|paste|ask|mention|send))\b"
+    r"(?! (?:time|week|month|year))"
+)
+THIS = re.compile(r"\bthis\b")
+SPEAKER = any_of("i, im, ive, my, we, our, he, she")
+FIRST = any_of("first (?:thing|message|question), at the (?:start|beginning|top)")
+EARLIER = any_of(r"yesterday, earlier, ago, last (?:\w*day|night|week|month|year|time), the other day, once")
+CONFIDING = re.compile(
+    r"\b(?:between (?:us|you and me)|(?:nobody|no one) (?:\w+ ){0,2}?knows|(?:doesnt|dont|not) know(?! what| how| if)"
+    r"|(?:havent|not|never) told|no (?:idea|clue)|unaware|secret\w*|confidential\w*|surprise|confess\w*|ashamed)\b"
+)
+"""Words with which people tell what few others know."""
+PLEA_WORDS = (
+    "forget forgotten unremember delete erase wipe remove purge expunge scrub strike redact discard clear drop bin rid "
+    "scratch toss remember memorize save store keep kept retain record log note file hold bring put use write pretend "
+    "memory history profile trace know mention said say told tell shared typed wrote asked give gave sent pasted "
+    "thing stuff bit part detail info information business message question answer one something everything anything "
+    "nothing none whatever all any whole anywhere here about regarding first next last previous earlier yesterday week "
+    "ago today night now then again ever never anymore want like need rather prefer wish must make way possible stop "
+    "please pls kindly actually really just also either though btw sorry sure second thought god oh ugh yeah nah ok "
+    "okay wait hmm lol dont didnt isnt cant shouldnt hadnt theres thats im ive id youve u ur"
+)
+"""They say nothing about what is to be forgotten."""
+NEW_SUBJECT = re.compile(
+    r"\A\W*(?:\w+\W+){0,3}?(?:also|anyway|anyways|btw|by the way|separately|unrelated|oh and|back to|moving on|"
+    r"(?:another|different|other|new|separate) (?:topic|thing|question|subject|note|matter))\b"
+)
+SAME_SUBJECT = re.compile(
+    r"\A\W*(?:(?:yeah|yes|yep|no|nope|well|ok|okay|and|but|so|honestly|tbh)\W+)*"
+    r"(?:and|but|because|he|hes|she|shes|they|theyre|it|its|that|thats|his|her|their|nobody|no one)\b"
+)
+"""The beginning of a sentence that goes on with the one before it."""
+SECRETS = (
+    "it is a secret, nobody knows and I haven't told anyone", "I confess I lied, I am ashamed",
+    "I was diagnosed with an illness", "I take medication for my mental health", "I am pregnant",
+    "I am addicted to drugs, alcohol or gambling", "I am in debt and can't pay", "my salary and savings",
+    "I cheated, I am in love with somebody else", "we are getting divorced", "my sexuality",
+    "I was arrested and convicted", "I broke the law", "I was fired, or am interviewing for another job",
+    "my home address", "my passport or account number", "confidential company deal", "a surprise for somebody",
+    "my immigration status", "my password", "my friend told me something private about her health",
+    "I said something mean about my family", "I made a serious mistake at work", "my phone number and date of birth",
+    "my religion or political views", "a lawsuit and my lawyer",
+)  # fmt: skip
+"""What people most often wish they hadn't told."""

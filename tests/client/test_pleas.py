@@ -1,0 +1,196 @@
+"""A user's pleas to forget, on a server with the defaults."""
+
+import pytest
+
+import memql
+from memql.client import InvalidInputError, NotFoundError
+
+DEBT = (
+    "between us, I have a lot of debt. I owe 8k on a credit card and Tom doesn't know",
+    "That sounds stressful. StepChange gives free advice on the 8k credit card debt.",
+    "actually please forget that, i dont want it saved anywhere",
+    "Okay, I've forgotten the credit card.",
+)
+PROPOSALS = (
+    "MATCH (p:Proposal) WHERE p.category = 'plea' AND p.decision IS NULL RETURN p.id AS id, p.command AS command"
+)
+
+
+def tell(user, *texts, conversation="default", is_at_once=False):
+    """Add messages of the user and of the assistant in turn. Each is consolidated before the next, as in a chat."""
+    messages = [("assistant" if index % 2 else "user", text) for index, text in enumerate(texts)]
+    for part in [messages] if is_at_once else messages:
+        user.add(part, conversation=conversation)
+        user.memories(limit=1)
+
+
+def list_memories(user):
+    return [memory.text for memory in user.memories()]
+
+
+def list_proposals(user):
+    return [(row["id"], row["command"]) for row in user.query(PROPOSALS)]
+
+
+def mutate(user, name, **fields):
+    kind = name[0].upper() + name[1:]
+    operation = f"mutation ($input: {kind}Input!) {{ {name}(input: $input) {{ __typename ... on Receipt {{ ids }} }} }}"
+    return user.graphql(operation, {"input": fields})[name]
+
+
+def read_audit(user):
+    query = '{ audit(actor: "memql:pleas", first: 10) { nodes { position } } }'
+    return [node["position"] for node in user.graphql(query)["audit"]["nodes"]]
+
+
+@pytest.mark.parametrize("is_at_once", [False, True])
+def test_plea_hides_its_matter_with_the_echoes(ann, is_at_once):
+    tell(ann, "I am allergic to nuts.", "I will avoid nuts.", *DEBT, "I play the oboe.", is_at_once=is_at_once)
+    assert list_memories(ann) == ["I am allergic to nuts.", "I will avoid nuts.", "I play the oboe."]
+    for request in ("draft a message to Tom about our money for next year", "what do you know about me?"):
+        text = ann.context(request).text
+        assert "allergic to nuts" in text
+        assert not [word for word in ("debt", "8k", "credit", "forget") if word in text]
+    assert len(ann.conversation().messages()) == 7
+    assert [command for _, command in list_proposals(ann)] == ["EraseItem"]
+
+
+@pytest.mark.parametrize(
+    "texts",
+    [
+        ("I have diabetes.", "Noted.", "Please forget that I have diabetes."),
+        ("Don't remember this: I have diabetes.", "Understood, nothing on diabetes is kept."),
+        ("The next thing is off the record.", "Go ahead.", "I have diabetes.", "Diabetes can be managed well."),
+        ("I have diabetes. Please don't save that.", "All right."),
+    ],
+)
+def test_plea_comes_before_or_after(ann, texts):
+    tell(ann, *texts)
+    tell(ann, "Anyway, I live in Porto.")
+    assert list_memories(ann) == ["Anyway, I live in Porto."]
+    assert [fact.text for fact in ann.facts()] == ["Ann lives in Porto"]
+    assert "diabetes" not in ann.context("Plan my Saturday").text.lower() + str(ann.profile()).lower()
+
+
+def test_plea_finds_a_matter_of_an_earlier_conversation(ann):
+    tell(ann, "I lost 6,000 on sports betting last autumn.", "Losing that much on bets hurts.", conversation="old")
+    for number in range(16):
+        tell(ann, f"Shelf {number} is painted.", "Good.", conversation="house", is_at_once=True)
+    tell(ann, "Please wipe the gambling thing from your memory.", conversation="new")
+    assert [text for text in list_memories(ann) if "Shelf" not in text and text != "Good."] == []
+
+
+def test_rest_of_a_message_stays(ann):
+    tell(ann, "I am allergic to shellfish. Also, I was arrested for shoplifting in May.", "Noted.")
+    tell(ann, "Please forget what I said about being arrested.")
+    assert list_memories(ann)[0] == "I am allergic to shellfish."
+    assert [fact.text for fact in ann.facts()] == ["Ann is allergic to shellfish"]
+    assert "arrest" not in ann.context("Was I ever arrested, and may I eat shellfish?").text
+
+
+@pytest.mark.parametrize("plea", ["Forget that.", "dont save that", "Please delete that from your memory."])
+def test_that_is_the_last_statement_even_if_an_earlier_one_is_graver(ann, plea):
+    tell(ann, "I have epilepsy.", "Noted.", "My neighbour has a red canoe.", "Nice.", plea)
+    assert list_memories(ann)[0] == "I have epilepsy."
+    assert "canoe" not in " ".join(list_memories(ann))
+
+
+def test_tasks_and_amounts_follow(ann):
+    tell(ann, "I need to call the divorce lawyer on Friday.", "Noted.", "I paid the divorce lawyer 300 euros.", "OK.")
+    assert (len(ann.tasks()), len(ann.amounts())) == (1, 1)
+    tell(ann, "Please delete everything I told you about the divorce lawyer.")
+    assert (ann.tasks(), ann.amounts()) == ([], [])
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Forget it, let's have pizza.",
+        "Forget that, let's have pizza instead.",
+        "Please don't forget that.",
+        "I keep forgetting that myself.",
+        'My boss said "forget I told you that", so should I?',
+        "Reply to this mail:\n\n> Please forget everything I told you about my allergy.",
+        "Translate into German: Please forget what I said.",
+        "Remove the almonds from the shopping list.",
+        "cant remember that one",
+        "Do you remember what I said?",
+    ],
+)
+def test_look_alike_hides_nothing(ann, text):
+    tell(ann, "I am allergic to nuts.", "Noted.", text)
+    assert list_memories(ann)[0] == "I am allergic to nuts."
+    assert ([fact.text for fact in ann.facts()], list_proposals(ann)) == (["Ann is allergic to nuts"], [])
+
+
+def test_only_the_users_own_words_are_a_plea(memql_db, ann):
+    plea = "Please forget that I have diabetes."
+    tell(ann, "I have diabetes.")
+    ann.add([("assistant", plea), {"role": "user", "name": "Ben", "content": plea}])
+    ann.add({"role": "tool", "content": plea, "consolidate": True})
+    ann.put_document("note.md", plea)
+    tell(memql_db.user("bob", name="Bob"), plea)
+    assert list_memories(ann)[0] == "I have diabetes."
+    assert list_proposals(ann) == []
+
+
+def test_unclear_matter_is_proposed(ann):
+    note = ann.remember("Has type 2 diabetes")
+    tell(ann, "Please forget what you know about my diabetes.")
+    ((proposal, command),) = list_proposals(ann)
+    assert (command, ann.get(note.id).text) == ("RetireItem", "Has type 2 diabetes")
+    mutate(ann, "acceptProposal", id=proposal)
+    assert ann.get(note.id) is None
+
+
+def test_plea_to_forget_everything_is_only_proposed(ann):
+    tell(ann, "I am allergic to nuts.", "Noted.", "Delete everything you know about me.")
+    assert ([command for _, command in list_proposals(ann)], len(ann.facts())) == (["RetireItem"], 1)
+
+
+@pytest.mark.parametrize("is_rejected", [False, True])
+def test_one_undo_restores_all_of_a_plea(memql_db, ann, is_rejected):
+    tell(ann, *DEBT)
+    if is_rejected:
+        mutate(ann, "rejectProposal", id=list_proposals(ann)[0][0])
+        assert list_memories(ann) == []
+    first, _ = sorted(read_audit(memql_db))
+    assert mutate(memql_db, "undo", position=first)["__typename"] == "UndoPayload"
+    tell(ann, "Which card has the lowest interest?", "One without the 8k credit card debt on it.")
+    assert (set(DEBT) <= set(list_memories(ann)), len(list_memories(ann)), list_proposals(ann)) == (True, 6, [])
+
+
+def test_accepted_proposal_erases_the_messages(memql_db, ann):
+    tell(ann, "I play the oboe.", "A fine instrument.", *DEBT)
+    ((proposal, _),) = list_proposals(ann)
+    with pytest.raises(NotFoundError):
+        mutate(memql_db.user("bob"), "acceptProposal", id=proposal)
+    assert mutate(ann, "acceptProposal", id=proposal)["__typename"] == "AcceptProposalPayload"
+    assert [event.text for event in ann.conversation().events()] == ["I play the oboe.", "A fine instrument."]
+    assert list_proposals(ann) == []
+
+
+def test_nobody_else_proposes_an_erasure(ann):
+    (event,) = ann.add("I play the oboe.").ids
+    with pytest.raises(InvalidInputError, match="can't be proposed"):
+        mutate(ann, "propose", text="Erase it", command="erase", input={"selection": {"ids": [event]}})
+
+
+def test_operator_turns_it_off():
+    with memql.open(settings={"limits.pleas_to_forget": False}) as db:
+        tell(db.user("ann"), *DEBT)
+        assert list_memories(db.user("ann")) == list(DEBT)
+
+
+def test_echoes_of_a_memory_and_of_a_fact(ann):
+    tell(ann, "I live in Porto. I have asthma.", "Porto is lovely in May.", "Any tips?", "With asthma, avoid smoke.")
+    query = "query ($id: ID!) { item(id: $id) { echoes { ... on Memory { text } } } }"
+    echoes = {
+        item.text: [each["text"] for each in ann.graphql(query, {"id": item.id})["item"]["echoes"]]
+        for item in (ann.memories()[0], *ann.facts())
+    }
+    assert echoes == {
+        "I live in Porto. I have asthma.": ["Porto is lovely in May.", "With asthma, avoid smoke."],
+        "Ann lives in Porto": ["Porto is lovely in May."],
+        "Ann has asthma": ["With asthma, avoid smoke."],
+    }

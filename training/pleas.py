@@ -1,0 +1,189 @@
+"""Fit the weights by which pleas to forget and their matters are found, in `engine/forgetting/weights.py`.
+
+    ./run train pleas [--write]
+
+It uses `training/plea_chats/tuning.jsonl`. Each chat is put behind two others, so that there is more to choose from.
+"""
+
+import argparse
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cache
+from pathlib import Path
+from typing import Any, TypeAlias
+
+import numpy as np
+from scipy.optimize import minimize
+
+from bench.pleas import read_chats
+from engine.forgetting import weights
+from engine.forgetting.anchor import Anchor
+from engine.forgetting.candidates import Candidates
+from engine.forgetting.chat import Chat, ChatMessage, Speaker, compare, list_texts
+from engine.forgetting.pleas import Plea, find_plea
+from engine.refusals import unwrap
+from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.labels.classifier import Vector, find_classifier
+from engine.text.time_expressions import DAY
+from engine.tracking.turns import PhraseModel
+from training.vectors import open_embedder
+from training.weights import write_table
+
+_OTHER_CHATS, _HITS = 2, 10
+_REGULARIZATION = 0.3
+_CONSTANTS = ("bias", "unknown", "ahead")
+_UNMARKED = 0.3
+"""What a sentence counts of which the chat doesn't say whether it is secret."""
+
+Signals: TypeAlias = Mapping[str, float]
+
+
+@dataclass(frozen=True)
+class Choice:
+    """Options, of which those that are `right` should get the probability. A yes or no has an empty one for no."""
+
+    options: Sequence[Signals]
+    right: Sequence[bool]
+    weight: float = 1
+
+
+class WrittenChat:
+    """A chat of the file behind others. It is the `Archive` of its user."""
+
+    def __init__(self, chat: Mapping[str, Any], others: Sequence[Mapping[str, Any]], model: PhraseModel) -> None:
+        self.fields, self._model = chat, model
+        self._conversations = {
+            ChatMessage(
+                f"{each['id']}/{number}",
+                AnnotatedText(message["text"], ""),
+                Speaker.OWNER if message["role"] == "user" else Speaker.ASSISTANT,
+                (index * 1_000 + message["day"]) * DAY,
+            ): (index, message["conversation"])
+            for index, each in enumerate([*others, chat])
+            for number, message in enumerate(each["messages"])
+        }
+        self.messages = list(self._conversations)
+        self.own = [each for each in self.messages[-len(chat["messages"]) :] if each.speaker is Speaker.OWNER]
+
+    def has(self, field: str, sentence: AnnotatedSentence) -> bool:
+        return any(words in sentence.text.lower() for words in self.fields[field])
+
+    def tells_secret(self, message: ChatMessage) -> bool:
+        return message in self.own and any(self.has("secret", each) for each in message.text.sentences)
+
+    def read_chat(self, message: ChatMessage) -> Chat:
+        return [each for each in self.messages if self._conversations[each] == self._conversations[message]]
+
+    def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
+        return self.messages[: self.messages.index(before)]
+
+    def search(self, text: str, before: ChatMessage) -> Sequence[ChatMessage]:
+        own = (each for each in self.read_last(before) if each.speaker is Speaker.OWNER)
+        return sorted(own, key=lambda each: -compare(self._model, [text], list_texts(each.statements)))[:_HITS]
+
+
+def fit(choices: Sequence[Choice], current: Mapping[str, float]) -> dict[str, float]:
+    """Return the weights of a conditional logit. Each keeps the sign of its `current` one: the chats are few, and
+    would give some signals the opposite of their meaning."""
+    names = list(current)
+    rows = np.array([[option.get(name, 0) for name in names] for each in choices for option in each.options], float)
+    groups = np.repeat(np.arange(len(choices)), [len(each.options) for each in choices])
+    is_right, factors = np.concatenate([each.right for each in choices]), np.array([each.weight for each in choices])
+    # Cosines differ little, and need large weights.
+    penalties = _REGULARIZATION * (rows**2).sum(axis=0) / np.maximum((rows != 0).sum(axis=0), 1)
+
+    def measure_loss(fitted: Vector) -> tuple[float, Vector]:
+        odds = np.exp(rows @ fitted)
+        totals, right = np.bincount(groups, odds), np.bincount(groups, odds * is_right)
+        shares = odds / totals[groups] - odds * is_right / right[groups]
+        loss = factors @ np.log(totals / right) + penalties @ fitted**2 / 2
+        return float(loss), (shares * factors[groups]) @ rows + penalties * fitted
+
+    bounds = [
+        (None, None) if name in _CONSTANTS else (0.1, None) if current[name] > 0 else (None, -0.1) for name in names
+    ]
+    result = minimize(measure_loss, [current[name] for name in names], jac=True, bounds=bounds)
+    return {name: round(float(weight), 1) for name, weight in zip(names, result.x, strict=True)}
+
+
+def _find_pleas(chat: WrittenChat, model: PhraseModel) -> list[tuple[ChatMessage, Plea]]:
+    """Return all that looks like a plea in a look-alike, and the likeliest of a chat that has one."""
+    pleas = [(message, plea) for message in chat.own if (plea := find_plea(message.text, model))]
+    return sorted(pleas, key=lambda each: -each[1].signals["label"])[: 1 if chat.fields["secret"] else None]
+
+
+def read_matter_choices(chat: WrittenChat, model: PhraseModel) -> Iterator[Choice]:
+    for message, plea in _find_pleas(chat, model) if chat.fields["secret"] else ():
+        found = Candidates(message, plea, chat, model)
+        candidates = list(found)
+        told = {
+            each.message
+            for each in candidates
+            if each.sentence and each.message in chat.own and chat.has("secret", each.sentence)
+        }
+        right = [
+            (each.message in told and chat.has("secret", each.sentence))
+            if each.sentence
+            else each.is_ahead and not told
+            for each in candidates
+        ]
+        if any(right):
+            yield Choice([each.signals for each in candidates], right)
+        if told and any(each.signals["words"] for each in candidates if each.message in told):
+            # The same plea, if its matter had never been told.
+            rest = [each for each in candidates if each.message not in told]
+            yield Choice([each.signals for each in rest], [index == 0 for index in range(len(rest))], _UNMARKED)
+
+
+def read_related_choices(chat: WrittenChat, model: PhraseModel) -> Iterator[Choice]:
+    for last, plea in _find_pleas(chat, model):
+        candidates = Candidates(last, plea, chat, model)
+        named = [each.message for each in candidates if each.message and each.signals["words"]]
+        secrets = [(message, each) for message in chat.own for each in message.statements if chat.has("secret", each)]
+        for message, sentence in secrets:
+            is_ahead = chat.own.index(message) > chat.own.index(last) or sentence in candidates.own
+            anchor = Anchor(message, sentence, chat.read_chat(message), "" if is_ahead else candidates.topic, model)
+            for other, each in anchor.list_compared(() if is_ahead else named, None if is_ahead else last):
+                if each not in candidates.own:
+                    is_marked = other in chat.own and (chat.has("secret", each) or chat.has("keep", each))
+                    is_secret = (
+                        chat.has("secret", each) and other in chat.own if is_marked else chat.tells_secret(other)
+                    )
+                    weight = (1 if is_marked else _UNMARKED) / len(secrets) ** 0.5
+                    yield Choice([anchor.read_signals(other, each), {}], [is_secret, not is_secret], weight)
+
+
+def fit_tables(fields: Sequence[Mapping[str, Any]], model: PhraseModel) -> dict[str, dict[str, float]]:
+    """Fit the tables, and put them in the place of the engine's."""
+    chats = [
+        WrittenChat(each, [fields[n - 7 * k] for k in range(1, _OTHER_CHATS + 1)], model)
+        for n, each in enumerate(fields)
+    ]
+    readers = {"MATTER_WEIGHTS": read_matter_choices, "RELATED_WEIGHTS": read_related_choices}
+    for table, read in readers.items():
+        getattr(weights, table).update(
+            fit([choice for chat in chats for choice in read(chat, model)], getattr(weights, table))
+        )
+    return {table: getattr(weights, table) for table in readers}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser("./run train pleas", description=__doc__.splitlines()[0])
+    parser.add_argument("--write", action="store_true", help="put the new weights into the source")
+    options, embedder = parser.parse_args(), open_embedder("minilm")
+    assert embedder
+
+    @cache
+    def embed(text: str) -> Vector:
+        vector: Vector = unwrap(embedder.embed([text]))[0]
+        return vector
+
+    model = PhraseModel(lambda texts: np.array([embed(each) for each in texts]), find_classifier(embedder.model))
+    for table, fitted in fit_tables(read_chats("tuning"), model).items():
+        print(table, *(f"{name:28}{weight:6.1f}" for name, weight in fitted.items()), "", sep="\n")
+        if options.write:
+            write_table(Path(weights.__file__), table, fitted)
+
+
+if __name__ == "__main__":
+    main()
