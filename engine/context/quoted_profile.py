@@ -39,8 +39,11 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     statements = find_profile_statements(corpus, None, profile)
     changes = TrackedChanges(corpus)
     statements = [each for each in statements if describes_user(each, tastes, changes)]
+    standing = find_standing_lines(history, profile, [each for each in statements if each.is_always])
+    # An instruction that a later one has replaced stays only with a mark.
+    statements = [each for each in statements if not each.is_always or each in standing or each.line.doubts]
     quotations, sentences = [], set()
-    for finding in _find_sentences(history, profile, statements, tastes):
+    for finding in _find_sentences(history, profile, standing, tastes):
         sentence, message = finding.sentence, finding.sentence.message
         if sentence not in sentences and not _is_told(
             finding, [each for each in statements if each.sentence is sentence]
@@ -51,9 +54,8 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
 
 
 def _find_sentences(
-    history: History, profile: Profile, statements: Sequence[ProfileStatement], tastes: Sequence[Taste]
+    history: History, profile: Profile, standing: Sequence[ProfileStatement | Sentence], tastes: Sequence[Taste]
 ) -> Iterator[_Finding]:
-    standing = find_standing_lines(history, profile, [each for each in statements if each.is_always])
     quoted = (line for line in standing if isinstance(line, Sentence))
     for sentence in sorted(quoted, key=lambda each: each.message.order, reverse=True):
         is_instruction = sentence.labels[Act.INSTRUCTION] > sentence.labels[Act.HEALTH]

@@ -22,7 +22,7 @@ from engine.text.english.changes import DOSE, ELLIPSIS, OTHER_SUBJECT
 from engine.text.english.grammar import BEFORE_SUBJECT, FIRST_PERSON, PHRASE_END
 from engine.text.event_text import clean_content
 from engine.text.fact_extractor import ExtractedFact
-from engine.text.facts.changes import is_background
+from engine.text.facts.changes import is_address, is_background
 from engine.text.facts.scope import OPENERS, has_doubt
 from engine.text.facts.vocabulary import OCCUPATIONS, TRAITS
 from engine.text.sentences import find_sentences
@@ -71,6 +71,26 @@ def link_outdated_facts(context: StepContext, batch: Batch) -> None:
             links = list(_find_links(view, key, clauses))
         for fact, clause in links:
             link_possibly_outdated(context, fact, clause.event, *clause.span)
+    for event in batch.events_with_memories:
+        for home in batch.facts.get(event.id, ()):
+            if home.predicate == "lives_in" and home.exclusivity is None and not is_address(home.object):
+                for address in _find_left_addresses(context, event):
+                    link_possibly_outdated(context, address, event, home.start, home.end)
+
+
+def _find_left_addresses(context: StepContext, event: ItemState) -> list[ItemState]:
+    """Return the current addresses of those whose town an event has replaced, without telling of a move."""
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        told = unwrap(view.expand([event.root], "in", ["DERIVED_FROM"])).ends
+        ended = view.last_known_items(unwrap(view.expand(told, "out", ["SUPERSEDES"])).ends.tolist())
+        subjects = {str(each.properties["subject"]) for each in ended if each.properties.get("predicate") == "lives_in"}
+        facts = unwrap(view.expand(list(view.roots_of(subjects).values()), "in", ["SUBJECT"])).ends
+        return [
+            fact
+            for fact in view.last_known_items(facts[-MAX_COMPARED_FACTS:].tolist())
+            if fact.properties.get("predicate") == "lives_in" and is_address(str(fact.properties.get("object")))
+            if fact.valid_to == FOREVER and not fact.retired and _is_earlier(view, fact, event)
+        ]
 
 
 def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact]) -> Iterator[_Clause]:

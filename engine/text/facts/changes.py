@@ -11,6 +11,7 @@ from functools import cache
 from importlib.resources import files
 
 from engine.text.english import read_words
+from engine.text.english.addresses import ADDRESS, BEFORE_TOWN
 from engine.text.english.changes import ADDITION, ALSO, BACKGROUND, CHANGE, EMPLOYMENT, HABITS, SECOND_HOME
 from engine.text.english.grammar import CIRCUMSTANCE, POSSESSOR
 from engine.text.english.predicates import PredicatePhrases
@@ -88,8 +89,22 @@ def find_exclusivity(fact: Fact, sentence: str) -> Exclusivity | None:
     is_unnamed = name in ("lives_in", "works_at", "comes_from") and object_text == object_text.lower()
     if name == "lives_in" and (is_unnamed or re.search(SECOND_HOME, sentence, re.IGNORECASE)):
         return "none"
+    if name == "lives_in" and not is_unsure and _leaves_address(object_text, sentence, is_new=is_new):
+        return "single"
     is_wider = is_unnamed or (name == "lives_in" and is_region(object_text)) or name == "comes_from"
     return "uncertain" if is_unsure or (is_wider and not is_new) else None
+
+
+def _leaves_address(home: str, sentence: str, *, is_new: bool) -> bool:
+    """Return whether a home replaces both the town and the street: it is a new town, or a street with its town."""
+    if is_address(home):
+        return re.search(f"{re.escape(home)}{BEFORE_TOWN}[A-Z]", sentence) is not None
+    return is_new
+
+
+def is_address(name: str) -> bool:
+    """Return whether a name is that of a street or a house, which is in a town."""
+    return ADDRESS.search(name) is not None
 
 
 def is_region(name: str) -> bool:

@@ -41,7 +41,7 @@ def read_instruction(sentence: Sentence, speaker: str, wording: Wording) -> Fact
     steps = [token for token in tokens if len(join_tokens(tokens[: token.index + 1])) > opening.end()][: _MAX_WORDS + 1]
     reasons = (n for n, token in enumerate(steps[:-1]) if token.text in ",;-" and steps[n + 1].lower in ("i", "it"))
     steps = steps[: next(reasons, None)]
-    while steps and steps[-1].text in ".!":
+    while steps and (steps[-1].text in ".,!" or steps[-1].lower == "instead"):
         steps.pop()
     if not 1 < len(steps) <= _MAX_WORDS or steps[0].lower not in _VERBS:
         return None

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from engine.text.control_characters import blank_control_characters
 from engine.text.english import read_words
 from engine.text.english.grammar import ATTACHED_DASH
+from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.machine_text import blank_machine_text
 from engine.text.markup import blank_markup
 from memql.text.secrets import MASK
@@ -23,6 +24,7 @@ _NO_PROSE = re.compile(
 """Marks of lists, rows of tables, descriptions in brackets, emphasis and emoji."""
 MASK_AS_WORD = "secret_x"
 """As long as a mask, whose brackets the parser would take for the end of a phrase."""
+_PREFIXED = re.compile(r"\b(\w\w)-(?=(\w+))")
 _WORD = re.compile(r"[^\W\d_]+")
 _ENGLISH = read_words("words.paragraphs.english")
 _FOREIGN = read_words("words.paragraphs.foreign")
@@ -35,7 +37,7 @@ def split_paragraphs(text: str) -> Iterator[tuple[int, str]]:
     """Yield the prose of a text, each paragraph with its first character. Its characters keep their positions."""
     prose = blank_machine_text(blank_markup(blank_control_characters(text)))
     prose = _NO_PROSE.sub(lambda match: MASK_AS_WORD if match[0] == MASK else " " * len(match[0]), prose)
-    prose = ATTACHED_DASH.sub(";", prose)
+    prose = _PREFIXED.sub(_separate_prefix, ATTACHED_DASH.sub(";", prose))
     start = 0
     for end, next_start in [*(match.span() for match in _find_breaks(prose)), (len(prose), 0)]:
         while end - start > MAX_PARAGRAPH_CHARACTERS:
@@ -46,6 +48,11 @@ def split_paragraphs(text: str) -> Iterator[tuple[int, str]]:
         if prose[start:end].strip():
             yield start, prose[start:end].translate(_APOSTROPHES)
         start = next_start
+
+
+def _separate_prefix(match: re.Match[str]) -> str:
+    """The model finds the phrase in "my ex husband", and often not in "my ex-husband"."""
+    return f"{match[1]} " if match[1].lower() == "ex" and match[2].lower() in ROLE_PREDICATES else match[0]
 
 
 def _find_breaks(text: str) -> Iterator[re.Match[str]]:

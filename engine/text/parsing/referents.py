@@ -24,6 +24,8 @@ _GENERIC_ADJECTIVES = read_words("words.referents.generic_adjectives")
 SPEAKER_WORDS = read_words("words.referents.speaker_words")
 _NAMING_WORDS = read_words("words.referents.naming_words") | {","}
 _FORMER = read_words("words.referents.former")
+_UNREAL = _FORMER - {"ex", "former"}
+"""Words before a role with which it names nobody who is there."""
 _OWNING_VERBS = read_words("words.referents.owning_verbs")
 _PARTS = frozenset("poss compound amod nmod nummod conj punct case".split())
 _ENDEARMENTS = read_words("words.referents.endearments")
@@ -127,7 +129,7 @@ class Referents:
         possessor, article = head.child("poss"), head.child("det")
         holder = self.resolve(possessor) if possessor else None
         if holder and (role in ROLE_PREDICATES or head.lower in GROUP_ROLES):
-            if role in ANONYMOUS_ROLES or any(child.lower in _FORMER for child in head.children):
+            if role in ANONYMOUS_ROLES or any(child.lower in _UNREAL for child in head.children):
                 return None
             category = "animal" if ROLE_PREDICATES.get(role) == "pet" else "person" if role == head.lower else "group"
             name = f"{holder.text}'s {self._describe_role(head, head.lower)}"
@@ -151,7 +153,8 @@ class Referents:
     def _describe_role(self, head: Token, role: str) -> str:
         """Return a role with the words that tell two people apart: "big sister"."""
         words = [token for token in _find_compounds(self._sentence, head) if token.lower not in _ENDEARMENTS]
-        return join_tokens([*words, head]).lower().removesuffix(head.lower) + role
+        description = join_tokens([*words, head]).lower().replace("ex ", "ex-", bool(words) and words[0].lower == "ex")
+        return description.removesuffix(head.lower) + role
 
     # Relations
 
