@@ -31,7 +31,14 @@ from engine.text.gazetteer import (
     is_ordinary_word,
 )
 from engine.text.nicknames import find_first_name, strip_title
-from engine.text.speakers import find_author_name, find_speaker, is_from_owner, is_from_person, is_unnamed_speaker
+from engine.text.speakers import (
+    find_author_name,
+    find_speaker,
+    is_from_other,
+    is_from_owner,
+    is_from_person,
+    is_unnamed_speaker,
+)
 from memql.types.values import Value, instant
 
 _MIN_FIRST_NAME = 3
@@ -75,6 +82,7 @@ class EntityLinker:
 
     def __init__(self, event: ItemState, names: BatchNames, limits: Limits, own_names: Sequence[str] = ()) -> None:
         self._own_names = own_names if own_names and is_from_owner(event) else ()
+        self._absent_names = own_names if own_names and is_from_other(event) else ()
         self._event, self._names, self._limits = event, names, limits
         self._lexicons = names.lexicons(event)
         self._usable = self._lexicons if event.domain == ORGANIZATION else self._lexicons[:2]
@@ -118,7 +126,9 @@ class EntityLinker:
                 self.find(name, category) if self._find_fitting(name, category) else self._create_new(name, category)
             )
             if entity:
-                entity = self._set_category(entity, category) if entity.category is None else entity
+                # The first mention of a person may not show that it is one.
+                is_clearer = entity.category is None or (entity.category, category) == ("thing", "person")
+                entity = self._set_category(entity, category) if is_clearer else entity
                 self.names.setdefault(written_name, entity)
                 self._meant.setdefault(fold_for_lookup(written_name), entity)
                 unique.setdefault(entity.identity, entity)
@@ -248,6 +258,11 @@ class EntityLinker:
         if entity:
             self._meant[fold_for_lookup(name)] = entity
         return entity
+
+    def is_hearsay(self, subject: EntityRef) -> bool:
+        """Return whether the subject of a fact is the owner, of whom somebody else speaks."""
+        owners = choose_own_entities(self._absent_names, self._find_all)
+        return any(each.identity == subject.identity for each in owners)
 
     def name_speaker(self, entity: EntityRef, name: str) -> None:
         """Give "the user" the name that they tell. The old one stays as an alias, and returns after an erasure."""

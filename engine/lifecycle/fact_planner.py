@@ -21,7 +21,7 @@ from engine.text.fact_extractor import EntityDescription, ExtractedFact
 from engine.text.gazetteer import EntityRef
 from engine.text.speakers import find_speaker, is_unnamed_speaker
 from engine.write.decide.fact_text import describe_fact
-from memql.catalog.predicates import PREDICATES
+from memql.catalog.predicates import OPPOSITES, PREDICATES
 from memql.types.values import Value, instant
 
 DOUBTFUL_CATEGORY = "doubtful_fact"
@@ -72,12 +72,14 @@ class FactPlanner:
         commands = []
         for each in self._resolved:
             fact = each.fact
+            if self._linker.is_hearsay(each.subject):  # It must not end what the user has said.
+                fact = replace(fact, exclusivity="uncertain" if _may_replace(fact) else fact.exclusivity, ends=())
             object_entity = each.object_entity or (self._linker.find(fact.object) if fact.names_entity else None)
             if object_entity and object_entity.identity == each.subject.identity:
                 if fact.predicate != "named" or not is_unnamed_speaker(fact.subject):
                     continue  # "I'm Ada" says nothing about Ada
                 object_entity = None
-            commands.append(_create_command(self._event, replace(each, object_entity=object_entity)))
+            commands.append(_create_command(self._event, replace(each, fact=fact, object_entity=object_entity)))
         return tuple(commands)
 
     def create_proposals(self) -> tuple[Propose, ...]:
@@ -126,6 +128,12 @@ def _introduces_somebody(fact: ExtractedFact) -> bool:
     """Return whether a fact gives the name of somebody's sister, friend or dog."""
     is_relationship = fact.predicate in PREDICATES and PREDICATES[fact.predicate].category == "relationship"
     return is_relationship and bool(fact.qualifier and (fact.object_entity or fact.names_entity)) and not fact.negated
+
+
+def _may_replace(fact: ExtractedFact) -> bool:
+    is_functional = fact.predicate in PREDICATES and PREDICATES[fact.predicate].is_functional
+    is_exclusive = fact.exclusivity in ("single", "new_holder") or (is_functional and fact.exclusivity is None)
+    return is_exclusive or fact.negated or fact.predicate in OPPOSITES
 
 
 def _read_doubt(fact: ExtractedFact) -> str:

@@ -9,12 +9,13 @@ from engine.lifecycle.proposal_writer import write_proposal
 from engine.model.commands import Propose, SupersedeItem
 from engine.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
 from engine.read.read_options import ReadOptions
-from engine.text.speakers import is_from_owner
+from engine.text.speakers import is_from_other, is_from_owner
 
 
 def read_own_names(context: StepContext, batch: Batch) -> None:
-    """Find the names of the owners who speak in the batch."""
-    if owners := {owner for owner, _ in _find_speaking_owners(batch)}:
+    """Find the names of the owners who speak in the batch, or whose group does."""
+    owners = {event.owner for event in batch.events_with_memories if is_from_owner(event) or is_from_other(event)}
+    if owners:
         with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
             batch.own_names = {owner: find_own_names(view, find_authored_events(view, owner)) for owner in owners}
 

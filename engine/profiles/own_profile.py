@@ -14,7 +14,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.read.lookup import find_entities
 from engine.read.read_view import ReadView
 from engine.text.gazetteer import to_entity_ref
-from engine.text.speakers import THE_USER, find_speaker, is_from_person
+from engine.text.speakers import THE_USER, find_speaker, is_from_other, is_from_person
 
 
 def read_own_profile(view: ReadView) -> Profile | None:
@@ -67,10 +67,11 @@ def _find_only_author(view: ReadView, events: Numbers) -> list[ItemState]:
 
 
 def find_human_authors(view: ReadView, newest_first: Numbers) -> list[str]:
-    """Return the authors of the principal's events whose last event has a person's role; none if there are more than
-    `limits.profile_authors`. One event is read for each author."""
+    """Return the authors of the principal's events whose last event has a person's role, apart from those who are known
+    to be somebody else; none if there are more than `limits.profile_authors`. One event is read for each author."""
     _, indexes = np.unique(view.scope.columns.column("author")[newest_first], return_index=True)
     if len(indexes) > view.limits.profile_authors:
         return []
     events = view.items(newest_first[indexes].tolist())
-    return [speaker for event in events if is_from_person(event) and (speaker := find_speaker(event))]
+    people = (event for event in events if is_from_person(event) and not is_from_other(event))
+    return list(filter(None, map(find_speaker, people)))

@@ -15,6 +15,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.read.doubts import Doubt, read_doubts
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from engine.text.speakers import is_from_other
 from memql.text.cleaning import clean_text
 from memql.types.values import micros
 
@@ -65,12 +66,14 @@ class Profile:
 
 def read_profile(view: ReadView, entities: Sequence[ItemState], *, owner: str | None = None) -> Profile:
     """Return the profile of the first entity, with the facts of all: they stand for one person in several domains.
-    With `owner`, only the facts of this owner count. Raise `RefusedError` if it reads too many relations."""
+    With `owner`, only the facts of this owner count, without what others in a group chat say about them. Raise
+    `RefusedError` if it reads too many relations."""
     as_subject, as_object = (_find_facts(view, entities, kind, owner) for kind in ("SUBJECT", "OBJECT"))
     as_object = np.setdiff1d(as_object, as_subject)
     # What others say about a place or a team must not use up the limit before the entity's own facts.
     roots = np.concatenate([as_object, as_subject])[-view.limits.profile_facts :]
     sources, subject_roots = _find_sources(view, roots), set(as_subject.tolist())
+    roots = roots if owner is None else _remove_hearsay(view, roots)
     candidates = [
         _create_candidate(view, fact, fact.root in subject_roots, sources[fact.root])
         for fact in view.items(view.scope.visible_versions(roots).tolist())
@@ -94,6 +97,18 @@ def _find_facts(view: ReadView, entities: Sequence[ItemState], relation_kind: st
         is_included &= columns.column("owner")[versions] == columns.codes.get(owner, -1)
     facts: Numbers = roots[is_included]
     return facts
+
+
+def _remove_hearsay(view: ReadView, facts: Numbers) -> Numbers:
+    """Return the facts without those that only other people than their owner have told. One message of each author is
+    read."""
+    steps = unwrap(view.expand(facts, "out", ["DERIVED_FROM"]))
+    authors = view.scope.columns.column("author")[steps.ends]
+    codes, rows = np.unique(authors, return_index=True)
+    samples = view.last_known_items(steps.ends[rows[codes > 0]].tolist())
+    is_hearsay = np.isin(authors, view.scope.columns.column("author")[[it.root for it in samples if is_from_other(it)]])
+    own: Numbers = facts[~np.isin(facts, np.setdiff1d(steps.origins[is_hearsay], steps.origins[~is_hearsay]))]
+    return own
 
 
 def _find_sources(view: ReadView, facts: Numbers) -> Mapping[int, Sequence[tuple[int, int]]]:
