@@ -5,13 +5,14 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from engine.text.english import read_words
+from engine.text.english.people import BEFORE_PARTNER
 from engine.text.english.predicates import ROLE_PREDICATES
 from engine.text.entity_patterns import MAX_NAME_LENGTH, MAX_NAME_WORDS, can_be_name, is_title
 from engine.text.facts.vocabulary import SOFTWARE, TRAITS
 from engine.text.nicknames import strip_title
 from engine.text.noise_filter import UNINFORMATIVE_WORDS
 from engine.text.parsing.tree import Sentence, Token, join_tokens
-from engine.text.parsing.vocabulary import HUMAN_VERBS
+from engine.text.parsing.vocabulary import HUMAN_VERBS, TASTE_VERBS
 
 _CATEGORIES = {
     "PERSON": "person", "GPE": "place", "LOC": "place", "FAC": "place", "ORG": "organization", "PRODUCT": "product",
@@ -30,6 +31,11 @@ _BEFORE_ORGANIZATION = read_words("words.names.before_organization")
 _BEFORE_PERSON = read_words("words.names.before_person")
 _TRAVEL_VERBS = read_words("verbs.classes.travel")
 _GREETINGS = read_words("words.names.greetings")
+_THIRD_PERSON = read_words("words.referents.person_pronouns")
+_PERSON_PRONOUNS = _THIRD_PERSON | read_words("words.referents.speaker_words") | {"you"}
+_DRAWN_OUT = re.compile(r"(\w)\1\1")
+"""An exclamation such as "Awww"."""
+_PAUSES = frozenset(", . ! ? ... … - -- – —".split())
 _PRODUCT_SHAPE = re.compile(
     r"[a-z][A-Z](?<!Mc[A-Z])(?<!Mac[A-Z])(?<!Le[A-Z])|\w\.[a-z]{2}|\A\w[+#]|[A-Za-z]\d|\A[A-Z]{2,}[a-rt-z]"
 )
@@ -146,6 +152,8 @@ def _is_name(sentence: Sentence, run: Sequence[Token]) -> bool:
     follows_mark = sentence.word_at(head.index - 1) in ("-", "–", "—", ":", "!", '"', "“", "(")
     if not (starts_sentence or follows_mark) or head.text[1:] != head.lower[1:] or head.lower in SOFTWARE:
         return True
+    if head.entity_type == "PERSON" and not _DRAWN_OUT.search(head.lower) and _is_addressed(sentence, run, "person"):
+        return True
     if head.is_common:  # "Mark lives here", but "Painting is fun".
         verb = sentence.head(head)
         return head.entity_type == "PERSON" and head.dep in _SUBJECTS and verb.lemma not in _IMPERSONAL_VERBS
@@ -171,6 +179,8 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     if (is_greeted and len(run) == 1) or before in ROLE_PREDICATES:
         return "animal" if ROLE_PREDICATES.get(before) == "pet" else "person"
     guess = next((_CATEGORIES[token.entity_type] for token in run if token.entity_type in _CATEGORIES), "thing")
+    if len(run) <= 2 and (_is_addressed(sentence, run, guess) or (guess == "person" and _is_personal(sentence, run))):
+        return "person"
     while head.dep == "conj" and not sentence.head(head).is_verb:
         head = sentence.head(head)
     governor = sentence.head(head)
@@ -203,3 +213,49 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
         "organization": before in _BEFORE_ORGANIZATION,
     }
     return guess if is_supported.get(guess) else "thing"
+
+
+def _is_addressed(sentence: Sentence, run: Sequence[Token], guess: str) -> bool:
+    """Return whether a name stands apart from its sentence, as in "Ross, wait!". The parser gives these any role."""
+    before, after = sentence.tokens[: run[0].index], sentence.tokens[run[-1].index + 1 :]
+    is_after_pause = not before or before[-1].text in _PAUSES or before[-1].pos == "INTJ"
+    if not is_after_pause or (after and after[0].text not in _PAUSES):
+        return False
+    previous = next((each for each in reversed(before) if each.pos != "PUNCT"), None)
+    following = next((each for each in after if each.pos != "PUNCT" and after[0].text not in "!?"), None)
+    if previous is None and following is None:  # It may answer a question.
+        return guess == "person" and any(each.text in "!?" for each in after)
+    is_listed = any(
+        each and each.pos in ("PROPN", "CCONJ") and each.text != run[0].text for each in (previous, following)
+    )
+    if is_listed or (previous and previous.pos == "NOUN" and guess != "person"):
+        return False
+    is_reply = previous is not None and (previous.pos in ("INTJ", "ADV", "ADJ") or previous.lower in _GREETINGS)
+    is_command = following is not None and (following.pos == "INTJ" or following.tag == "VB")
+    is_spoken = is_reply or is_command or any(each.tag in ("PRP", "PRP$") for each in sentence.tokens)
+    if guess == "person":
+        return is_spoken or following is None
+    return is_spoken and guess != "place" and not any(each.is_common for each in run)
+
+
+def _is_personal(sentence: Sentence, run: Sequence[Token]) -> bool:
+    """Return whether a name stands where people do: in "Ross and I", "I'm Ross", "Ross's sister" or "Ross is
+    crying"."""
+    head, first = run[-1], run[0].index
+    governor, before, after = sentence.head(head), sentence.word_at(first - 1), sentence.word_at(head.index + 1)
+    if head.dep == "compound" or (first and sentence.tokens[first - 1].pos in ("DET", "ADJ")):
+        return False
+    partners = (sentence.word_at(first - 2) * (before == "and"), sentence.word_at(head.index + 2) * (after == "and"))
+    if not _PERSON_PRONOUNS.isdisjoint(partners) or (head.dep == "poss" and governor.lemma in ROLE_PREDICATES):
+        return True
+    if head.dep == "pobj":  # Not "went to Woodhaven", nor "with Husky v8".
+        is_place = sentence.head(governor).lemma in _TRAVEL_VERBS and governor.lower != "with"
+        return governor.lower in BEFORE_PARTNER and not is_place and not any(map(str.isdigit, after))
+    if head.dep == "dobj":
+        return governor.lemma in HUMAN_VERBS - TASTE_VERBS and not head.is_common
+    if head.dep in _SUBJECTS:  # Any noun has a capital at the start.
+        has_pronoun = any(each.lower in _THIRD_PERSON for each in sentence.tokens[head.index :])
+        return has_pronoun or (first > 0 and governor.is_verb)
+    if head.dep == "attr":
+        return any(each.lower in _PERSON_PRONOUNS or each.lemma == "name" for each in governor.find_children("nsubj"))
+    return head.dep in ("dative", "npadvmod")
