@@ -7,7 +7,7 @@ A line without such a beginning continues the message before it.
 """
 
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, time
@@ -58,6 +58,14 @@ _PLACEHOLDER = re.compile(
 )
 """What stands for a picture or a file, before its caption on Android and behind it on iOS. An export with media has
 other words there than one without."""
+_LOOKALIKE = re.compile(r"<[a-z]+>(?:\n|\Z)|[\w-]{1,80}\.\w{2,4} \((?P<remark>[^()\n]{1,30})\)(?:\n|\Z)")
+"""What a person may have typed too: a word such as <sigh>, or a name with a remark that isn't WhatsApp's."""
+_MEDIA_FILE = re.compile(r"[A-Z]{3}-\d{8}-WA\d+\.\w{2,4} \(([^()\n]{1,30})\)")
+"""A file that WhatsApp has named. It shows the remark of the phone's language."""
+_ATTACHED = (
+    "file attached", "Datei angehängt", "archivo adjunto", "fichier joint", "arquivo anexado", "ficheiro anexado",
+    "file allegato", "bestand bijgevoegd", "файл добавлен",
+)  # fmt: skip
 _THAI = re.compile("[\u0e01-\u0e3a]")
 _BUDDHIST_YEAR = re.compile(r"(?<=/)(25)?([5-8]\d)\Z")
 _BUDDHIST_2500 = 1957
@@ -76,18 +84,20 @@ class _Message:
 
 @dataclass(frozen=True, slots=True)
 class _Text:
-    """What a person has written. It `is_plain` without a nickname in quotes and a direction mark."""
+    """What a person has written. It `is_plain` without a nickname in quotes and a direction mark, and if it has
+    `key_content`, which is what earlier releases read."""
 
     line: int
     moment: datetime
     author: str
     content: str
     is_plain: bool
+    key_content: str
 
     @property
     def identity(self) -> tuple[str, str]:
         """The values of the key. Names are left out: they are those of the address book, and change with it."""
-        return self.moment.isoformat(timespec="minutes"), self.content
+        return self.moment.isoformat(timespec="minutes"), self.key_content or self.content
 
 
 def is_whatsapp(head: str) -> bool:
@@ -112,9 +122,10 @@ def read_whatsapp(source: Source, options: ReadOptions) -> Iterator[Record]:
         options,
     )
     texts, group = list[_Text](), _find_group_name(messages)
+    remarks = {*_ATTACHED, *_MEDIA_FILE.findall(text)}
     for message in messages:
         try:
-            result = _read_message(message, order, group)
+            result = _read_message(message, order, group, remarks)
         except RefusedInputError as error:
             yield from error.to_lines(source.locate(message.line))
             continue
@@ -137,16 +148,19 @@ def read_whatsapp(source: Source, options: ReadOptions) -> Iterator[Record]:
         )
 
 
-def _read_message(message: _Message, order: DateOrder, group: str | None) -> _Text | Skipped:
+def _read_message(message: _Message, order: DateOrder, group: str | None, remarks: Set[str]) -> _Text | Skipped:
+    """`remarks` are the words that follow the name of an attached file."""
     body, is_ios = "\n".join(message.lines), bool(message.header["bracket"])
     if not (author := _match_author(body)):
         return Skipped("system messages")
     name, written = clean_name(author[1]).removeprefix("~").strip(), body[author.end() :].strip()
-    content = _PLACEHOLDER.sub("", written).strip().translate(_DIRECTION_MARKS)
+    content = key_content = _PLACEHOLDER.sub("", written).strip().translate(_DIRECTION_MARKS)
+    if (typed := _LOOKALIKE.match(written)) and typed["remark"] not in remarks:
+        content = (typed[0] + key_content).strip()
     if not content or author[1] == group or is_notice(written, name, is_ios=is_ios, is_line_marked=message.is_marked):
         return Skipped("system messages and placeholders of media")
-    is_plain = author.re is _AUTHOR and not (is_ios and written.startswith(MARK))
-    return _Text(message.line, _read_time(message, order), name, content, is_plain)
+    is_plain = bool(key_content) and author.re is _AUTHOR and not (is_ios and written.startswith(MARK))
+    return _Text(message.line, _read_time(message, order), name, content, is_plain, key_content)
 
 
 def _match_author(body: str) -> re.Match[str] | None:

@@ -238,6 +238,25 @@ def test_whatsapp_export_with_media_has_the_keys_of_one_without(forms):
     assert list_keys("c.txt", header + without_media) == list_keys("c.txt", header + with_media) != []
 
 
+@pytest.mark.parametrize("text", ["bakery.com (closed on Mondays)", "plan.pdf (see page 3)\nThanks", "<sigh>"])
+def test_whatsapp_text_that_looks_like_an_attachment_is_a_message(text):
+    assert summarize(read_lines("c.txt", f"14/05/2026, 09:11 - Ben: {text}")) == [
+        f"c | 2026-05-14T09:11:00+01:00 | Ben | user | {text}"
+    ]
+
+
+def test_whatsapp_remark_of_any_language_marks_an_attachment():
+    texts = ["Hei", "IMG-20260514-WA0001.jpg (liite)", "plan.pdf (liite)", "plan.pdf (file attached)"]
+    chat = "".join(f"14/05/2026, 09:11 - Ben: {text}\n" for text in texts)
+    assert summarize(read_lines("c.txt", chat)) == ["c | 2026-05-14T09:11:00+01:00 | Ben | user | Hei"]
+
+
+def test_whatsapp_lookalikes_leave_the_keys_of_earlier_imports():
+    header = "14/05/2026, 09:11 - Ben: "
+    keys = list_keys("c.txt", f"{header}bakery.com (closed)\n{header}plan.pdf (page 3)\nThanks")
+    assert keys[1:] == list_keys("c.txt", f"{header}Thanks")
+
+
 def test_rolling_captions_are_read_once():
     cues = ["tin<00:00:00.500><c> is</c>", "tin is", "tin is\nlighter<00:00:02.500><c> than slate</c>"]
     text = "WEBVTT\n\n" + "".join(f"00:00:0{n}.000 --> 00:00:0{n + 1}.000\n{cue}\n\n" for n, cue in enumerate(cues))
