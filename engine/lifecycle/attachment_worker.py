@@ -63,7 +63,7 @@ class AttachmentWorker(Worker):
 
     def notify(self, records: Sequence[Record]) -> None:
         items = (event for record in records for event in record.events if isinstance(event, ItemRecorded))
-        if any(isinstance(tags := item.properties.get("tags"), list) and self._tag in tags for item in items):
+        if any(self._tag in tags for item in items if isinstance(tags := item.properties.get("tags"), list)):
             self.wake()
 
     def wake(self) -> None:
@@ -92,7 +92,7 @@ class AttachmentWorker(Worker):
                     return
                 self._has_news = False
             try:
-                while not self._is_closing and self._process_memories():
+                while self._process_memories():
                     pass
                 backoff, self._position, self._problem = 0.0, None, ""
             except RefusedError as error:
@@ -104,7 +104,7 @@ class AttachmentWorker(Worker):
                 backoff, self._problem = _MAX_BACKOFF, "an internal error, which is in the log"
 
     def _process_memories(self) -> bool:
-        """Do what the next memories with tags need. Return whether there were any."""
+        """Do what the next memories with tags need. Return whether there may be more."""
         with self._tenant.read_view(WORKER, replace(_ANY_TIME, at_least=self._tenant.position)) as view:
             memories = view.items(self._find_tagged(view)[:_SCANNED_ITEMS].tolist())
             if not memories:
@@ -117,7 +117,7 @@ class AttachmentWorker(Worker):
             elif event_attachments.read_reading_category(memory) == self._reader.category == TRANSCRIPTION:
                 self._find_facts(memory)
             if self._is_closing:
-                break
+                return False
             self._last_dense = memory.dense
         return bool(memories)
 

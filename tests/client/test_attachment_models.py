@@ -1,5 +1,4 @@
-"""Models for recordings and pictures as a client sees them. They are scripted, so this is about the protocol
-and what docs/guides/voice-and-pictures.md says. tests/test_manual.py loads the settings of that page."""
+"""Models for recordings and pictures as a client sees them. They are scripted, so this is about the protocol."""
 
 import base64
 import re
@@ -7,7 +6,11 @@ from contextlib import contextmanager
 
 import pytest
 
+from engine.clock import SystemClock
+from server.config.attachment_reader_choice import create_attachment_readers
+from server.config.settings import load_settings
 from tests.harness.attachment_api import serve_attachment_api
+from tests.harness.manual.pages import read_examples
 from tests.harness.servers.default_server import open_with_defaults
 from tests.harness.waiting import wait_until
 
@@ -51,6 +54,13 @@ def ann(db, api, request):
     api.received.clear()
     api.respond = respond
     return db.user(request.node.name, name="Ann")
+
+
+def test_the_settings_of_the_guide_name_both_models(tmp_path):
+    (example,) = read_examples("guides/voice-and-pictures.md")
+    (tmp_path / "memql.toml").write_text(example)
+    readers = create_attachment_readers(load_settings({}, {}, tmp_path).settings, SystemClock(), {})
+    assert [(reader.kind, reader.model) for reader in readers] == [("audio", "whisper-1"), ("image", "gemma3")]
 
 
 def list_readings(user):
