@@ -153,3 +153,16 @@ TENSE_CUE = re.compile(
     """,
     re.VERBOSE,
 )
+ARRANGING = re.compile(
+    r"\b(?:(?:re|pre-?)?(?:booked|scheduled)|reserved|arranged|signed|registered|enrolled|subscribed|extended|renewed"
+    r"|prolonged|postponed|deferred|delayed|pushed|paused|suspended|froze|prepaid|agreed|approved|granted|confirmed"
+    r"|put (?:\w+ ){0,3}(?:off|back|on hold)"
+    r"|(?:got|bought|gave|given|made|offered|ordered|paid|took|accepted) (?:\w+ ){0,4}(?:lease|contract|visa|permit"
+    r"|pass|subscription|membership|extension|insurance|booking|reservation|appointment|ticket|flight|room|table)s?)\b"
+)
+"""A deed that is done at once, and settles what holds later: "I signed a lease until April"."""
+ENDED_STATE = re.compile(
+    r"n['’]t\b|\b(?:not|never|had|(?:was|were) (?:\w+ )?(?:booked|reserved|registered|enrolled|subscribed|suspended))\b"
+)
+"""What makes such a deed a state that has ended: "I hadn't signed it until April"."""
+PURPOSE = re.compile(r"\bfor\b")

@@ -5,8 +5,21 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta, tzinfo
 
-from engine.text.english.times import COUNTS, DAY_OFFSETS, DAY_PARTS, MONTHS, SEASONS, WEEKDAYS
-from engine.text.tense import find_tense
+from engine.text.english.grammar import CLAUSE_START
+from engine.text.english.times import (
+    ARRANGING,
+    COUNTS,
+    DAY_OFFSETS,
+    DAY_PARTS,
+    ENDED_STATE,
+    MONTHS,
+    PURPOSE,
+    RELATIONS,
+    SEASONS,
+    TENSE_CUE,
+    WEEKDAYS,
+)
+from engine.text.tense import find_tense, split_sentence
 from engine.text.time_expressions.periods import (
     DAY,
     Period,
@@ -59,6 +72,10 @@ class PhraseResolver:
         by_level = sorted(phrases, key=_level, reverse=True)
         if len(by_level) > 1 and {_level(by_level[0]), _level(by_level[1])} == {_DAY_LEVEL, _LEVELS["weekday"]}:
             by_level.pop(1)  # "Friday, 11 August"
+        first = phrases[0]
+        is_ahead = first.preposition == "for" or RELATIONS.get(first.preposition) == "until"
+        if is_ahead and _level(first) < _DAY_LEVEL:  # "For Friday, 9 January" is also for 9 January.
+            by_level[0] = replace(by_level[0], preposition=first.preposition)
         is_yearly = by_level[0].kind in _YEARLY and "year" not in by_level[0].groups
         containers = [year_period(year) for year in self.years] if self.years and is_yearly else [None]
         periods = [self._resolve_within(by_level, container) for container in containers]
@@ -128,7 +145,15 @@ class PhraseResolver:
         tense = find_tense(self.text, phrase.start, phrase.end)
         if tense is None and phrase.kind in ("month", "season", "quarter"):
             return "nearest"
-        return "past" if tense in ("past", "perfect") else "future"
+        if tense not in ("past", "perfect"):
+            return "future"
+        clause = CLAUSE_START.split(split_sentence(self.text, phrase.start, phrase.end)[0])[-1]
+        if ENDED_STATE.search(clause):
+            return "past"
+        if RELATIONS.get(phrase.preposition) == "until":
+            return "future" if tense == "perfect" or _tells_arrangement(clause) else "past"
+        # In "I booked a table for two on 9 January", the date may be that of the table, or of the booking.
+        return "nearest" if phrase.kind in _YEARLY and PURPOSE.search(clause) and _tells_arrangement(clause) else "past"
 
     def _resolve_date(self, phrase: Phrase, container: Period | None) -> Period | None:
         groups = phrase.groups
@@ -227,6 +252,11 @@ class PhraseResolver:
         if phrase.preposition == "within":
             return _window(phrase.groups, day_period(moment), 1)
         return _distance(phrase.groups, moment, 1)
+
+
+def _tells_arrangement(clause: str) -> bool:
+    """Return whether the last verb of a clause settles something for later."""
+    return any(not TENSE_CUE.search(clause, verb.end()) for verb in ARRANGING.finditer(clause))
 
 
 def _level(phrase: Phrase) -> int:

@@ -10,7 +10,7 @@ from hypothesis import example, given
 from hypothesis import strategies as st
 
 from engine.text.facts import Speech, extract_facts
-from engine.text.time_expressions import find_time_expressions, mentions_time
+from engine.text.time_expressions import find_time_expressions, mentions_time, to_datetime
 from tests.harness.text_cases import read_time_cases
 
 MIN_ACCURACY = 0.97
@@ -80,3 +80,32 @@ def test_a_time_without_a_year_is_resolved_to_each_given_year() -> None:
 def test_long_repetitive_texts_take_linear_time(parse: Callable[[str], list[object]], phrase: str) -> None:
     """A pattern that backtracks would take hours for 50,000 characters."""
     parse(phrase * (50_000 // len(phrase)))
+
+
+@pytest.mark.parametrize(
+    ("text", "start"),
+    [
+        ("I signed a lease with Norda until April.", "2027-04-01"),
+        ("They extended my contract until March.", "2027-03-01"),
+        ("The hearing was postponed until 12 February.", "2027-02-12"),
+        ("I got a visa till June.", "2027-06-01"),
+        ("We have rented the flat until May.", "2027-05-01"),
+        ("I put the move off until Monday.", "2026-10-12"),
+        ("I booked the cabin for saturday jan 9.", "2027-01-09"),
+        ("I booked a table for two on Jan 9.", "2027-01-09"),
+        ("We made a reservation for the whole family on 2 December.", "2026-12-02"),
+        ("I reserved it for 7pm on Monday.", "2026-10-12"),
+        ("I lived in Porto until April.", "2026-04-01"),
+        ("I was enrolled there until April.", "2026-04-01"),
+        ("I hadn't signed the lease until April.", "2026-04-01"),
+        ("I signed a lease that ran until April.", "2026-04-01"),
+        ("I signed up and stayed until April.", "2026-04-01"),
+        ("I waited until 5pm on Monday.", "2026-10-05"),
+        ("I booked the cabin on Jan 9.", "2026-01-09"),
+        ("I booked a table for two on 20 September.", "2026-09-20"),
+        ("I cooked for ten on Jan 9.", "2026-01-09"),
+    ],
+)
+def test_what_was_arranged_in_the_past_is_for_the_future(text: str, start: str) -> None:
+    (expression,) = find_time_expressions(text, datetime(2026, 10, 9, 10, tzinfo=UTC))
+    assert f"{to_datetime(expression.time_span.start):%Y-%m-%d}" == start
