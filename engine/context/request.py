@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
+from datetime import UTC, tzinfo
 from functools import cached_property
 
 from engine.context.messages import find_terms
@@ -32,6 +33,8 @@ class Request:
     """Whether nothing is asked, as at the start of a session. The context then has the latest decisions."""
     now: int | None = None
     """The present time in microseconds, if the caller has named it."""
+    zone: tzinfo = UTC
+    """Where the user's days begin."""
 
     @cached_property
     def terms(self) -> frozenset[str]:

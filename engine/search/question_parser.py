@@ -7,12 +7,14 @@ question, but of few sentences that answer one. Instead they say who should have
 import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from datetime import UTC, tzinfo
 
+from engine.model.time_zones import to_zone
 from engine.text.analyzer import STOP_WORDS, compose, fold, whole_words_pattern
 from engine.text.english import read_words
 from engine.text.english.questions import ABOUT_QUESTIONS, LIST_QUESTION, REPLY_QUESTION, TIME_QUESTION
 from engine.text.roles import ROLE_NAMES
-from engine.text.time_expressions import TimeExpression, TimeSpan, find_time_expressions, to_datetime
+from engine.text.time_expressions import TimeExpression, TimeSpan, find_time_expressions
 
 _ROLE_NAMES = frozenset([*ROLE_NAMES, "me", "you"])
 """Names of authors that don't refer to the author when they occur in a question."""
@@ -48,9 +50,11 @@ def find_names(text: str, names: Mapping[int, str]) -> dict[int, str]:
     return {code: name for code, name in names.items() if any(part in folded for part in _name_parts(name))}
 
 
-def parse_question(text: str, authors: Mapping[int, str], now: int | None, years: Sequence[int] | None) -> Question:
-    """Parse the text of a question asked at `now`, in microseconds. `authors` are names by code, `years` those of the
-    items, or None if the text names no time."""
+def parse_question(
+    text: str, authors: Mapping[int, str], now: int | None, years: Sequence[int] | None, zone: tzinfo = UTC
+) -> Question:
+    """Parse the text of a question asked at `now`, in microseconds, and in `zone`. `authors` are names by code,
+    `years` those of the items, or None if the text names no time."""
     composed = compose(text)
     folded = fold(composed)
     speakers, remaining = set(), list(composed)
@@ -64,7 +68,7 @@ def parse_question(text: str, authors: Mapping[int, str], now: int | None, years
                 remaining[start:end] = " " * (end - start)
     times: list[TimeExpression] = []
     if years is not None:
-        times = find_time_expressions(composed, None if now is None else to_datetime(now), years)
+        times = find_time_expressions(composed, None if now is None else to_zone(now, zone), years)
         # "Plans for the summer" were made before it.
         times = [time for time in times if not composed.startswith("for ", time.start)]
     has_topic = _has_topic("".join(remaining), times)

@@ -9,11 +9,13 @@ context.
 
 from collections.abc import Sequence
 from dataclasses import replace
+from datetime import UTC, datetime, tzinfo
 from functools import cached_property
 
 from engine import tracing
 from engine.projections.columns.visibility import Mask, Scope
 from engine.read.read_view import ReadView
+from engine.read.time_zones import find_own_zone
 from engine.search.query_vectors import GivenVector, QueryVectors
 from engine.search.question_parser import Question, find_names, parse_question
 from engine.search.ranking import MAX_CANDIDATES, ZSUM, Fusion, Ranking
@@ -24,6 +26,7 @@ from engine.text.analyzer import compose
 from engine.text.time_expressions import DAY, has_time_phrase
 from memql.errors import Problem, Reason, Refusal
 from memql.explain.store_calls import StoreCall
+from memql.types.values import micros
 
 __all__ = ["SearchSession", "SearchSignal", "question_signals", "search"]
 
@@ -42,10 +45,10 @@ def search(
 class SearchSession:
     """Searches in one read view. They share their work: a text is parsed and embedded once, however often it is
     searched for. With `given_vector`, no text is embedded. "Yesterday" is the day before `now`, by default before the
-    valid time of the view."""
+    valid time of the view, in the principal's time zone or at the offset of `now`."""
 
-    def __init__(self, view: ReadView, given_vector: GivenVector | None = None, now: int | None = None) -> None:
-        self._now = view.scope.valid_at if now is None else now
+    def __init__(self, view: ReadView, given_vector: GivenVector | None = None, now: datetime | None = None) -> None:
+        self._now, self._given_now = view.scope.valid_at if now is None else micros(now), now
         self._view = view
         self._given_vector = given_vector
         self._questions: dict[str, Question] = {}
@@ -53,6 +56,10 @@ class SearchSession:
     @cached_property
     def query_vectors(self) -> QueryVectors:
         return QueryVectors(self._view, self._given_vector)
+
+    @cached_property
+    def zone(self) -> tzinfo:
+        return find_own_zone(self._view, self._given_now)
 
     def prepare(self, searches: Sequence[Sequence[SearchSignal]], fusion: Fusion = ZSUM) -> Refusal | None:
         """Embed the texts of several searches in one call."""
@@ -121,13 +128,13 @@ class SearchSession:
         """Parse a question for this view: the authors of its items are the known names, and their dates the possible
         years."""
         if text not in self._questions:
-            years = self._years if has_time_phrase(compose(text)) else None
+            years, zone = (self._years, self.zone) if has_time_phrase(compose(text)) else (None, UTC)
             scope = self._view.scope
-            question = parse_question(text, self._find_authors(text, scope), self._now, years)
+            question = parse_question(text, self._find_authors(text, scope), self._now, years, zone)
             if question.speakers and scope.shared.owners:
                 # A sharer can give its authors any names, and must not take these words out of the question.
                 authors = self._find_authors(text, replace(scope, shared=scope.shared.without_grants))
-                question = replace(question, text=parse_question(text, authors, self._now, years).text)
+                question = replace(question, text=parse_question(text, authors, self._now, years, zone).text)
             self._questions[text] = question
         return self._questions[text]
 

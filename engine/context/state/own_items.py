@@ -1,7 +1,7 @@
 """The tracked items that a context may use: the principal's own, whose sentences it could also quote."""
 
 from collections.abc import Iterable
-from datetime import date
+from datetime import date, tzinfo
 from functools import cached_property
 
 import numpy as np
@@ -9,18 +9,18 @@ import numpy as np
 from engine.context.corpus import Corpus
 from engine.context.messages import Sentence
 from engine.context.tracked_changes import read_linked_sentences
-from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
+from engine.model.time_zones import to_zone
 from engine.profiles.profile import Profile
 from engine.read.tracked_items import SentenceLink, find_linked_memories, list_own_versions, read_tracked_items
 from memql.syntax.quoting import quote_string
 
 
 class OwnItems:
-    """`now` is the present time of the request, in microseconds."""
+    """`now` is the present time of the request, in microseconds, and `zone` that of the user's days."""
 
-    def __init__(self, corpus: Corpus, profile: Profile | None, now: int) -> None:
-        self.corpus, self.view, self.now = corpus, corpus.view, now
+    def __init__(self, corpus: Corpus, profile: Profile | None, now: int, zone: tzinfo) -> None:
+        self.corpus, self.view, self.now, self.zone = corpus, corpus.view, now, zone
         self.owner = corpus.view.scope.principal.id
         entity = profile.entity.properties if profile else {}
         aliases = entity.get("aliases")
@@ -50,13 +50,7 @@ class OwnItems:
 
     def to_day(self, time: int) -> date:
         """Return the user's day at a time in microseconds."""
-        return to_local(time, self.utc_offset).date()
-
-    @cached_property
-    def utc_offset(self) -> int:
-        """That of the user's newest memory."""
-        newest = list_own_versions(self.view.scope, self.owner, "Memory")[-1:]
-        return next(map(utc_offset, self.view.items(newest.tolist())), 0)
+        return to_zone(time, self.zone).date()
 
     def write_condition(self, sort: str, name: str, items: Iterable[ItemState], *, lists_items: bool = False) -> str:
         """Return the condition in MemQL that the node `name` is one of the user's. Where that alone would select more

@@ -2,20 +2,19 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from datetime import datetime, time
+from datetime import datetime
 
 from engine.context.messages import find_terms
 from engine.context.state.own_items import OwnItems
 from engine.context.state_lines import StateLine, format_days
-from engine.model.local_time import to_local
 from engine.model.state import ItemState
+from engine.read.time_zones import format_due
 from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import FOREVER, iso, micros
 
 _MAX_QUOTED_CHARACTERS = 160
-_END_OF_DAY = time(23, 59, 59)
 _UNFINISHED = "NOT w.status IN ['done', 'abandoned']"
 
 
@@ -87,11 +86,8 @@ class WorkLists:
 
     def _describe(self, item: ItemState) -> str:
         details = [] if item.properties.get("status") == "open" else [str(item.properties.get("status"))]
-        if (due_at := _read_due(item)) < FOREVER:
-            moment = to_local(due_at, self._own.utc_offset)
-            is_appointment = item.properties.get("category") == "appointment"
-            hour = "" if moment.time() in (_END_OF_DAY, time()) else f" {moment:%H:%M}"
-            details.append(f"{'on' if is_appointment else 'due'} {moment:%a %Y-%m-%d}{hour}")
+        if due := format_due(self._own.view, item, self._links.get(item.root, ()), self._own.zone):
+            details.append(f"{'on' if item.properties.get('category') == 'appointment' else 'due'} {due}")
         else:
             details.append(f"{'said' if item.stream else 'added'} {self._own.to_day(self._find_last_mention(item))}")
         if assignee := item.properties.get("assignee"):

@@ -14,8 +14,10 @@ from engine.lifecycle.tracking.progress import list_lasting_memories
 from engine.lifecycle.tracking.stored_readings import find_reading
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
+from engine.model.time_zones import prefer_zone
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
+from engine.read.time_zones import read_time_zone
 from engine.refusals import unwrap
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.roles import read_role
@@ -44,6 +46,7 @@ class TurnReader:
     def use(self, view: ReadView, key: GroupKey) -> Iterator[None]:
         """Read the memories of a group through this view, during the block."""
         self._view, self._messages, self._memories = view, MessageReader(view), list_lasting_memories(view, key)
+        self._zone = read_time_zone(view, key.owner)
         try:
             yield
         finally:
@@ -107,8 +110,9 @@ class TurnReader:
         }
         for message in self._messages.read([item.dense for item in items if item.dense not in turns]):
             item = message.item
+            time = prefer_zone(local_time(item), self._zone)
             turns[item.dense] = turn = Turn(
-                item.id, message, local_time(item), item.root, item.stream, message.is_by_person,
+                item.id, message, time, item.root, item.stream, message.is_by_person,
                 partial(self._read_previous, item), partial(self._read_vectors, message), readings[item.dense],
                 partial(self._read_reply, item),
             )  # fmt: skip

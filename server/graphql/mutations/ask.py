@@ -1,5 +1,6 @@
 """The mutation `ask`: make a context, let the language model answer from it, and record the answer."""
 
+from datetime import tzinfo
 from functools import partial
 from typing import Any
 
@@ -9,8 +10,9 @@ from engine.llm.answer_writer import WrittenAnswer, write_answer
 from engine.llm.language_model import LanguageModel
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import GivenItem, Principal, RecordAnswer
-from engine.model.local_time import to_local
+from engine.model.time_zones import to_zone
 from engine.read.read_options import ReadOptions
+from engine.read.time_zones import find_own_zone
 from engine.refusals import unwrap
 from engine.tenant.tenant import Tenant
 from memql.errors import Problem, Reason, Refusal, invalid
@@ -75,9 +77,10 @@ async def _ask(info: ResolverInfo, input_: AskInput) -> AskPayload | Refusal:
     options = ContextOptions(input_.max_tokens, input_.profile, recent_turns=input_.recent_turns or ())
     try:
         prompt = await create_prompt_context(context, search, options, ())
+        zone = await context.read(lambda builder: find_own_zone(builder.view), ReadOptions())
     except RefusalError as error:
         return error.refusal
-    outcome = await context.run_on_tenant(partial(_create_command, context.principal, model, input_, prompt))
+    outcome = await context.run_on_tenant(partial(_create_command, context.principal, model, input_, prompt, zone))
     if isinstance(outcome, Refusal):
         return outcome
     command, written = outcome
@@ -101,7 +104,7 @@ def _find_model(tenant: Tenant) -> LanguageModel | Refusal:
 
 
 def _create_command(
-    principal: Principal, model: LanguageModel, input_: AskInput, prompt: PromptContext, tenant: Tenant
+    principal: Principal, model: LanguageModel, input_: AskInput, prompt: PromptContext, zone: tzinfo, tenant: Tenant
 ) -> tuple[RecordAnswer, WrittenAnswer]:
     """Call the model, and return the command that records its answer. Raise `RefusedError` if either fails."""
     command = RecordAnswer(
@@ -114,7 +117,7 @@ def _create_command(
     )
     unwrap(tenant.preview(command, principal))  # A call costs money, so a mistake in the input is found before it.
     labels = {each.label for each in prompt.given_items if each.label}
-    today = to_local(tenant.clock.now(), 0).date().isoformat()
+    today = to_zone(tenant.clock.now(), zone).date().isoformat()
     written = unwrap(write_answer(model, input_.question, prompt.text, labels, today, input_.recent_turns or ()))
     tokens = {"input_tokens": written.usage.input_tokens, "output_tokens": written.usage.output_tokens}
     return command.model_copy(update={"content": written.text, **tokens}), written

@@ -15,6 +15,7 @@ from server.graphql.mutations.keys import KEY_MUTATIONS
 from server.graphql.mutations.retention import APPLY_RETENTION_RULES
 from server.graphql.mutations.statement import MEMQL_WRITE
 from server.graphql.mutations.tenants import TENANT_MUTATIONS
+from server.graphql.mutations.time_zone import SET_TIME_ZONE
 from server.graphql.mutations.webhooks import WEBHOOK_MUTATIONS
 
 Mutation = create_type(
@@ -22,6 +23,7 @@ Mutation = create_type(
     [
         *COMMAND_MUTATIONS,
         ASK,
+        SET_TIME_ZONE,
         *DOCUMENT_MUTATIONS,
         ERASE,
         WRITE_BATCH,

@@ -50,6 +50,7 @@ from server.graphql.queries.operations import (
     read_operations,
     resolve_consolidation,
 )
+from server.graphql.queries.own_day import Agenda, read_agenda, read_own_time_zone
 from server.graphql.queries.previews import retention
 from server.graphql.queries.previews.erasure import DEFAULT_EFFECTS, ErasurePreview, read_preview
 from server.graphql.queries.previews.undo import UndoPreview, read_undo_preview
@@ -333,6 +334,15 @@ class Query:
     users: UserList = strawberry.field(
         resolver=read_users,
         description="The users whose private items you see: yourself and your `owners`, or as an administrator all.",
+        directives=[Cost(weight=20, multipliers=["first"], assumed_size=20)],
+    )
+    time_zone: str | None = strawberry.field(
+        resolver=read_own_time_zone,
+        description="The IANA name of your time zone; null if you have not chosen one with `setTimeZone`.",
+    )
+    agenda: Agenda = strawberry.field(
+        resolver=read_agenda,
+        description="Your own tasks, with their due dates in local time.",
         directives=[Cost(weight=20, multipliers=["first"], assumed_size=20)],
     )
     memql: Any = strawberry.field(

@@ -390,6 +390,11 @@ MUTATIONS: Sequence[MutationEntry] = (
         scope=Scope.ADMIN,
     ),
     MutationEntry(
+        "setTimeZone", None,
+        "Chooses your time zone, for `today`, due dates and sums. Your later events get its offset if they come in UTC "
+        "or without a time. Nothing is written if it is your zone already.",
+    ),
+    MutationEntry(
         "consolidate", None,
         "Finds facts in events that were consolidated before, by the present method. Each call reads the next events; "
         "repeat it with `after` until `lastEvent` is null. New events need no call.",

@@ -411,6 +411,8 @@ QUERIES: Mapping[str, Sequence[str]] = {
     ],
     "catalog": ["{ catalog { version open labels kinds { name properties { name type } } relations { name } } }"],
     "position": ["{ position }"],
+    "timeZone": ["{ timeZone }"],
+    "agenda": ["{ agenda { totalCount entries { id title status due speaker } } }"],
     "users": [
         f'{{ users(search: "{text}") {{ totalCount nodes {{ id name eventCount factCount }} }} }}' for text in ("", "a")
     ],
@@ -580,6 +582,7 @@ MUTATIONS: Mapping[str, Inputs] = {
     "restoreTenant": [{"name": PUBLIC_TENANT, "source": PUBLIC_TENANT}],
     "recoverTenant": [{"name": PUBLIC_TENANT}],
     "rebuildStores": [{"stores": ["texts"]}],
+    "setTimeZone": [{"timeZone": "Asia/Tokyo"}, {}],
     "updateInsights": [{}],
     "applyRetentionRules": [{"dryRun": True}, {}],
     "consolidate": [{"dryRun": True}, {}],
@@ -618,6 +621,7 @@ PAYLOADS = {
             "changeClusterNode",
             "moveTenant",
             "rebuildStores",
+            "setTimeZone",
             "updateInsights",
             "applyRetentionRules",
             "consolidate",
@@ -736,6 +740,8 @@ async def test_administrator_sees_private_items(clients: tuple[TenantClient, Ten
         if clients[0].normalize(responses[0]) == clients[1].normalize(responses[1]):
             equal_fields.append(field)
     assert set(equal_fields) == {
+        "timeZone",  # These two have only what is the caller's own.
+        "agenda",
         "undoPreview",
         "memqlCheck",
         "memqlComplete",

@@ -24,6 +24,24 @@ export function shortDeadline(time: string, now: Date): string {
   return date.getHours() === 23 && date.getMinutes() === 59 ? DATE.format(date) : shortTime(time, now);
 }
 
+/** Return whether the browser has the rules of a zone. Those of the server may be newer. */
+export function isKnownZone(timeZone: string): boolean {
+  try {
+    return Boolean(new Intl.DateTimeFormat(undefined, { timeZone }));
+  } catch {
+    return false;
+  }
+}
+
+/** Return when something is due in another zone, which is named unless it is the last minute of a day there. */
+export function deadlineIn(time: string, timeZone: string): string {
+  const date = new Date(time);
+  const day = { day: "numeric", month: "short", year: "numeric", timeZone } as const;
+  const isWholeDay = date.toLocaleTimeString("en-GB", { timeZone }).startsWith("23:59");
+  const clock = { hour: "numeric", minute: "2-digit", timeZoneName: "short" } as const;
+  return new Intl.DateTimeFormat(undefined, isWholeDay ? day : { ...day, ...clock }).format(date);
+}
+
 /** Return a time in the reader's zone, to the second and with the zone. */
 export function exactTime(time: string): string {
   return EXACT.format(new Date(time));

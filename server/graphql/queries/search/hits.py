@@ -4,6 +4,7 @@ import hashlib
 import math
 from collections.abc import Collection, Hashable, Iterator, Mapping, Sequence
 from dataclasses import replace
+from datetime import datetime
 from enum import Enum
 from itertools import islice
 from typing import Annotated, Any, NamedTuple
@@ -270,7 +271,7 @@ class FinishedSearch(NamedTuple):
 
 
 def run_search(
-    builder: ResponseBuilder, input_: SearchInput, now: int | None = None, excluded: Collection[int] = ()
+    builder: ResponseBuilder, input_: SearchInput, now: datetime | None = None, excluded: Collection[int] = ()
 ) -> FinishedSearch | None:
     """Search the view of the builder, without the `excluded` versions. Return None if that has a refusal afterwards."""
     view, kinds = builder.view, _check_search(builder, input_)

@@ -15,6 +15,7 @@ from engine.context.request import Request, complete_request
 from engine.context.text import estimate_prompt_tokens
 from engine.model.local_time import to_local
 from engine.model.reference_resolution import ReferenceContext
+from engine.model.time_zones import to_zone
 from engine.profiles import profile as profiles
 from engine.profiles.own_profile import read_own_profile
 from engine.query.read_times import early_read_notice, future_events_notice
@@ -51,7 +52,7 @@ from server.graphql.queries.search.hits import (
 )
 from server.graphql.queries.search.inputs import Search, SearchInput
 from server.graphql.types.references import ItemReferenceInput, read_reference
-from server.graphql.types.scalars import Position, Timestamp
+from server.graphql.types.scalars import LocalTimestamp, Position, Timestamp
 
 DEFAULT_TOKENS = 2_000
 _PENDING_REMARK = "The latest messages are still being processed, and may be missing here."
@@ -74,8 +75,8 @@ ProfileOf = Annotated[
 Now = Annotated[
     Timestamp | None,
     strawberry.argument(
-        description="The present time, from which `last week` in the request is counted. "
-        "The text then names its day in UTC."
+        description="The present time, from which `last week` in the request is counted. The text then names its "
+        "day: at the offset with which it is written, or if that is UTC, in your `timeZone`."
     ),
 ]
 RecentTurns = Annotated[
@@ -122,6 +123,8 @@ async def create_prompt_context(
     context: Context, input_: SearchInput, options: ContextOptions, fields: Sequence[RequestedField]
 ) -> PromptContext:
     """Search the tenant, and write what the request needs into a text."""
+    offset = options.now.utc_offset if isinstance(options.now, LocalTimestamp) else 0
+    now = None if options.now is None else to_local(options.now, offset)
 
     def read(builder: ResponseBuilder, excluded: Collection[int] = ()) -> tuple[PromptContext, WrittenContext]:
         view = builder.view
@@ -132,18 +135,20 @@ async def create_prompt_context(
         check_min_relevance(builder, input_)
         completed = replace(input_, text=complete_request(input_.text, options.recent_turns))
         # A sentence may be relevant although its message isn't.
-        search = run_search(builder, replace(completed, min_relevance=0.0), options.now, excluded)
+        search = run_search(builder, replace(completed, min_relevance=0.0), now, excluded)
         if search is None:
             assert builder.refusal
             raise RefusedError(builder.refusal)
-        remarks = [] if options.now is None else [f"Today is {to_local(options.now, 0):%A, %Y-%m-%d}."]
+        zone = search.session.zone
+        remarks = [] if options.now is None else [f"Today is {to_zone(options.now, zone):%A, %Y-%m-%d}."]
         remarks += [_PENDING_REMARK] if context.lacks_recent_memories else []
         question = search.session.parse_question(completed.text)
         is_overview = not (completed.text.strip() or input_.embedding or input_.near)
         query = search.ranking.passage_query
         request = Request(
-            completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview, options.now
-        )
+            completed.text, question, query, options.max_tokens, input_.min_relevance, remarks, is_overview,
+            options.now, zone,
+        )  # fmt: skip
         profile = _find_profile(view, options.profile_of) if options.profile or options.profile_of else None
         is_own_profile = options.profile and not options.profile_of
         written = write_context(view, request, search.mask, search.ranking, profile, is_own_profile=is_own_profile)

@@ -37,11 +37,12 @@ export function UserPage({ user }: { user: string }) {
     <Page title={name && name !== user ? `${name} (${user})` : user} actions={<UserActions user={user} />}>
       <LineDialogs>
         <Loaded read={read} lines={12}>
-          {({ users, profile }) => (
+          {({ users, profile, timeZone }) => (
             <UserName value={profile?.entity.name ?? name}>
               <div className={styles.columns}>
                 <div className={styles.column}>
                   {users.nodes.length === 0 && <p role="status">{text.unknown}</p>}
+                  {timeZone && <p className={styles.note}>{text.timeZone(timeZone)}</p>}
                   <ContextPreview user={user} />
                   <Work user={user} kind="Task" />
                   <Threads user={user} />

@@ -3,6 +3,7 @@ import type { ReactNode } from "react";
 import { UserWork, type Status, type UserWorkQuery } from "../../api/operations";
 import { usePages } from "../../api/usePages";
 import { useCurate } from "../../curation/useCurate";
+import { deadlineIn, isKnownZone } from "../../domain/dates";
 import { useReadTime } from "../../shell/useReadTime";
 import { Badge } from "../../ui/Answer";
 import { Button } from "../../ui/Button";
@@ -30,7 +31,9 @@ export function Work({ user, kind }: { user: string; kind: Kind }) {
   const [openCount, finishedCount] = [open.first?.items.totalCount, finished.first?.items.totalCount];
   if (!openCount && !finishedCount && !open.error) return null;
   const toLine = (node: Node): ReactNode =>
-    (node.__typename === "Goal" || node.__typename === "Task") && <WorkLine key={node.id} item={node} />;
+    (node.__typename === "Goal" || node.__typename === "Task") && (
+      <WorkLine key={node.id} item={node} timeZone={open.first?.timeZone} />
+    );
   return (
     <Section title={text.work[kind]}>
       {openCount === 0 ? <p className={styles.note}>{text.noneOpen}</p> : <ul>{open.rows.map(toLine)}</ul>}
@@ -61,7 +64,7 @@ function useWork(user: string, kind: Kind, isFinished: boolean) {
   );
 }
 
-function WorkLine({ item }: { item: WorkItem }) {
+function WorkLine({ item, timeZone }: { item: WorkItem; timeZone: string | null | undefined }) {
   const { id, version, status, dueAt } = item;
   const title = item.title ?? id;
   const curate = useCurate();
@@ -83,7 +86,12 @@ function WorkLine({ item }: { item: WorkItem }) {
           {isAppointment && <Badge tone="plain">{text.appointment}</Badge>}{" "}
           {dueAt && (
             <>
-              {!isAppointment && text.due} <Time value={dueAt} isDeadline />
+              {!isAppointment && text.due}{" "}
+              {timeZone && isKnownZone(timeZone) ? (
+                <time dateTime={dueAt}>{deadlineIn(dueAt, timeZone)}</time>
+              ) : (
+                <Time value={dueAt} isDeadline />
+              )}
             </>
           )}
         </>

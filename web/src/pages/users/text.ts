@@ -14,6 +14,7 @@ export const text = {
   open: (id: string) => `Open ${id}`,
   notPermitted: "You don't act for this user.",
   unknown: "Nothing private is known about this user.",
+  timeZone: (name: string) => `Days and due dates are those of ${name}.`,
 
   graph: "Graph",
   export: "Export",
