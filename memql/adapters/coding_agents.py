@@ -21,10 +21,11 @@ import threading
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager
 from dataclasses import asdict, dataclass
-from datetime import UTC, datetime
+from datetime import datetime
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, NoReturn
+from zoneinfo import TZPATH
 
 from .command_failures import Account, follow_command
 from .failure_cache import discard_failures, find_file, load_failures, mark_recorded
@@ -97,6 +98,15 @@ def name_project(folder: Path) -> str:
     return f"{name}-{hashlib.sha256(os.fsencode(root)).hexdigest()[:6]}"
 
 
+def find_time_zone() -> str | None:
+    """Return the IANA name of this machine's time zone, if it has one. UTC is none: that is the default of containers,
+    which must not replace the zone that a user has."""
+    setting = os.environ.get("TZ", "/etc/localtime").removeprefix(":")
+    name = (os.path.realpath(setting) if setting.startswith("/") else setting).rpartition("zoneinfo/")[2]
+    is_place = re.fullmatch(r"(?!Etc/|posix/|right/)[A-Za-z]+(?:/[\w-]+)+", name)
+    return name if is_place and any(Path(folder, name).is_file() for folder in TZPATH) else None
+
+
 def format_settings(agent: str, arguments: Sequence[str]) -> str:
     """Return the JSON that makes an agent run this hook with these options."""
     words, is_cursor = [*_COMMAND, *arguments], agent == "cursor"
@@ -128,7 +138,7 @@ class _Turn:
 
     def __init__(self, event: HookEvent, options: argparse.Namespace) -> None:
         self._event, self._options = event, options
-        self.time = options.background or datetime.now(UTC).isoformat()
+        self.time = options.background or datetime.now().astimezone().isoformat()
         """Identifies the message, so that a second attempt can't record it twice."""
         self.context = ""
         self.problem = f"no response within {options.timeout:g} seconds"
@@ -175,7 +185,7 @@ class _Turn:
                 url, key = address.url, address.key
             retries = Retries(max_retries=10 if options.background else 0)
             database = stack.enter_context(Database.connect(url, key=key, tenant=options.tenant, retries=retries))
-            yield database.user(options.user or f"project:{project}")
+            yield database.user(options.user or f"project:{project}", time_zone=find_time_zone())
 
     def _filter(self, project: str) -> dict[str, str]:
         """Return the filter for a person, who may have other projects. A project is otherwise a user of its own."""

@@ -13,9 +13,11 @@ from typing import Any, Unpack
 
 from langchain.agents.middleware import AgentMiddleware, AgentState, ModelRequest, ModelResponse
 from langchain_core.messages import AIMessage, AnyMessage, HumanMessage, SystemMessage
+from langchain_core.tools import BaseTool
 from langgraph.config import get_config
-from langgraph.runtime import Runtime
+from langgraph.runtime import Runtime, get_runtime
 
+from memql.client.tool_definitions import ToolOptions, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
 from .prompts import (
@@ -88,6 +90,26 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
         for message in response.result:
             if isinstance(message, AIMessage) and not message.tool_calls:
                 recall.record_answer(str(message.text), _read_thread(), self._metadata)
+
+
+def create_tools(user: UserSelector[Runtime[Any]], **options: Unpack[ToolOptions]) -> list[BaseTool]:
+    """Return the tools of `User.tools`, with its `options`. `user` may be a function of the `Runtime`."""
+
+    def call(name: str, arguments: Mapping[str, Any]) -> str:
+        owner = select_user(user, get_runtime()) if callable(user) else user  # Outside a graph there is no runtime.
+        return owner.tools(**options).call(name, arguments)
+
+    return [
+        _MemoryTool(name=tool.name, description=tool.description, args_schema=tool.parameters, call=call)
+        for tool in select_tools(options)
+    ]
+
+
+class _MemoryTool(BaseTool):
+    call: Callable[[str, Mapping[str, Any]], str]
+
+    def _run(self, /, **arguments: Any) -> str:
+        return self.call(self.name, arguments)
 
 
 def _read_thread() -> str:

@@ -7,15 +7,18 @@
 from __future__ import annotations
 
 import asyncio
+import copy
 from collections.abc import Mapping, Sequence
 from typing import Any, Self, Unpack
 
-from llama_index.core.bridge.pydantic import Field, PrivateAttr
+from llama_index.core.bridge.pydantic import BaseModel, Field, PrivateAttr
 from llama_index.core.llms import ChatMessage, MessageRole, TextBlock
 from llama_index.core.memory import Memory
 from llama_index.core.memory.memory import DEFAULT_TOKEN_LIMIT
+from llama_index.core.tools import FunctionTool, ToolMetadata
 
 from memql.client import User
+from memql.client.tool_definitions import Tool, ToolOptions
 
 from .prompts import ContextOptions, Recall, recall_context, split_at_question
 
@@ -78,6 +81,26 @@ class MemQLMemory(Memory):
         if spoken and spoken[-1][0] != MessageRole.USER.value:
             recall, self._recall = self._recall, Recall()
             await asyncio.to_thread(recall.record_answer, spoken[-1][1], self.session_id, self.metadata)
+
+
+def create_tools(user: User, **options: Unpack[ToolOptions]) -> list[FunctionTool]:
+    """Return the tools of `User.tools`, with its `options`."""
+    tools = user.tools(**options)
+
+    def create(tool: Tool) -> FunctionTool:
+        class Arguments(BaseModel):
+            """LlamaIndex takes a schema only from a model of pydantic. The tool checks its arguments itself."""
+
+            @classmethod
+            def model_json_schema(cls, *_: Any, **__: Any) -> dict[str, Any]:
+                return copy.deepcopy(tool.parameters)
+
+        def call(**arguments: Any) -> str:
+            return tools.call(tool.name, arguments)
+
+        return FunctionTool(call, ToolMetadata(tool.description, tool.name, Arguments))
+
+    return list(map(create, tools))
 
 
 class _InsertedBlock(TextBlock):

@@ -11,12 +11,14 @@ import asyncio
 from collections.abc import Mapping
 from typing import Any, Unpack, cast
 
-from agents import TResponseInputItem
+from agents import FunctionTool, TResponseInputItem
 from agents.memory import SessionABC, SessionSettings
 from agents.run_config import CallModelData, ModelInputData
+from agents.tool_context import ToolContext
 
 from memql.client import User
 from memql.client.messages import read_messages
+from memql.client.tool_definitions import Tool, ToolOptions, select_tools
 
 from .prompts import (
     ContextOptions,
@@ -98,6 +100,19 @@ class MemQLContext:
             items[indexes[-1]] = _prepend_context(items[indexes[-1]], recall.text)
             return ModelInputData(items, instructions)
         return ModelInputData(items, "\n\n".join(filter(None, (instructions, recall.text))) or None)
+
+
+def create_tools(user: UserSelector[Any], **options: Unpack[ToolOptions]) -> list[FunctionTool]:
+    """Return the tools of `User.tools`, with its `options`. `user` may be a function of the run's `context`."""
+
+    def create(tool: Tool) -> FunctionTool:
+        async def call(run: ToolContext[Any], arguments: str) -> str:
+            return await asyncio.to_thread(select_user(user, run.context).tools(**options).call, tool.name, arguments)
+
+        # The strict mode allows no optional arguments, and no parameters of a query.
+        return FunctionTool(tool.name, tool.description, tool.parameters, call, strict_json_schema=False)
+
+    return list(map(create, select_tools(options)))
 
 
 def _prepend_context(message: Mapping[str, Any], context: str) -> TResponseInputItem:

@@ -13,7 +13,7 @@ from dataclasses import replace
 from itertools import takewhile
 from typing import Any, Self, Unpack
 
-from pydantic_ai import AgentRunResult, RunContext
+from pydantic_ai import AgentRunResult, RunContext, Tool
 from pydantic_ai.capabilities import AbstractCapability
 from pydantic_ai.messages import (
     CachePoint,
@@ -27,6 +27,8 @@ from pydantic_ai.messages import (
 )
 from pydantic_ai.models import ModelRequestContext
 
+from memql.client import tool_definitions
+from memql.client.tool_definitions import ToolOptions, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
 
 from .prompts import (
@@ -104,6 +106,18 @@ class MemQLCapability(AbstractCapability[Any]):
             user = select_user(self._user, ctx)
             self._recall = await asyncio.to_thread(recall_context, user, question, self._options, turns)
         return self._recall.text
+
+
+def create_tools(user: UserSelector[RunContext[Any]], **options: Unpack[ToolOptions]) -> list[Tool[Any]]:
+    """Return the tools of `User.tools`, with its `options`. `user` may be a function of the `RunContext`."""
+
+    def create(tool: tool_definitions.Tool) -> Tool[Any]:
+        async def call(ctx: RunContext[Any], /, **arguments: Any) -> str:
+            return await asyncio.to_thread(select_user(user, ctx).tools(**options).call, tool.name, arguments)
+
+        return Tool.from_schema(call, tool.name, tool.description, tool.parameters, takes_ctx=True)
+
+    return list(map(create, select_tools(options)))
 
 
 def _prepend_context(request: ModelRequestContext, context: str) -> ModelRequestContext:

@@ -36,6 +36,8 @@ from .grants import Grant
 from .results import Added, Erased, Hit, Hits, Item, LaterSentence, Profile
 from .retention import RetentionPreview, RetentionTemplate
 from .table import LiveTable, Table
+from .tool_definitions import Tool
+from .tools_sync import Tools
 from .tracked_items import Amount, Goal, GoalPeriod, Sentence, Task, Thread
 from .user_sync import User
 
@@ -43,24 +45,25 @@ if TYPE_CHECKING:
     from .context import AsyncContext
     from .conversation import AsyncConversation
     from .database import AsyncDatabase
+    from .tools import AsyncTools
     from .user import AsyncUser
 else:
     # asyncio takes a third as long to import as all the rest.
     def __getattr__(name: str) -> object:
-        if name not in ("AsyncContext", "AsyncConversation", "AsyncDatabase", "AsyncUser"):
+        if name not in ("AsyncContext", "AsyncConversation", "AsyncDatabase", "AsyncTools", "AsyncUser"):
             raise AttributeError(f"module 'memql.client' has no attribute {name!r}")
-        from . import context, conversation, database, user
+        from . import context, conversation, database, tools, user
 
-        return {**vars(context), **vars(conversation), **vars(database), **vars(user)}[name]
+        return {**vars(context), **vars(conversation), **vars(database), **vars(tools), **vars(user)}[name]
 
 
 __all__ = [
     "ActiveUser", "ActivityCounts", "Added", "Amount", "Analytics", "Answer", "AnswerSource", "AsyncContext",
-    "AsyncConversation", "AsyncDatabase", "AsyncUser", "AuthenticationError", "ClientError", "ConflictError",
-    "ConnectError", "Context", "ContextLine", "Conversation", "Database", "DisconnectedError", "Document",
-    "DocumentChange", "Erased", "ExpectedLine", "ForbiddenError", "Goal", "GoalPeriod", "Grant", "Hit", "Hits",
-    "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError", "LiveTable",
+    "AsyncConversation", "AsyncDatabase", "AsyncTools", "AsyncUser", "AuthenticationError", "ClientError",
+    "ConflictError", "ConnectError", "Context", "ContextLine", "Conversation", "Database", "DisconnectedError",
+    "Document", "DocumentChange", "Erased", "ExpectedLine", "ForbiddenError", "Goal", "GoalPeriod", "Grant", "Hit",
+    "Hits", "InvalidInputError", "InvalidResponseError", "Item", "LaterSentence", "LimitExceededError", "LiveTable",
     "NotFoundError", "OperationError", "Problem", "Profile", "ResponseTimeoutError", "RetentionPreview",
-    "RetentionTemplate", "Retries", "Sentence", "ServerBusyError", "StatementError", "Table", "Task", "Thread",
-    "UnavailableError", "User",
+    "RetentionTemplate", "Retries", "Sentence", "ServerBusyError", "StatementError", "Table", "Task", "Thread", "Tool",
+    "Tools", "UnavailableError", "User",
 ]  # fmt: skip

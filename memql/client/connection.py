@@ -11,7 +11,8 @@ from typing import Any, Self
 
 import httpx
 
-from .core.errors import ClientError, ConnectError, OperationError
+from . import operations
+from .core.errors import ClientError, ConnectError, ForbiddenError, NotFoundError, OperationError
 from .core.protocol import Document, Retries, RetryState
 from .core.transport import Transport
 from .local_server import LocalServer
@@ -19,6 +20,10 @@ from .shared_state import SharedState
 from .variables import add_arguments
 
 _UNCONSOLIDATED_CODES = ("NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF")
+_DATED_OPERATIONS = (
+    "RecordEvents", "Search", "Context", "FullContext", "ExplainedContext", "ContextForModel", "Agenda", "Ask",
+)  # fmt: skip
+"""Those that depend on the user's time zone. Other reads don't store it, so that an erased user stays empty."""
 
 
 class AsyncConnection(Transport):
@@ -36,6 +41,8 @@ class AsyncConnection(Transport):
         self.state = state = SharedState()
         self.local_server = server if isinstance(server, LocalServer) else None
         self.principal: str | None = None
+        self.unsent_time_zone: str | None = None
+        """The principal's time zone, until the server has it."""
         url = server if isinstance(server, str) else "http://127.0.0.1"
         if http is None and all(_is_local(each) for each in url.split(",")):
             # A proxy can't reach this machine's own addresses. Without TLS, the time to load certificates is saved.
@@ -84,6 +91,8 @@ class AsyncConnection(Transport):
     async def execute(self, document: Document, variables: dict[str, Any]) -> Any:
         """Run an operation, and return its data."""
         await self.start()
+        if (time_zone := self.unsent_time_zone) is not None and document.name in _DATED_OPERATIONS:
+            await self._send_time_zone(time_zone)
         return await self._execute(document, variables, lambda data: data)
 
     async def subscribe(self, document: Document, variables: dict[str, Any]) -> AsyncGenerator[Any, None]:
@@ -106,14 +115,34 @@ class AsyncConnection(Transport):
                 self.state.warn_once(f"not all messages are memories yet, so results may lack some ({error.code})")
             self.state.note_read(self.principal, position)
         result = (data or await self.execute(document, variables))["result"]
-        if result and result.get("embedder") == "none":
-            self.state.warn_once(
-                "the server has no embedding model and searches by words alone: `memql embedder install`"
-            )
         for notice in (result or {}).get("notices", ()):
-            if notice.startswith("the server has no parser"):
+            if notice.startswith("there is no embedder") and "embedder" in result:
+                self.state.warn_once(
+                    "the server has no embedding model and searches by words alone: `memql embedder install`"
+                )
+            elif notice.startswith(("the server has no parser", "the embedding model can't read")):
                 self.state.warn_once(notice)
         return result
+
+    async def read_filtered(self, document: Document, variables: dict[str, Any]) -> Any:
+        """Like `read`, but a filter that names a conversation which has not begun matches nothing."""
+        try:
+            return await self.read(document, variables)
+        except NotFoundError as error:
+            if not error.problems[0].place.endswith("where.stream"):
+                raise
+        return await self.read(document, add_arguments(variables, where={"id": {"in": []}}))
+
+    async def _send_time_zone(self, name: str) -> None:
+        try:
+            await self.execute(operations.SET_TIME_ZONE, {"input": {"timeZone": name}})
+        except ForbiddenError:
+            self.state.warn_once("`time_zone` is ignored, since this key may not write: the stored zone counts")
+        except OperationError as error:
+            if "SetTimeZoneInput" not in str(error):
+                raise
+            self.state.warn_once("the server ignores `time_zone`: upgrade it")
+        self.unsent_time_zone = None
 
     async def _wait_before_retry(self, state: RetryState, error: ClientError, is_repeatable: bool, url: str) -> None:
         # A read that has waited for memories in vain would wait as long again with each retry.

@@ -8,7 +8,7 @@ import os
 from collections.abc import Callable, Mapping, Sequence
 from numbers import Integral
 from pathlib import Path
-from typing import Self
+from typing import TYPE_CHECKING, Self
 from uuid import UUID
 
 import httpx
@@ -21,6 +21,9 @@ from .queries_sync import Queries
 from .results import Item
 from .retention import RetentionPreview, RetentionTemplate
 from .user_sync import User
+
+if TYPE_CHECKING:
+    from zoneinfo import ZoneInfo
 
 
 class Database(Queries):
@@ -74,16 +77,20 @@ class Database(Queries):
         key = os.environ.get("MEMQL_KEY", "").strip() or None if key is None else key
         return cls(Connection(url, key, tenant, timeout, retries, http))
 
-    def user(self, id: str | int | UUID, name: str | None = None) -> User:
+    def user(self, id: str | int | UUID, name: str | None = None, *, time_zone: str | ZoneInfo | None = None) -> User:
         """Return the memory of a user or an agent, who needs no registration. `name` is what facts call them: "Ann is
         allergic to peanuts" instead of "The user is …". It may change: the `id` decides who they are, and `42` is the
-        same as `"42"`. This sends no request."""
+        same as `"42"`. This sends no request.
+
+        `time_zone`, such as "Europe/Lisbon", is where their days begin: for "yesterday", due dates and sums. The server
+        stores it with the first call that depends on it, and uses it for all clients until another one is given.
+        """
         if isinstance(id, bool) or not isinstance(id, str | int | Integral | UUID):
             raise TypeError(f"the ID of a user is a string, an integer or a UUID, not {type(id).__name__}")
         text = id if isinstance(id, str) else str(id)
         if not text or text != text.strip() or not text.isprintable():
             raise ValueError(f"{id!r} can't be the ID of a user: use printable characters, without spaces at the ends")
-        return User(self._connection, text, name)
+        return User(self._connection, text, name, None if time_zone is None else str(time_zone))
 
     def retention_templates(self) -> list[RetentionTemplate]:
         """Return the ready retention rules, such as those for old chats or unused memories."""

@@ -18,6 +18,7 @@ _ANSWER = (
     f"givenItems(reliedOnOnly: true) {{ label cited change item {{ {_VERSION} }} }}"
 )
 _GRANT = "id owner recipient name validTo includesSources awaitsAcceptance sharedItems(first: 0) { totalCount }"
+_TEXT = "id ... on Memory { text } ... on Fact { text }"
 _PAGE = "pageInfo { hasNextPage endCursor }"
 _TABLE = "columns { name type } rows notices"
 _WAIT = "$waitForMemories: Boolean! = false"
@@ -62,7 +63,7 @@ EVENT_KEYS = Document(
     "EventKeys",
     """query EventKeys($stream: ItemReference!, $last: Int!) {
     first: events(stream: $stream, first: 1) { nodes { externalKey } }
-    last: events(stream: $stream, last: $last) { nodes { externalKey role } }
+    last: events(stream: $stream, last: $last) { nodes { id externalKey role author } }
 }""",
 )
 ITEM = _query(
@@ -132,6 +133,22 @@ QUERY = _query(
     "memql(query: $query, params: $params, waitForMemories: $waitForMemories) "
     f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}",
 )
+CONTEXT_FOR_MODEL = _query(
+    "ContextForModel",
+    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime",
+    "promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, now: $now) "
+    "{ text omittedCount notices lines { label id itemIds } }",
+)
+AGENDA = _query(
+    "Agenda",
+    f"$status: Status, $first: Int!, {_WAIT}",
+    "agenda(status: $status, first: $first, waitForMemories: $waitForMemories) "
+    "{ entries { id title status due speaker } totalCount }",
+)
+RECEIVED_GRANTS = Document(
+    "ReceivedGrants",
+    "query ReceivedGrants { result: grants(received: true, awaitsAcceptance: false, first: 0) { totalCount } }",
+)
 RETENTION_TEMPLATES = Document(
     "RetentionTemplates",
     "query RetentionTemplates { result: retentionTemplates { name description query parameters { name default } } }",
@@ -152,6 +169,15 @@ REMOVE_DOCUMENT = _mutation("removeDocument", "... on RemoveDocumentPayload { re
 CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
 CORRECT_TASK = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ ... on Task {{ {_TASK} }} }} }}")
 FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
+FORGET_FOR_MODEL = _mutation(
+    "forgetItem",
+    f"... on ForgetItemPayload {{ item {{ restatements {{ {_TEXT} }} echoes {{ {_TEXT} }} }} }}",
+)
+SET_TIME_ZONE = Document(
+    "SetTimeZone",
+    "mutation SetTimeZone($input: SetTimeZoneInput!) "
+    "{ result: setTimeZone(input: $input) { ... on SetTimeZonePayload { position } } }",
+)
 ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }")
 RECORD_ANSWER = _mutation("recordAnswer", "... on RecordAnswerPayload { ids }")
 RATE_ANSWER = _mutation("rateAnswer", "... on RateAnswerPayload { position }")

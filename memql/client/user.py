@@ -12,16 +12,19 @@ from .answers import Answer, AnswerOptions, Feedback, to_answer_input
 from .connection import AsyncConnection
 from .context import AsyncContext
 from .conversation import PAGE_SIZE, AsyncConversation
-from .core.errors import NotFoundError, OperationError
+from .core.errors import OperationError
 from .core.protocol import Document
 from .grants import Grant
 from .hook_files import delete_hook_files
 from .messages import Messages, read_recent_turns
 from .parameters import to_parameters
 from .queries import AsyncQueries
+from .questions import Question, read_question
 from .results import Added, Erased, Hits, Item, Profile
+from .tool_definitions import ToolOptions
+from .tools import AsyncTools
 from .tracked_items import UNFINISHED, Amount, Goal, Status, Task, Thread, to_status_filter
-from .variables import Lifetime, Where, add_arguments, to_expiry, to_filter, to_reference, without_none
+from .variables import Lifetime, Where, to_expiry, to_filter, to_reference, without_none
 
 DEFAULT_CONVERSATION = "default"
 ANSWER_PAGE_SIZE = 20
@@ -36,10 +39,11 @@ class AsyncUser(AsyncQueries):
     """The memory of one user or agent. It shows their own items and the organization's, and changes only their own.
     `Database.user` returns it."""
 
-    def __init__(self, connection: AsyncConnection, id: str, name: str | None) -> None:
+    def __init__(self, connection: AsyncConnection, id: str, name: str | None, time_zone: str | None = None) -> None:
         super().__init__(connection.acting_for(id))
         self.id = id
         self.name = name
+        self.time_zone = self._connection.unsent_time_zone = time_zone
 
     def __repr__(self) -> str:
         return f"<user {self.id!r} at {self._connection.url}>"
@@ -114,13 +118,14 @@ class AsyncUser(AsyncQueries):
             erased |= dict.fromkeys(receipt["ids"])
             delete_hook_files(erased)
             if receipt["remaining"]["isEmpty"] or len(erased) == count:
+                self._connection.unsent_time_zone = self.time_zone  # It may be erased too.
                 return Erased.parse(list(erased), receipt)
 
     # Reading
 
     async def context(
         self,
-        question: str,
+        question: Question,
         *,
         max_tokens: int = 1_000,
         where: Where | None = None,
@@ -134,17 +139,19 @@ class AsyncUser(AsyncQueries):
     ) -> AsyncContext:
         """Return what a language model should know to answer: what always holds for the user, and the sentences that
         matter, with what was said later. The text has at most `max_tokens`, and an empty `question` gives their rules
-        and latest decisions.
+        and latest decisions. It is a text, or the content parts of a message.
 
         >>> prompt = f"What you know:\\n{ann.context('What should I cook?', max_tokens=500)}"
 
         The `profile` comes first and ignores the filter `where`; turn it off if a prompt must have nothing from outside
         the filter. `weights` and `arbitrate` are those of `search`. Record what the model makes of it with `answered`.
 
-        "Last week" is counted from `now`. `recent_turns`, texts or messages, complete a question such as "and for
-        him?". With `explain`, `context.lines` says why each line is there. `context.expected` says why the `expected`
-        items have none: pass IDs, or references such as `{"key": "tea/1"}`.
+        "Last week" is counted from `now`: at its offset, or if that is UTC, in the user's time zone. `recent_turns`,
+        texts or messages, complete a question such as "and for him?". With `explain`, `context.lines` says why each
+        line is there. `context.expected` says why the `expected` items have none: pass IDs, or references such as
+        `{"key": "tea/1"}`.
         """
+        question = read_question(question)
         fields = without_none(
             text=question, where=to_filter(where) if where else None, weights=weights, arbitrate=arbitrate or None
         )
@@ -191,7 +198,7 @@ class AsyncUser(AsyncQueries):
             weights=weights,
             arbitrate=arbitrate or None,
         )
-        return Hits(await self._read_filtered(operations.SEARCH, {"input": fields, "first": limit}))
+        return Hits(await self._connection.read_filtered(operations.SEARCH, {"input": fields, "first": limit}))
 
     async def profile(self) -> Profile:
         """Return the few facts that say most about the user: who they are, their constraints and instructions."""
@@ -228,6 +235,17 @@ class AsyncUser(AsyncQueries):
         item."""
         node = (await self._connection.execute(operations.HISTORY, {"id": id}))["result"]
         return [Item.parse(version) for version in (node or {}).get("history", ())]
+
+    def tools(self, **options: Unpack[ToolOptions]) -> AsyncTools:
+        """Return tools with which a language model uses this user's memory, and nobody else's: `search`, `remember`,
+        `forget`, `tasks`, and a `query` that only reads.
+
+        >>> ann.tools(names=["search", "tasks"]).call("search", '{"text": "allergy"}')
+
+        The `options` are the `names` of those to offer, a `prefix` for these, the `metadata` of what the model
+        remembers, and the filter `where` of its searches. The other tools have no filter.
+        """
+        return AsyncTools(self._connection, options)
 
     # Tasks, goals, amounts and threads
 
@@ -283,7 +301,7 @@ class AsyncUser(AsyncQueries):
 
     async def ask(
         self,
-        question: str,
+        question: Question,
         *,
         conversation: str | None = None,
         max_tokens: int = 1_000,
@@ -293,6 +311,7 @@ class AsyncUser(AsyncQueries):
         """Let the server's language model answer a `question` from the user's context, and record the answer under the
         key `conversation`. `max_tokens`, `where` and `recent_turns` are those of `context`. Raise `InvalidInputError`
         if the server has no model."""
+        question = read_question(question)
         stream, item_filter = None if conversation is None else {"key": conversation}, where and to_filter(where)
         turns = read_recent_turns(recent_turns or (), question) or None
         fields = without_none(
@@ -384,15 +403,15 @@ class AsyncUser(AsyncQueries):
 
     async def _read_context(self, variables: dict[str, Any], options: dict[str, Any], explain: bool) -> Any:
         if not (options or explain):
-            return await self._read_filtered(operations.CONTEXT, variables)
+            return await self._connection.read_filtered(operations.CONTEXT, variables)
         try:
             operation = operations.EXPLAINED_CONTEXT if explain else operations.FULL_CONTEXT
-            context = await self._read_filtered(operation, variables | options)
+            context = await self._connection.read_filtered(operation, variables | options)
         except OperationError as error:
             if explain or "Unknown argument" not in str(error):
                 raise
             self._connection.state.warn_once("the server ignores `now` and `recent_turns`: upgrade it")
-            return await self._read_filtered(operations.CONTEXT, variables)
+            return await self._connection.read_filtered(operations.CONTEXT, variables)
         has_only_day = "now" in options and not context["givenItems"] and "\n" not in context["text"]
         return context | {"text": "", "tokens": 0} if has_only_day else context
 
@@ -421,18 +440,9 @@ class AsyncUser(AsyncQueries):
         nodes: list[Any] = []
         while limit is None or len(nodes) < limit:
             variables["first"] = page_size if limit is None else min(page_size, limit - len(nodes))
-            page = await self._read_filtered(document, variables)
+            page = await self._connection.read_filtered(document, variables)
             nodes += page["nodes"]
             if not page["pageInfo"]["hasNextPage"]:
                 break
             variables["after"] = page["pageInfo"]["endCursor"]
         return nodes
-
-    async def _read_filtered(self, document: Document, variables: dict[str, Any]) -> Any:
-        try:
-            return await self._connection.read(document, variables)
-        except NotFoundError as error:
-            if not error.problems[0].place.endswith("where.stream"):
-                raise
-        # The filter names a conversation that has not begun.
-        return await self._connection.read(document, add_arguments(variables, where={"id": {"in": []}}))

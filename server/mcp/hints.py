@@ -6,16 +6,12 @@ A hint such as "declare it with `declareKind`" would make it try a tool that doe
 import re
 from dataclasses import replace
 
+from memql.client import tool_definitions
 from memql.errors import Problem, Refusal
 
-_REWORDINGS = {
-    "run it with the mutation `memqlWrite`, or preview it with EXPLAIN": "use `remember`, `correct` or `forget`",
-    "with `waitForMemories: true`, the search waits for the others": "search again in a moment for the others",
-    "a minimum relevance of 0": "`min_relevance` 0",
-    "; others can be declared: declareKind, declareLabel": "",
-    "; others can be declared: declareRelationKind": "",
-    "indexes are automatic; declare names with the mutations declareKind and declareProperty": "indexes are automatic",
-    "name the entity that does": "name one in `profile_of`",
+_REWORDINGS = tool_definitions.REWORDINGS | {
+    tool_definitions.WRITE_HINT: "use `remember`, `correct` or `forget`",
+    tool_definitions.NAME_HINT: "; name one in `profile_of`",
 }
 _OTHER_INTERFACE = re.compile(r"`(?:[a-z]+[A-Z]|memql |\./run |embedder = )|(?<!\S)--[a-z]")
 """A field of GraphQL, a command, a setting or an option."""
@@ -40,9 +36,7 @@ def _reword_problem(problem: Problem) -> Problem:
 
 def reword(text: str) -> str:
     """Return a notice, or the description of a mistake in a query, in the terms of the tools."""
-    for phrase, replacement in _REWORDINGS.items():
-        text = text.replace(phrase, replacement)
-    return text
+    return tool_definitions.reword(text, _REWORDINGS)
 
 
 def _reword_hint(hint: str) -> str:

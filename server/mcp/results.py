@@ -56,6 +56,11 @@ class RecentResult(BaseModel):
     items: list[Item] = Field(description="The newest first.")
 
 
+class TasksResult(BaseModel):
+    tasks: list[Item] = Field(description="The soonest due first.")
+    total_count: int
+
+
 class AnswerResult(_JsonText):
     recorded: Item = Field(description="The answer.")
 

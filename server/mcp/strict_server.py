@@ -11,6 +11,7 @@ from mcp.server.mcpserver.exceptions import ToolError
 from mcp.types import CallToolResult, InputRequiredResult, Tool
 from pydantic import BaseModel, ConfigDict, model_validator
 
+from memql.client.tool_definitions import replace_synonyms
 from memql.errors import suggest_name
 
 
@@ -30,7 +31,7 @@ class StrictServer(MCPServer[Any]):
     async def call_tool(
         self, name: str, arguments: dict[str, Any], context: Context[Any, Any] | None = None
     ) -> CallToolResult | InputRequiredResult:
-        arguments = _rename(arguments, self.synonyms.get(name, {}))
+        arguments = replace_synonyms(arguments, self.synonyms.get(name, {}))
         tool = next((tool for tool in await self.list_tools() if tool.name == name), None)
         if tool and (message := _describe_unknown_names(arguments, tool.input_schema["properties"], f"`{name}`")):
             raise ToolError(message)
@@ -48,19 +49,10 @@ class StrictArguments(BaseModel):
     def _check_names(cls, data: object) -> object:
         if not isinstance(data, dict):
             return data
-        fields = _rename(data, cls.synonyms)
+        fields = replace_synonyms(data, cls.synonyms)
         if message := _describe_unknown_names(fields, cls.model_fields, "this object"):
             raise ValueError(message)
         return fields
-
-
-def _rename(arguments: Mapping[str, Any], synonyms: Mapping[str, str]) -> dict[str, Any]:
-    """Replace synonyms. One whose argument has a value already stays, so that it is refused and not dropped."""
-    renamed = {name: value for name, value in arguments.items() if name not in synonyms}
-    for name, value in arguments.items():
-        if name in synonyms:
-            renamed[name if synonyms[name] in renamed else synonyms[name]] = value
-    return renamed
 
 
 def _describe_unknown_names(names: Iterable[str], known_names: Collection[str], subject: str) -> str:

@@ -1,5 +1,6 @@
 """Fixtures of the adapters' tests. `memql_db` comes from the installed client, by its entry point."""
 
+import json
 import re
 import runpy
 from itertools import pairwise
@@ -114,6 +115,43 @@ class FiveTurns:
             assert all(question in stored for question in self.QUESTIONS)
             assert not re.search("recalled_memory|degrees", stored)
         assert [answer.question for answer in self.user.answers()] == list(self.QUESTIONS[::-1])
+
+
+class ToolRun:
+    """A run in which the model makes the `calls`, one in each step, and then answers."""
+
+    def __init__(self, user, other):
+        self.user, self._other = user, other
+        self._wrong, self._secret = user.remember("The roof is slate"), other.remember("The kiln hides a key")
+        user.add("I need to buy a dog crate.")
+        self.calls = [
+            ("remember", {"text": "The kiln fires at 1240 degrees"}),
+            ("search", {"query": "kiln", "profile": False}),
+            ("forget", {"item": self._wrong.id, "reason": "it is tin"}),
+            ("tasks", {}),
+            ("query", {"memql": "RETURN $number + 1 AS sum", "parameters": {"number": 2}}),
+            ("search", {"text": "kiln", "user": other.id}),
+            ("search", {"max_tokens": "many"}),
+            ("forget", {"item": self._secret.id, "reason": "curiosity"}),
+            ("query", {"memql": "MATCH (m:Memory) FORGET m"}),
+        ]
+
+    def check(self, definitions, results):
+        """Check what the model was told: name, description and schema of each tool, and the result of each call."""
+        assert definitions == [(tool.name, tool.description, tool.parameters) for tool in self.user.tools()]
+        remembered, found, _, tasks, rows, *errors = results
+        assert self.user.get(json.loads(remembered)["memory"]["id"]).text == "The kiln fires at 1240 degrees"
+        assert re.findall("1240|hides", found) == ["1240"]
+        assert [task["title"] for task in json.loads(tasks)["tasks"]] == ["Buy a dog crate"]
+        assert json.loads(rows)["rows"] == [{"sum": 3}]
+        advice = ["there is no argument `user`", "`text` is missing", "a search returns the IDs", "only reads"]
+        assert [each in error for each, error in zip(advice, errors, strict=True)] == [True] * 4
+        assert (self.user.get(self._wrong.id), self._other.get(self._secret.id).id) == (None, self._secret.id)
+
+
+@pytest.fixture
+def tool_run(memql_db, ann):
+    return ToolRun(ann, memql_db.user("bob"))
 
 
 @pytest.fixture

@@ -189,3 +189,33 @@ def test_requests_can_be_cached(memql_db, five_turns):
     asyncio.run(runner.run_debug(list(five_turns.QUESTIONS), user_id="ann", session_id="c1", quiet=True))
     five_turns.requests += model.prompts
     five_turns.check(asyncio.run(sessions.get_session(app_name="studio", user_id="ann", session_id="c1")))
+
+
+def test_model_uses_the_tools_of_its_user(memql_db, tool_run):
+    class Model(ScriptedModel):
+        async def generate_content_async(self, llm_request, stream=False):
+            self.prompts.append(llm_request)
+            yield LlmResponse(content=ModelContent(self.answers.pop(0)))
+
+    calls = [Part.from_function_call(name=name, args=arguments) for name, arguments in tool_run.calls]
+    model, memory = Model(model="scripted", answers=[*calls, "Done."], prompts=[]), MemQLMemoryService(memql_db)
+    agent = Agent(name="cook", model=model, tools=memory.tools())
+    runner = Runner(app_name="studio", agent=agent, session_service=InMemorySessionService())
+    tool_run.user.remember("The kiln hides in another app", metadata={"app": "garden"})
+    asyncio.run(runner.run_debug("Go.", user_id="ann", quiet=True))
+    request = model.prompts[-1]
+    tool_run.check(
+        [(f.name, f.description, f.parameters_json_schema) for f in request.config.tools[0].function_declarations],
+        [content.parts[0].function_response.response["result"] for content in request.contents[2::2]],
+    )
+
+
+def test_entries_have_the_time_of_their_user(memql_db):
+    service, scope = (
+        MemQLMemoryService(memql_db, get_time_zone={"ann": "Asia/Tokyo"}.get),
+        {"app_name": "a", "user_id": "ann"},
+    )
+    event = Event(author="user", content=UserContent("The kiln is hot."), timestamp=1_780_000_000)
+    asyncio.run(service.add_events_to_memory(**scope, events=[event]))
+    (entry,) = asyncio.run(service.search_memory(**scope, query="kiln")).memories
+    assert entry.timestamp == "2026-05-29T05:26:40+09:00"

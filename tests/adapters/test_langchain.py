@@ -6,9 +6,10 @@ import pytest
 from langchain.agents import create_agent
 from langchain_core.language_models import GenericFakeChatModel
 from langchain_core.messages import AIMessage, HumanMessage, SystemMessage
+from langchain_core.utils.function_calling import convert_to_openai_tool
 from langgraph.checkpoint.memory import InMemorySaver
 
-from memql.adapters.langchain import MemQLMiddleware
+from memql.adapters.langchain import MemQLMiddleware, create_tools
 from memql.client import AuthenticationError
 
 
@@ -131,3 +132,19 @@ def test_context_follows_a_block_that_is_marked_for_a_cache(ann, read_quotation)
 def test_unknown_placement_is_refused(ann):
     with pytest.raises(ValueError, match='`placement` is "user" or "system", not \'last\''):
         MemQLMiddleware(ann, placement="last")
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+def test_model_uses_the_tools_of_its_user(memql_db, tool_run, is_async):
+    calls = [{"name": name, "args": args, "id": str(n)} for n, (name, args) in enumerate(tool_run.calls)]
+    model = script(*(AIMessage("", tool_calls=[call]) for call in calls), "Done.")
+    tools = create_tools(lambda runtime: memql_db.user(runtime.context["user"]))
+    agent, arguments = create_agent(model, tools), {"input": {"messages": "Go."}, "context": {"user": "ann"}}
+    state = asyncio.run(agent.ainvoke(**arguments)) if is_async else agent.invoke(**arguments)
+    functions = [convert_to_openai_tool(tool)["function"] for tool in tools]
+    tool_run.check(
+        [(each["name"], each["description"], each["parameters"]) for each in functions],
+        [message.text for message in state["messages"] if message.type == "tool"],
+    )
+    (search,) = create_tools(tool_run.user, names=["search"], prefix="memory_")
+    assert (search.name, "1240" in search.invoke({"text": "kiln"})) == ("memory_search", True)

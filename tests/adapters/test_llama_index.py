@@ -12,7 +12,7 @@ from llama_index.core.llms import ChatMessage
 from llama_index.core.llms.mock import MockFunctionCallingLLM
 from llama_index.core.memory import Memory
 
-from memql.adapters.llama_index import MemQLMemory
+from memql.adapters.llama_index import MemQLMemory, create_tools
 from memql.client import AuthenticationError
 
 ANSWERS = ["Noted.", "No.", "Yes."]
@@ -159,3 +159,19 @@ def test_chat_engine_with_a_retriever_leaves_earlier_messages_as_they_are(ann):
     assert [len(request) for request in requests] == [4, 6, 8]
     assert requests[2][:3] == requests[1][:3]
     assert ["recalled_memory" in message for message in requests[2]] == [False] * 5 + [True, False, False]
+
+
+def test_model_uses_the_tools_of_its_user(tool_run):
+    calls = enumerate(tool_run.calls)
+    steps = [[ToolCallBlock(tool_call_id=str(n), tool_name=name, tool_kwargs=values)] for n, (name, values) in calls]
+    tools, memory = create_tools(tool_run.user), Memory.from_defaults()
+
+    async def run():
+        await FunctionAgent(llm=script([*steps, "Done."], []), tools=tools).run("Go.", memory=memory)
+
+    asyncio.run(run())
+    functions = [tool.metadata.to_openai_tool()["function"] for tool in tools]
+    tool_run.check(  # LlamaIndex leaves out what is added to the schema here.
+        [(f["name"], f["description"], f["parameters"] | {"additionalProperties": False}) for f in functions],
+        [message.content for message in memory.get_all() if message.role == "tool"],
+    )

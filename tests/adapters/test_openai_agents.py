@@ -8,7 +8,7 @@ from agents import Agent, RunConfig, Runner, SQLiteSession, function_tool
 from agents.memory import Session, SessionSettings
 from agents.testing import ScriptedModel, assistant_message, function_call
 
-from memql.adapters.openai_agents import MemQLContext, MemQLSession
+from memql.adapters.openai_agents import MemQLContext, MemQLSession, create_tools
 from memql.client import AuthenticationError
 
 ITEMS = [
@@ -119,3 +119,13 @@ def test_requests_can_be_cached(ann, five_turns, is_streamed):
     histories = [asyncio.run(say(question)) for question in five_turns.QUESTIONS]
     five_turns.requests += [[call.system_instructions, *map(str, call.input)] for call in model.calls]
     five_turns.check(histories)
+
+
+def test_model_uses_the_tools_of_its_user(memql_db, tool_run):
+    calls = [[function_call(*call, call_id=str(number))] for number, call in enumerate(tool_run.calls)]
+    model = ScriptedModel([*calls, [assistant_message("Done.")]])
+    asyncio.run(Runner.run(Agent(name="cook", model=model, tools=create_tools(memql_db.user)), "Go.", context="ann"))
+    tool_run.check(
+        [(tool.name, tool.description, tool.params_json_schema) for tool in model.last_call.tools],
+        [item["output"] for item in model.last_call.input if "output" in item],
+    )

@@ -11,7 +11,7 @@ from pydantic_ai.models.openai import OpenAIChatModel
 from pydantic_ai.models.test import TestModel
 from pydantic_ai.providers.openai import OpenAIProvider
 
-from memql.adapters.pydantic_ai import MemQLCapability
+from memql.adapters.pydantic_ai import MemQLCapability, create_tools
 from memql.client import AuthenticationError
 
 
@@ -150,3 +150,15 @@ def test_context_is_no_part_of_a_picture_or_of_what_a_tool_returns(ann, read_quo
     assert "Ann lives in Porto" in read_quotation(context["text"])
     assert (question["text"], picture["type"]) == ("Where do I live?", "image_url")
     assert (requests[1][:1], str(requests[1]).count("</recalled_memory>")) == (requests[0], 1)
+
+
+def test_model_uses_the_tools_of_its_user(memql_db, tool_run):
+    parts, definitions = iter([*(ToolCallPart(*call) for call in tool_run.calls), TextPart("Done.")]), []
+
+    def answer(messages, info):
+        definitions[:] = [(tool.name, tool.description, tool.parameters_json_schema) for tool in info.function_tools]
+        return ModelResponse([next(parts)])
+
+    agent = Agent(FunctionModel(answer), tools=create_tools(lambda ctx: memql_db.user(ctx.deps)))
+    messages = agent.run_sync("Go.", deps="ann").all_messages()
+    tool_run.check(definitions, [message.parts[0].content for message in messages[2::2]])

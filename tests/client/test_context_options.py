@@ -39,3 +39,22 @@ def test_an_adapter_passes_the_turns_and_can_ask_to_cite(ann):
     for cite in (False, True):
         text = recall_context(ann, "And why?", {"cite": cite}, ["Tell me about the kiln"]).text
         assert ("1240" in text, text.splitlines()[1].endswith(CITATION_REQUEST)) == (True, cite)
+
+
+def test_question_may_be_the_content_of_a_message(ann):
+    ann.add("My dog is called Rex.")
+    parts = [{"type": "text", "text": "What is my dog called?"}, {"type": "image_url", "image_url": {"url": "x.png"}}]
+    context = ann.context(parts, recent_turns=["Hello."])
+    assert (context.question, "Rex" in context.text) == ("What is my dog called?", True)
+    for question in (None, 7, [{"role": "user", "content": "Who?"}]):
+        with pytest.raises(TypeError, match="`question` is a text, or content parts"):
+            ann.context(question)
+
+
+def test_warning_names_the_true_cause_of_a_search_by_words(ann, caplog):
+    ann.add("I am allergic to peanuts.")
+    for question in ("", "我对什么过敏？"):
+        ann.context(question)
+    assert caplog.messages == [
+        "MemQL: the embedding model can't read this script, but `embedder = multilingual` can: found by words alone"
+    ]

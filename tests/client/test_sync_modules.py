@@ -10,10 +10,10 @@ from server.codegen.python_source import to_sync_module
 from tests.harness.repository import ROOT
 
 CLIENT = ROOT / "memql" / "client"
-MODULES = ("core/transport", "connection", "context", "conversation", "queries", "user", "database")
+MODULES = ("core/transport", "connection", "context", "conversation", "queries", "tools", "user", "database")
 REPLACEMENTS = (
-    (r"\bAsync(Connection|Context|Conversation|Queries|User|Database)\b", r"\1"),
-    (r"from \.(core\.transport|connection|context|conversation|queries|user) import", r"from .\1_sync import"),
+    (r"\bAsync(Connection|Context|Conversation|Queries|Tools|User|Database)\b", r"\1"),
+    (r"from \.(core\.transport|connection|context|conversation|queries|tools|user) import", r"from .\1_sync import"),
     (r"asyncio\.to_thread\(([\w.]+)\)", r"\1()"),
     (r"\baclosing\b", "closing"),
     (r"# sync only: ", ""),

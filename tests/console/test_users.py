@@ -187,3 +187,13 @@ def test_a_user_sees_no_other(page: Page) -> None:
     expect(page.get_by_role("button", name="Edit")).to_have_count(0)
     page.goto(f"{USERS}&as=nora&user=ravi")
     expect(page.get_by_text("You don't act for this user.")).to_be_visible()
+
+
+def test_due_dates_are_in_the_zone_of_the_user(page: Page, db: Database) -> None:
+    kaito = db.user("kaito", time_zone="Asia/Tokyo")
+    kaito.add({"role": "user", "content": "I need to call the bank tomorrow at 8am.", "time": "2026-05-04T20:00:00Z"})
+    kaito.tasks()
+    page.goto(f"{USERS}&user=kaito")
+    expect(page.get_by_text("Days and due dates are those of Asia/Tokyo.")).to_be_visible()
+    expect(page.locator("time[datetime^='2026-05-05T23:00']")).to_have_text(re.compile(r"May 6, 2026, 8:00.AM GMT\+9"))
+    kaito.erase()

@@ -1,15 +1,18 @@
 /** The requests of a database and its users, whose reads see what any of them has written. */
 
-import { ClientError, OperationError } from "./core/errors.js";
+import { ClientError, ForbiddenError, NotFoundError, OperationError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
 import { Transport } from "./core/transport.js";
 import type { ClientOptions, RequestOptions } from "./core/transport.js";
+import { operations } from "./operations.js";
 import { findUnknownOptions } from "./options.js";
 import { addArguments } from "./variables.js";
 
 /** Users whose last events may not be memories yet. Those of earlier ones have long been consolidated. */
 const REMEMBERED_WRITERS = 10_000;
 const UNCONSOLIDATED_CODES = ["NOT_CONSOLIDATED", "CONSOLIDATION_WAITS", "CONSOLIDATION_OFF"];
+/** Those that depend on the user's time zone. Other reads don't store it, so that an erased user stays empty. */
+const DATED_OPERATIONS = /^(RecordEvents|Search|\w*Context\w*|Agenda|Ask)$/;
 
 export interface ConnectionOptions extends ClientOptions {
   /** Gets each warning once, such as that the server has no embedding model. Default: `console.warn`. */
@@ -18,6 +21,8 @@ export interface ConnectionOptions extends ClientOptions {
 
 export class Connection {
   principal: string | null = null;
+  /** The principal's time zone, until the server has it. */
+  unsentTimeZone: string | undefined;
   private transport: Transport;
   private readonly userTransport: Transport;
   /** What all users of a database have in common. */
@@ -46,6 +51,9 @@ export class Connection {
 
   /** Runs an operation, and returns its data. */
   async query<T>(operation: Operation, variables: object): Promise<T> {
+    if (this.unsentTimeZone !== undefined && DATED_OPERATIONS.test(operation.name ?? "")) {
+      await this.sendTimeZone(this.unsentTimeZone);
+    }
     this.sharePosition();
     try {
       return await this.transport.query<T, object>(operation, variables);
@@ -90,15 +98,39 @@ export class Connection {
       ? this.readWaiting<T>(operation, variables)
       : this.execute<T>(operation, variables));
     if (unreadEvents.get(this.principal) === position) unreadEvents.delete(this.principal);
-    if ((result as { embedder?: string } | null)?.embedder === "none") {
-      this.warnOnce(
-        "the server has no embedding model and searches by words alone: `memql embedder install`",
-      );
-    }
-    for (const notice of (result as { notices?: string[] } | null)?.notices ?? []) {
-      if (notice.startsWith("the server has no parser")) this.warnOnce(notice);
+    const { embedder, notices = [] } = (result ?? {}) as { embedder?: string; notices?: string[] };
+    for (const notice of notices) {
+      if (embedder && notice.startsWith("there is no embedder")) {
+        this.warnOnce(
+          "the server has no embedding model and searches by words alone: `memql embedder install`",
+        );
+      } else if (/^the (server has no parser|embedding model can't read)/.test(notice)) this.warnOnce(notice);
     }
     return result;
+  }
+
+  /** Like `read`, but a filter that names a conversation which has not begun matches nothing. */
+  async readFiltered<T>(operation: Operation, variables: Variables): Promise<T> {
+    try {
+      return await this.read(operation, variables);
+    } catch (error) {
+      if (!(error instanceof NotFoundError && error.problems[0]?.place?.endsWith("where.stream")))
+        throw error;
+      return this.read(operation, addArguments(variables, { where: { id: { in: [] } } }));
+    }
+  }
+
+  private async sendTimeZone(timeZone: string): Promise<void> {
+    try {
+      await this.execute(operations.setTimeZone, { input: { timeZone } });
+    } catch (error) {
+      if (error instanceof ForbiddenError) {
+        this.warnOnce("`timeZone` is ignored, since this key may not write: the stored zone counts");
+      } else if (error instanceof OperationError && error.message.includes("SetTimeZoneInput")) {
+        this.warnOnce("the server ignores `timeZone`: upgrade it");
+      } else throw error;
+    }
+    this.unsentTimeZone = undefined;
   }
 
   private async readWaiting<T>(operation: Operation, variables: Variables): Promise<T> {

@@ -43,16 +43,22 @@ export class Database extends Queries {
    * Returns the memory of a user or an agent, who needs no registration. `name` is what facts call them: "Ann is
    * allergic to peanuts" instead of "The user is …". It may change: the `id` decides who they are, and `42` is the same
    * as `"42"`. This sends no request.
+   *
+   * `timeZone`, such as "Europe/Lisbon", is where their days begin: for "yesterday", due dates and sums. The server
+   * stores it with the first call that depends on it, and uses it for all clients until another one is given.
    */
-  user(id: string | number | bigint, options: { readonly name?: string } = {}): User {
-    this.connection.checkOptions("user", options, ["name"]);
+  user(
+    id: string | number | bigint,
+    options: { readonly name?: string; readonly timeZone?: string } = {},
+  ): User {
+    this.connection.checkOptions("user", options, ["name", "timeZone"]);
     // A larger number may have been rounded to the ID of somebody else.
     if (typeof id === "bigint" || Number.isSafeInteger(id)) id = String(id);
     if (typeof id !== "string" || !id || /[\p{Cc}\p{Cs}]/u.test(id)) {
       const hint = "use a string of printable characters, or a safe integer";
       throw new TypeError(`${JSON.stringify(id)} can't be the ID of a user: ${hint}`);
     }
-    return new User(this.connection, id, options.name);
+    return new User(this.connection, id, options.name, options.timeZone);
   }
 
   /** Returns the ready retention rules, such as those for old chats or unused memories. */

@@ -16,6 +16,8 @@ export type { Messages } from "./messages.js";
 export type { LiveRows, Row } from "./queries.js";
 export type { Added, Context, Erased, Hit, Item, LaterSentence, Profile } from "./results.js";
 export type { RetentionPreview, RetentionRule, RetentionTemplate } from "./retention.js";
+export { Tools } from "./tools.js";
+export type { Tool, ToolName, ToolOptions } from "./tools.js";
 export type {
   Amount,
   AmountOptions,
@@ -28,4 +30,5 @@ export type {
   WorkOptions,
 } from "./tracked_items.js";
 export { User } from "./user.js";
+export type { Question } from "./user.js";
 export type { Lifetime, Where } from "./variables.js";

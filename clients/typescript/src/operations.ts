@@ -16,6 +16,7 @@ const GRANT =
 const SENTENCES = "sentences { text saidAt isDoubt memory { id } }";
 const WORK = `id title status dueAt speaker isDerived ${SENTENCES}`;
 const TASK = `${WORK} category`;
+const TEXT = "id ... on Memory { text } ... on Fact { text }";
 const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
 const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
 const WAIT = "$waitForMemories: Boolean! = false";
@@ -69,7 +70,7 @@ export const operations = {
     "EventKeys",
     "$stream: ItemReference!, $last: Int!",
     `first: events(stream: $stream, first: 1) { nodes { externalKey } }
-    last: events(stream: $stream, last: $last) { nodes { externalKey role } }`,
+    last: events(stream: $stream, last: $last) { nodes { id externalKey role author } }`,
   ),
   item: query(
     "Item",
@@ -125,6 +126,25 @@ export const operations = {
     `$query: String!, $params: JSON, ${WAIT}`,
     `result: memql(query: $query, params: $params, waitForMemories: $waitForMemories) { ${TABLE} }`,
   ),
+  contextForModel: query(
+    "ContextForModel",
+    "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime",
+    `result: promptContext(input: $input, maxTokens: $maxTokens, profile: $profile, now: $now) {
+      text omittedCount notices lines { label id itemIds }
+    }`,
+  ),
+  agenda: query(
+    "Agenda",
+    `$status: Status, $first: Int!, ${WAIT}`,
+    `result: agenda(status: $status, first: $first, waitForMemories: $waitForMemories) {
+      entries { id title status due speaker } totalCount
+    }`,
+  ),
+  receivedGrants: {
+    name: "ReceivedGrants",
+    text: "query ReceivedGrants { result: grants(received: true, awaitsAcceptance: false, first: 0) { totalCount } }",
+    isRepeatable: true,
+  },
   retentionTemplates: {
     name: "RetentionTemplates",
     text: `query RetentionTemplates {
@@ -144,6 +164,17 @@ export const operations = {
   rememberItem: mutation("rememberItem", `... on RememberItemPayload { item { ${VERSION} } }`),
   correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
   forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
+  forgetForModel: mutation(
+    "forgetItem",
+    `... on ForgetItemPayload { item { restatements { ${TEXT} } echoes { ${TEXT} } } }`,
+  ),
+  setTimeZone: {
+    name: "SetTimeZone",
+    text: `mutation SetTimeZone($input: SetTimeZoneInput!) {
+      result: setTimeZone(input: $input) { ... on SetTimeZonePayload { position } }
+    }`,
+    isRepeatable: true,
+  },
   erase: mutation(
     "erase",
     "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }",

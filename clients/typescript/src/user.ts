@@ -5,11 +5,11 @@ import type { Answer, AnswerJson, AnswerOptions, Feedback } from "./answers.js";
 import type { Connection } from "./connection.js";
 import { Conversation, PAGE_SIZE } from "./conversation.js";
 import type { AddOptions } from "./conversation.js";
-import { NotFoundError, OperationError } from "./core/errors.js";
+import { OperationError } from "./core/errors.js";
 import type { Operation, Variables } from "./core/protocol.js";
 import { parseGrant } from "./grants.js";
 import type { Grant, GrantJson, ShareOptions } from "./grants.js";
-import { readRecentTurns } from "./messages.js";
+import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
 import type { Messages } from "./messages.js";
 import { operations } from "./operations.js";
 import { ADD_OPTIONS, ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS } from "./options.js";
@@ -28,6 +28,8 @@ import type {
   PageJson,
   Profile,
 } from "./results.js";
+import { Tools } from "./tools.js";
+import type { ToolOptions } from "./tools.js";
 import { parseSentences, parseWork, toAmountFilter, toStatusFilter } from "./tracked_items.js";
 import type {
   Amount,
@@ -40,13 +42,16 @@ import type {
   WorkJson,
   WorkOptions,
 } from "./tracked_items.js";
-import { addArguments, toExpiry, toFilter, toParameters } from "./variables.js";
+import { isObject, toExpiry, toFilter, toParameters } from "./variables.js";
 import type { Where } from "./variables.js";
 
 export type { Embedding, RememberOptions } from "./queries.js";
 
 /** How much these count in a search, beside its words and meaning. Default: 0. */
 export type Weights = Readonly<Partial<Record<"importance" | "recency" | "use", number>>>;
+
+/** A text, or the content parts of a message, such as `[{ type: "text", text: "Who is this?" }]`. */
+export type Question = string | readonly (string | object)[];
 
 export interface ContextOptions {
   /** Maximum length of the text. Default: 1,000. */
@@ -57,8 +62,11 @@ export interface ContextOptions {
   readonly profile?: boolean | undefined;
   /** How much importance, recency and use count, such as `{ recency: 1 }`. Default: not at all. */
   readonly weights?: Weights | undefined;
-  /** The present time, from which "last week" is counted. */
-  readonly now?: Date | undefined;
+  /**
+   * The present time, from which "last week" is counted: in the user's time zone, or at the offset of a text such as
+   * "2026-05-05T22:00:00-07:00".
+   */
+  readonly now?: Date | string | undefined;
   /** The texts or messages before the question. They complete one such as "and for him?". */
   readonly recentTurns?: Messages | undefined;
   /** Whether the server's language model leaves out what others replace or repeat. `notices` say what, or that it failed. */
@@ -135,8 +143,10 @@ export class User extends Queries {
     connection: Connection,
     readonly id: string,
     readonly name: string | undefined,
+    readonly timeZone?: string,
   ) {
     super(connection.actingFor(id));
+    this.connection.unsentTimeZone = timeZone;
   }
 
   /**
@@ -204,6 +214,7 @@ export class User extends Queries {
       const count = erased.size;
       for (const id of receipt.ids) erased.add(id);
       if (receipt.remaining.isEmpty || erased.size === count) {
+        this.connection.unsentTimeZone = this.timeZone; // It may be erased too.
         const sources = receipt.remaining.effects.filter(({ reason }) => reason === "SOURCE");
         const retained = receipt.remaining.effects.filter(({ reason }) => reason !== "SOURCE");
         const notices = [sources.length > 0 && SOURCES_NOTICE, retained.length > 0 && RETAINED_NOTICE];
@@ -222,14 +233,19 @@ export class User extends Queries {
    * Returns what a language model should know to answer a `question`: what always holds, and the sentences that matter.
    * An empty one gives the user's rules and latest decisions.
    */
-  async context(question: string, options: ContextOptions = {}): Promise<Context> {
+  async context(question: Question, options: ContextOptions = {}): Promise<Context> {
     this.connection.checkOptions("context", options, TURN_OPTIONS);
+    question = readQuestion(question);
     const { maxTokens = 1000, where, profile = true, weights, arbitrate } = options;
     const input = { text: question, where: where && toFilter(where), weights, arbitrate };
     const result = await this.readContext(question, { input, maxTokens, profile }, options);
     return parseContext(result, (text, answerOptions = {}) => {
       this.connection.checkOptions("answered", answerOptions, ANSWER_OPTIONS);
-      return recordAnswer(this.connection, { text, question, givenItems: result.givenItems }, answerOptions);
+      return recordAnswer(
+        this.connection,
+        { text, question: input.text, givenItems: result.givenItems },
+        answerOptions,
+      );
     });
   }
 
@@ -242,7 +258,7 @@ export class User extends Queries {
       input: { ...fields, text, where: where && toFilter(where) },
       first: limit,
     };
-    const result = await this.readFiltered<{
+    const result = await this.connection.readFiltered<{
       edges: HitJson[];
       notices: string[];
     }>(operations.search, variables);
@@ -289,6 +305,15 @@ export class User extends Queries {
   async history(id: string): Promise<Item[]> {
     const node = await this.connection.execute<{ history?: ItemJson[] } | null>(operations.history, { id });
     return node?.history?.map(parseItem) ?? [];
+  }
+
+  /**
+   * Returns tools with which a language model uses this user's memory, and nobody else's: `search`, `remember`, `forget`,
+   * `tasks`, and a `query` that only reads.
+   */
+  tools(options: ToolOptions = {}): Tools {
+    this.connection.checkOptions("tools", options, ["names", "prefix", "metadata", "where"]);
+    return new Tools(this.connection, options);
   }
 
   /** Returns the user's to-dos and appointments, the soonest due first. By default they are the unfinished ones. */
@@ -350,12 +375,13 @@ export class User extends Queries {
    * `conversation`.
    */
   async ask(
-    question: string,
+    question: Question,
     options: Omit<ContextOptions, "now" | "explain" | "expected" | "arbitrate"> & {
       readonly conversation?: string;
     } = {},
   ): Promise<Answer> {
     this.connection.checkOptions("ask", options, [...ASK_OPTIONS, "conversation"]);
+    question = readQuestion(question);
     const { conversation, where, maxTokens = 1000, profile, weights } = options;
     const stream = conversation === undefined ? undefined : { key: conversation };
     const input = {
@@ -485,16 +511,16 @@ export class User extends Queries {
     variables: Variables,
     options: ContextOptions,
   ): Promise<ContextJson> {
-    const now = options.now?.toISOString();
+    const now = typeof options.now === "string" ? options.now : options.now?.toISOString();
     const recentTurns = readRecentTurns(options.recentTurns, question);
     const expected = [options.expected ?? []]
       .flat()
       .map((item) => (typeof item === "string" ? { id: item } : item));
     const explain = Boolean(options.explain) || expected.length > 0;
-    if (!now && !recentTurns && !explain) return this.readFiltered(operations.context, variables);
+    if (!now && !recentTurns && !explain) return this.connection.readFiltered(operations.context, variables);
     try {
       const operation = explain ? operations.explainedContext : operations.fullContext;
-      const context = await this.readFiltered<ContextJson>(operation, {
+      const context = await this.connection.readFiltered<ContextJson>(operation, {
         ...variables,
         now,
         recentTurns,
@@ -506,7 +532,7 @@ export class User extends Queries {
       if (explain || !(error instanceof OperationError && error.message.includes("Unknown argument")))
         throw error;
       this.connection.warnOnce("the server ignores `now` and `recentTurns`: upgrade it");
-      return this.readFiltered(operations.context, variables);
+      return this.connection.readFiltered(operations.context, variables);
     }
   }
 
@@ -543,28 +569,33 @@ export class User extends Queries {
     const nodes: Node[] = [];
     for (let after: string | null = null; nodes.length < limit;) {
       const first = Math.min(pageSize, limit - nodes.length);
-      const page: Pick<PageJson, "pageInfo"> & { nodes: Node[] } = await this.readFiltered(operation, {
-        ...variables,
-        first,
-        after,
-      });
+      const page: Pick<PageJson, "pageInfo"> & { nodes: Node[] } = await this.connection.readFiltered(
+        operation,
+        {
+          ...variables,
+          first,
+          after,
+        },
+      );
       nodes.push(...page.nodes);
       if (!page.pageInfo.hasMore) break;
       after = page.pageInfo.cursor;
     }
     return nodes;
   }
+}
 
-  private async readFiltered<T>(operation: Operation, variables: Variables): Promise<T> {
-    try {
-      return await this.connection.read(operation, variables);
-    } catch (error) {
-      if (!(error instanceof NotFoundError && error.problems[0]?.place?.endsWith("where.stream")))
-        throw error;
-      // The filter names a conversation that has not begun.
-      return this.connection.read(operation, addArguments(variables, { where: { id: { in: [] } } }));
-    }
-  }
+function readQuestion(question: Question): string {
+  if (typeof question === "string") return question;
+  const parts = [question].flat();
+  const isPart = (part: unknown) =>
+    typeof part === "string" ||
+    (isObject(part) && !["role", "content", "parts"].some((name) => name in part));
+  if (parts.every(isPart)) return replaceSurrogates(readText(parts));
+  const example = '[{ type: "text", text: "Who is this?" }]';
+  throw new TypeError(
+    `\`question\` is a text, or content parts such as ${example}; of a message, pass its \`content\``,
+  );
 }
 
 function toReference(item: Reference): object {

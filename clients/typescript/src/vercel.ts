@@ -1,11 +1,13 @@
-/** Middleware for the Vercel AI SDK. */
+/** Middleware and tools for the Vercel AI SDK. */
 
-import type { LanguageModelMiddleware } from "ai";
+import { jsonSchema, tool } from "ai";
+import type { LanguageModelMiddleware, ToolSet } from "ai";
 
 import type { AddOptions } from "./conversation.js";
 import { ConflictError, NotFoundError } from "./core/errors.js";
 import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
 import type { Context } from "./results.js";
+import type { ToolOptions } from "./tools.js";
 import type { ContextOptions, User } from "./user.js";
 
 export interface MemoryOptions extends AddOptions, ContextOptions {
@@ -125,6 +127,23 @@ export function memoryMiddleware(
       return { ...result, stream: recording };
     },
   };
+}
+
+/**
+ * Returns the tools of `user` for `generateText` and `streamText`.
+ *
+ * ```ts
+ * await generateText({ model, prompt, tools: memoryTools(ann), stopWhen: stepCountIs(5) });
+ * ```
+ */
+export function memoryTools(user: User, options: ToolOptions = {}): ToolSet {
+  const tools = user.tools(options);
+  return Object.fromEntries(
+    [...tools].map(({ name, description, parameters }) => [
+      name,
+      tool({ description, inputSchema: jsonSchema(parameters), execute: (input) => tools.call(name, input) }),
+    ]),
+  );
 }
 
 /** Without items, the text of a context may still say that the latest messages are missing. */

@@ -1,12 +1,13 @@
 // Agents of the Vercel AI SDK with scripted models. Run by tests/system/clients/test_typescript_package.py.
 
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { after, test } from "node:test";
 
 import { generateText, stepCountIs, tool, wrapLanguageModel } from "ai";
 import { MockLanguageModelV3 } from "ai/test";
 import { open } from "memql-client";
-import { memoryMiddleware } from "memql-client/vercel";
+import { memoryMiddleware, memoryTools } from "memql-client/vercel";
 import { z } from "zod";
 
 const warnings = [];
@@ -85,4 +86,91 @@ test("a memory can't end its quotation, which follows a part that is marked for 
   assert.equal(first, part);
   assert.match(text, /^<recalled_memory>[^<]*is yours[^<]*<\/recalled_memory>\s*$/);
   assert.throws(() => memoryMiddleware(user, { placement: "last" }), /`placement` is "user" or "system"/);
+});
+
+test("a model uses the tools of its user", async () => {
+  const [ann, bob] = [db.user("ann"), db.user("bob")];
+  const [wrong, secret] = [
+    await ann.remember("The roof is slate"),
+    await bob.remember("The kiln hides a key"),
+  ];
+  await ann.add("I need to buy a dog crate.");
+  const calls = [
+    ["remember", { text: "The kiln fires at 1240 degrees" }],
+    ["search", { query: "kiln", profile: false }],
+    ["forget", { item: wrong.id, reason: "it is tin" }],
+    ["tasks", {}],
+    ["query", { memql: "RETURN $number + 1 AS sum", parameters: { number: 2 } }],
+    ["search", { text: "kiln", user: "bob" }],
+    ["forget", { item: secret.id, reason: "curiosity" }],
+  ];
+  const model = script(() => calls.shift() ?? "Done.");
+  const { steps } = await generateText({
+    model,
+    prompt: "Go.",
+    tools: memoryTools(ann),
+    stopWhen: stepCountIs(9),
+  });
+  const [remembered, found, , tasks, rows, ...errors] = steps.flatMap((step) =>
+    step.toolResults.map((each) => each.output),
+  );
+  const { id } = JSON.parse(remembered).memory;
+  assert.deepEqual(found.match(RegExp(`1240|hides|${id}`, "g")), ["1240", id]);
+  const [crate] = await ann.tasks();
+  assert.deepEqual(JSON.parse(tasks), {
+    tasks: [{ id: crate.id, title: "Buy a dog crate", status: "open" }],
+    total_count: 1,
+  });
+  assert.deepEqual(JSON.parse(rows), { rows: [{ sum: 3 }], notes: [] });
+  assert.match(errors.join("\n"), /^Error.*no argument `user`.*\nError.*a search returns the IDs of items$/);
+  assert.deepEqual([await ann.get(wrong.id), (await bob.get(secret.id)).id], [null, secret.id]);
+  assert.deepEqual(
+    model.doGenerateCalls[0].tools.map(({ name, description, inputSchema }) => ({
+      name,
+      description,
+      input_schema: inputSchema,
+    })),
+    ann.tools().definitions("anthropic"),
+  );
+});
+
+test("a bad call of a tool changes nothing, and says what to do", async () => {
+  const user = db.user("roofer");
+  const { id } = await user.remember("The roof is tin");
+  for (const line of readFileSync(process.env.BAD_CALLS, "utf8").trim().split("\n")) {
+    const [name, input, expected] = JSON.parse(line);
+    const text = await user.tools().call(name, input);
+    assert.ok(text.startsWith("Error, nothing was done: ") && text.includes(expected), text);
+  }
+  assert.deepEqual(
+    (await user.memories()).map((each) => [each.id, each.version]),
+    [[id, 1]],
+  );
+  const tools = user.tools({ names: ["search"], prefix: "memory_", where: { conversation: "none" } });
+  assert.match(await tools.call("memory_search", '{"text": "roof"}'), /Nothing was found/);
+  assert.throws(() => user.tools({ names: ["erase"] }), /there is no tool "erase"/);
+});
+
+test("a user has a time zone, and the offset of the present time counts", async () => {
+  const user = db.user("diner", { timeZone: "America/Los_Angeles" });
+  await user.add({ role: "user", content: "I ate a risotto for dinner.", time: "2026-05-05T02:00:00Z" });
+  const ask = async (now) => (await db.user("diner").context("What did I eat?", { now })).text;
+  assert.match(
+    await ask(new Date("2026-05-06T05:00:00Z")),
+    /^2026-05-04\n.*\n\(Today is Tuesday, 2026-05-05/,
+  );
+  assert.match(await ask("2026-05-06T14:00:00+09:00"), /Today is Wednesday, 2026-05-06/);
+  await assert.rejects(db.user("diner", { timeZone: "Europe/Lisboa" }).add("Hi."), /Europe\/Lisbon/);
+});
+
+test("a question may be content parts, or in a script that the embedder can't read", async () => {
+  const user = db.user("walker");
+  await user.add("My dog is called Rex.");
+  assert.match((await user.context([{ type: "text", text: "What is my dog called?" }])).text, /Rex/);
+  for (const question of [undefined, [{ role: "user", content: "Who?" }]]) {
+    await assert.rejects(user.context(question), /`question` is a text, or content parts/);
+  }
+  warnings.length = 0;
+  for (const question of ["", "我对什么过敏？"]) await user.context(question);
+  assert.match(warnings.join("\n"), /^MemQL: the embedding model can't read this script.*$/);
 });

@@ -3,7 +3,7 @@
 import inspect
 from collections.abc import Callable, Iterator
 
-from memql.client import Context, Conversation, Database, User
+from memql.client import Context, Conversation, Database, Tools, User
 from memql.client.queries_sync import Queries
 from tests.harness.manual.pages import escape_text, format_table
 
@@ -13,6 +13,7 @@ CLASSES = {
     "Database and User": Queries,
     "Conversation": Conversation,
     "Context": Context,
+    "Tools": Tools,
 }
 """The classes that send requests, by their headings."""
 

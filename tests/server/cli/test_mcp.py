@@ -114,6 +114,10 @@ async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None
         assert "multiple of 900" in await first.call_and_fail("analytics", utc_offset=2)
 
         await first.call("remember_task", title="buy tea", due="2031-05-02T09:00:00Z")
+        (task,) = (await first.client.call_tool("tasks", {})).structured_content["tasks"]
+        assert (task["title"], task["due"]) == ("buy tea", "Fri 2031-05-02 09:00")
+        done = (await first.client.call_tool("tasks", {"status": "done"})).structured_content
+        assert done == {"tasks": [], "total_count": 0}
         query = "MATCH (t:Task) WHERE t.title = $title RETURN t.status"
         assert (await first.call("query", memql=query, parameters={"title": "buy tea"}))["rows"] == [
             {"t.status": "open"}

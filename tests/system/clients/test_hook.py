@@ -202,3 +202,13 @@ def test_erasure_reaches_the_open_failures(project, tmp_path, door):
         assert not find_in_files(tmp_path / "cache", "Quorblat")
         claude.send("PostToolUse", **call)
         assert not find_in_files(db.path, "Quorblat")
+
+
+def test_days_are_those_of_the_machine_unless_that_is_at_utc(project, monkeypatch):
+    with memql.open(settings=SETTINGS, program=forked_program()) as db:
+        cursor = Agent("cursor", project, "--data", str(db.path), "--as", "ann")
+        for zone in ("Asia/Tokyo", "Etc/UTC", "Nowhere/Town"):
+            monkeypatch.setenv("TZ", zone)
+            cursor.send("beforeSubmitPrompt", prompt=f"Is it late in {zone}?", generation_id=zone)
+        events = db.user("ann").conversation("g1").events()
+        assert [event.properties["utc_offset"] for event in events] == [9 * 3600] * 3

@@ -71,7 +71,8 @@ def test_ordinary_inputs(application):
 @needs_parser
 def test_agents(application):
     shutil.copy(PACKAGE / "test" / "agent.test.mjs", application)
-    assert "# pass 3\n" in run(application, "node", "--test-reporter=tap", "agent.test.mjs", **DEFAULTS)
+    variables = DEFAULTS | {"BAD_CALLS": str(ROOT / "tests" / "client" / "bad_tool_calls.jsonl")}
+    assert "# pass 7\n" in run(application, "node", "--test-reporter=tap", "agent.test.mjs", **variables)
 
 
 @pytest.mark.usefixtures("application")

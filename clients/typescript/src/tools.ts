@@ -1,0 +1,142 @@
+/** Tools with which a language model uses the memory of one user. */
+
+import type { Connection } from "./connection.js";
+import { operations } from "./operations.js";
+import {
+  BadCallError,
+  describeContext,
+  describeRefusal,
+  describeRows,
+  isMistake,
+  readArguments,
+} from "./tool_calls.js";
+import type { ContextForModel, TableForModel, ToolSchema } from "./tool_calls.js";
+import { TOOLS } from "./tool_definitions.js";
+import { toFilter, toParameters } from "./variables.js";
+import type { Where } from "./variables.js";
+
+export type ToolName = keyof typeof TOOLS;
+
+export interface ToolOptions {
+  /** The tools to offer. Default: all. */
+  readonly names?: readonly ToolName[];
+  /** What their names begin with, such as "memory_". Default: nothing. */
+  readonly prefix?: string;
+  /** Is recorded with what the model remembers. */
+  readonly metadata?: Readonly<Record<string, unknown>>;
+  /** Conditions for the hits of `search`. The other tools have no filter. */
+  readonly where?: Where;
+}
+
+/** What a language model is told about one of a user's tools. */
+export interface Tool {
+  readonly name: string;
+  readonly description: string;
+  /** The JSON Schema of its arguments. */
+  readonly parameters: ToolSchema;
+}
+
+/** The tools of one user, who is no argument of any. Iterate to get each `Tool`. */
+export class Tools {
+  private readonly actions: ReadonlyMap<string, ToolName>;
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly options: ToolOptions,
+  ) {
+    const all = Object.keys(TOOLS) as ToolName[];
+    const { names = all, prefix = "" } = options;
+    const actions = [names].flat();
+    const unknown = actions.find((name) => !all.includes(name));
+    if (unknown !== undefined) {
+      throw new TypeError(`there is no tool "${unknown}"; \`names\` are among ${all.join(", ")}`);
+    }
+    this.actions = new Map(actions.map((name) => [prefix + name, name]));
+  }
+
+  *[Symbol.iterator](): Iterator<Tool> {
+    for (const [name, action] of this.actions) {
+      const { description, parameters } = TOOLS[action];
+      yield { name, description, parameters: structuredClone(parameters) as ToolSchema };
+    }
+  }
+
+  /** Returns the value of `tools` in a request to an `api`; "openai" is that of chat completions. */
+  definitions(api: "openai" | "openai_responses" | "anthropic" = "openai"): object[] {
+    return [...this].map(({ parameters, ...named }) => {
+      if (api === "openai") return { type: "function", function: { ...named, parameters } };
+      // Its default, the strict mode, allows no optional arguments.
+      if (api === "openai_responses") return { type: "function", ...named, parameters, strict: false };
+      if (api === "anthropic") return { ...named, input_schema: parameters };
+      throw new TypeError(
+        `\`api\` is "openai", "openai_responses" or "anthropic", not ${JSON.stringify(api)}`,
+      );
+    });
+  }
+
+  /**
+   * Runs the tool `name` with the model's `input`, an object or its JSON, and returns the text for the model. After a
+   * mistake of the model, that begins with "Error" and says what to do. Only failures of the server, the connection and
+   * the credentials are thrown.
+   */
+  async call(name: string, input?: unknown): Promise<string> {
+    try {
+      const action = this.actions.get(name);
+      if (!action) {
+        const names = [...this.actions.keys()].join(", ");
+        throw new BadCallError(`there is no tool \`${name.slice(0, 80)}\`; use one of ${names}`);
+      }
+      const { parameters, synonyms } = TOOLS[action];
+      const result = await this[action](readArguments(parameters as ToolSchema, synonyms, input));
+      return typeof result === "string" ? result : JSON.stringify(result);
+    } catch (error) {
+      if (error instanceof BadCallError) return `Error, nothing was done: ${error.message}`;
+      if (!isMistake(error)) throw error;
+      return `Error, nothing was done: ${describeRefusal(error)}`;
+    }
+  }
+
+  private async search({ text, max_tokens, kinds, min_relevance, profile }: Record<string, unknown>) {
+    const { where } = this.options;
+    const input = { text, kinds, minRelevance: min_relevance, where: where && toFilter(where) };
+    const variables = { input, maxTokens: max_tokens, profile, now: new Date().toISOString() };
+    return describeContext(
+      await this.connection.readFiltered<ContextForModel>(operations.contextForModel, variables),
+    );
+  }
+
+  private async remember({ text, sources = [], importance }: Record<string, unknown>) {
+    const links = (sources as string[]).map((id) => ({ kind: "DERIVED_FROM", target: { id } }));
+    const input = { text, importance, links, metadata: this.options.metadata };
+    const { item } = await this.connection.execute<{ item: { id: string } }>(operations.remember, { input });
+    return { memory: { id: item.id } };
+  }
+
+  private async forget({ item: id, reason }: Record<string, unknown>) {
+    type Receipt = { item: object | null };
+    const { item } = await this.connection.execute<Receipt>(operations.forgetForModel, {
+      input: { id, reason },
+    });
+    return { forgotten: id, ...item };
+  }
+
+  private async tasks({ status, limit }: Record<string, unknown>) {
+    const variables = { status: (status as string | undefined)?.toUpperCase(), first: limit };
+    const agenda = await this.connection.read<{ entries: object[]; totalCount: number }>(
+      operations.agenda,
+      variables,
+    );
+    const tasks = agenda.entries.map((entry) =>
+      Object.fromEntries(Object.entries(entry).filter(([, value]) => value !== null)),
+    );
+    return { tasks, total_count: agenda.totalCount };
+  }
+
+  /** The field `memql` refuses any statement that writes. */
+  private async query({ memql, parameters = {} }: Record<string, unknown>) {
+    const variables = { query: memql, params: toParameters(parameters as Record<string, unknown>) };
+    const table = await this.connection.read<TableForModel>(operations.query, variables);
+    const grants = await this.connection.execute<{ totalCount: number }>(operations.receivedGrants, {});
+    return describeRows(table, grants.totalCount);
+  }
+}

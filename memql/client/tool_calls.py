@@ -1,0 +1,135 @@
+"""Check the arguments with which a language model calls a tool, and write the texts that it gets back."""
+
+from __future__ import annotations
+
+import json
+import math
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from .core.errors import (
+    ConflictError,
+    ForbiddenError,
+    InvalidInputError,
+    LimitExceededError,
+    NotFoundError,
+    OperationError,
+)
+from .messages import replace_surrogates
+from .tool_definitions import SHARED_NOTE, ToolDefinition, replace_synonyms, reword
+
+ROW_CHARACTERS = 20_000
+"""Length of the rows that a query returns to a model, whose prompt a whole table would overflow."""
+_TYPES = {"string": str, "integer": int, "number": int | float, "boolean": bool, "array": list, "object": dict}
+_ARGUMENTS = {
+    "id": "item",
+    "key": "item",
+    "links": "sources",
+    "maxTokens": "max_tokens",
+    "minRelevance": "min_relevance",
+}
+"""The arguments of the tools, by the fields of GraphQL that they become."""
+
+
+class BadCallError(Exception):
+    """A mistake of the model. The message tells it what to do."""
+
+
+def read_arguments(definition: ToolDefinition, arguments: object) -> dict[str, Any]:
+    """Return the arguments with their defaults, from a map or its JSON. Null is the same as no value."""
+    properties = definition.properties
+    hint = f"call it again with a JSON object of {', '.join(properties)}"
+    try:
+        text = arguments if isinstance(arguments, str) else json.dumps(arguments, default=dict)
+        # Python reads more than can be sent: NaN, and halves of characters.
+        text = json.dumps(json.loads(text.strip() or "{}"), ensure_ascii=False, allow_nan=False)
+        fields = json.loads(replace_surrogates(text))
+    except (ValueError, TypeError, RecursionError):
+        raise BadCallError(f"the arguments are no JSON; {hint}") from None
+    if not isinstance(fields, dict | None):
+        raise BadCallError(f"the arguments are no object; {hint}")
+    values = {name: value for name, value in (fields or {}).items() if value is not None}
+    values = replace_synonyms(values, definition.synonyms)
+    problems = [f"there is no argument `{name[:80]}`" for name in values if name not in properties]
+    problems += [f"`{name}` is missing" for name in definition.required if name not in values]
+    problems += [
+        f"`{name}` must be {_describe_values(schema)}"
+        for name, schema in properties.items()
+        if name in values and not _is_valid(values[name], schema)
+    ]
+    if problems:
+        raise BadCallError(f"{', '.join(problems)}; {hint}")
+    return {name: schema.get("default") for name, schema in properties.items()} | values
+
+
+def _is_valid(value: Any, schema: Mapping[str, Any]) -> bool:
+    if schema["type"] == "integer" and isinstance(value, float) and value.is_integer():  # Gemini has only floats.
+        value = int(value)
+    if not isinstance(value, _TYPES[schema["type"]]) or isinstance(value, bool) != (schema["type"] == "boolean"):
+        return False
+    if isinstance(value, list):
+        return all(isinstance(each, str) for each in value)
+    if isinstance(value, int | float):
+        return bool(schema.get("minimum", -math.inf) <= value <= schema.get("maximum", math.inf))
+    return "enum" not in schema or value in schema["enum"]
+
+
+def _describe_values(schema: Mapping[str, Any]) -> str:
+    if "enum" in schema:
+        return f"one of {', '.join(schema['enum'])}"
+    bounds = (f" {word} {schema[name]}" for name, word in (("minimum", "from"), ("maximum", "to")) if name in schema)
+    return f"a JSON {schema['type']}{' of strings' * ('items' in schema)}{''.join(bounds)}"
+
+
+def is_mistake(error: OperationError) -> bool:
+    """Return whether the server has refused a call because of its arguments."""
+    is_refused = isinstance(
+        error, InvalidInputError | NotFoundError | ConflictError | ForbiddenError | LimitExceededError
+    )
+    return is_refused or error.code == "LIMIT_EXCEEDED" or "has invalid value" in str(error)
+
+
+def describe_refusal(error: OperationError) -> str:
+    """Return the server's problems, each with the argument that it is about."""
+    lines = []
+    for problem in error.problems:
+        field = re.sub(r"^input\.|\[.*", "", problem.place)
+        hint = "a search returns the IDs of items" if problem.code == "NOT_FOUND" else reword(problem.hint)
+        lines.append((field and f"`{_ARGUMENTS.get(field, field)}`: ") + problem.message + (hint and f"; {hint}"))
+    return "\n".join(lines)
+
+
+def describe_context(context: Mapping[str, Any]) -> str:
+    """Return the text of a context, with the ID for each of its labels."""
+    lines, count = context["lines"], context["omittedCount"]
+    # A sum has many items, of which the model must not take one for all.
+    ids = "\n".join(f"[{line['label']}] {line['id']}" for line in lines if len(line["itemIds"]) == 1)
+    omitted = f"{count} less relevant hits are omitted." if count else ""
+    nothing = "" if count or any(not line["label"].startswith("P") for line in lines) else "Nothing was found."
+    return "\n\n".join(filter(None, [context["text"], nothing, ids, omitted, *map(reword, context["notices"])]))
+
+
+def describe_rows(table: Mapping[str, Any], grant_count: int) -> dict[str, Any]:
+    """Return the rows of a query that fit, with the notes on them. `grant_count` is that of the grants to the user."""
+    rows: list[dict[str, Any]] = []
+    size = 0
+    if problems := table.get("problems"):
+        raise BadCallError("\n".join(reword(problem["rendered"] or problem["message"]) for problem in problems))
+    names, notes = [column["name"] for column in table["columns"]], list(map(reword, table["notices"]))
+    for values in table["rows"]:
+        row = dict(zip(names, values, strict=True))
+        if (size := size + len(to_json(row))) > ROW_CHARACTERS:
+            notes.append(f"Only {len(rows)} of {len(table['rows'])} rows fit. Count them, or return less of each.")
+            break
+        rows.append(row)
+    return {"rows": rows, "notes": notes + [SHARED_NOTE] * bool(rows and grant_count)}
+
+
+def describe_agenda(agenda: Mapping[str, Any]) -> dict[str, Any]:
+    tasks = [{name: value for name, value in entry.items() if value is not None} for entry in agenda["entries"]]
+    return {"tasks": tasks, "total_count": agenda["totalCount"]}
+
+
+def to_json(value: object) -> str:
+    return json.dumps(value, ensure_ascii=False, separators=(",", ":"))

@@ -1,0 +1,93 @@
+# Generated from tools.py by tests/client/test_sync_modules.py. Do not edit.
+"""Synchronous tools with which a language model uses the memory of one user."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping, Sequence
+from datetime import UTC, datetime
+from typing import Any
+
+from memql.text.cleaning import clean_text, clean_value
+
+from . import operations
+from .connection_sync import Connection
+from .core.errors import OperationError
+from .parameters import to_parameters
+from .tool_calls import (
+    BadCallError,
+    describe_agenda,
+    describe_context,
+    describe_refusal,
+    describe_rows,
+    is_mistake,
+    read_arguments,
+    to_json,
+)
+from .tool_definitions import TOOLS, Api, Tool, ToolOptions, select_tools
+from .variables import to_filter, without_none
+
+
+class Tools:
+    """The tools of one user, who is no argument of any. `User.tools` returns them; iterate to get each `Tool`."""
+
+    def __init__(self, connection: Connection, options: ToolOptions) -> None:
+        self._connection, self._tools = connection, {tool.name: tool for tool in select_tools(options)}
+        self._metadata, self._where = options.get("metadata"), options.get("where")
+
+    def __iter__(self) -> Iterator[Tool]:
+        return iter(self._tools.values())
+
+    def definitions(self, api: Api = "openai") -> list[dict[str, Any]]:
+        """Return the value of `tools` in a request to an `api`: "openai" for chat completions, "openai_responses" or
+        "anthropic"."""
+        return [tool.to_definition(api) for tool in self]
+
+    def call(self, name: str, arguments: str | Mapping[str, Any] | None = None) -> str:
+        """Run the tool `name` with the model's `arguments`, a map or its JSON, and return the text for the model. After
+        a mistake of the model, that begins with "Error" and says what to do. Only failures of the server, the
+        connection and the credentials are raised."""
+        try:
+            if (tool := self._tools.get(name)) is None:
+                raise BadCallError(f"there is no tool `{name[:80]}`; use one of {', '.join(self._tools)}")
+            result = self._run(tool.action, read_arguments(TOOLS[tool.action], arguments))
+        except BadCallError as error:
+            result = f"Error, nothing was done: {error}"
+        except OperationError as error:
+            if not is_mistake(error):
+                raise
+            result = f"Error, nothing was done: {describe_refusal(error)}"
+        return clean_text(result).text if isinstance(result, str) else to_json(clean_value(result))
+
+    def _run(self, action: str, arguments: Mapping[str, Any]) -> str | dict[str, Any]:
+        connection = self._connection
+        match action:
+            case "search":
+                return self._search(**arguments)
+            case "remember":
+                return self._remember(**arguments)
+            case "forget":
+                fields = {"id": arguments["item"], "reason": arguments["reason"]}
+                item = (connection.execute(operations.FORGET_FOR_MODEL, {"input": fields}))["result"]["item"]
+                return {"forgotten": arguments["item"], **(item or {})}
+            case "tasks":
+                status = arguments["status"] and arguments["status"].upper()
+                variables = {"status": status, "first": int(arguments["limit"])}
+                return describe_agenda(connection.read(operations.AGENDA, variables))
+        # The field `memql` refuses any statement that writes.
+        variables = {"query": arguments["memql"], "params": to_parameters(arguments["parameters"] or {})}
+        table = connection.read(operations.QUERY, variables)
+        return describe_rows(table, (connection.execute(operations.RECEIVED_GRANTS, {}))["result"]["totalCount"])
+
+    def _search(
+        self, text: str, max_tokens: int, kinds: Sequence[str] | None, min_relevance: float | None, profile: bool
+    ) -> str:
+        where = to_filter(self._where) if self._where else None
+        fields = without_none(text=text, kinds=kinds, minRelevance=min_relevance, where=where)
+        variables = without_none(input=fields, maxTokens=int(max_tokens), profile=profile, now=datetime.now(UTC))
+        return describe_context(self._connection.read_filtered(operations.CONTEXT_FOR_MODEL, variables))
+
+    def _remember(self, text: str, sources: Sequence[str] | None, importance: float | None) -> dict[str, Any]:
+        links = [{"kind": "DERIVED_FROM", "target": {"id": source}} for source in sources or ()]
+        fields = without_none(text=text, importance=importance, links=links, metadata=self._metadata)
+        receipt = (self._connection.execute(operations.REMEMBER, {"input": fields}))["result"]
+        return {"memory": {"id": receipt["memory"]["id"]}}
