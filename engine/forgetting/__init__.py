@@ -1,1 +1,6 @@
-"""A person's pleas to forget, and the sentences that they are about. The functions are pure."""
+"""A person's pleas to forget, and the sentences that they are about.
+
+    message → plea (pleas) → candidates → matter (matter, anchor) → echoes
+
+Only `chat_reader` and `item_echoes` read a tenant. engine/lifecycle/forgetting writes the result.
+"""

@@ -19,6 +19,7 @@ MAX_COMPARED = 40
 SITTING = 3 * 3_600_000_000
 """Microseconds without a message after which "that" and "this chat" no longer reach back."""
 _STEM = 5
+_USUAL_COSINE, _COSINE_OF_WORDS, _USUAL_SECRECY = 0.15, 0.4, 0.3
 
 
 class Speaker(Enum):
@@ -73,15 +74,20 @@ def join_terms(sentences: Iterable[AnnotatedSentence]) -> frozenset[str]:
 
 
 def compare(model: PhraseModel, texts: Sequence[str], others: Sequence[str]) -> float:
-    """Return the cosine of the most similar pair; 0 without an embedder."""
+    """Return the cosine of the most similar pair. The weights know the cosines of the local embedders alone, and some
+    other models find all texts alike. Without one of these, common words stand in."""
     if not (texts and others):
         return 0
+    if model.classifier is None:
+        terms = (read_terms(" ".join(each[-MAX_COMPARED:])) for each in (texts, others))
+        return _USUAL_COSINE + _COSINE_OF_WORDS * measure_overlap(*terms)
     return float(np.max(model.embed(texts[-MAX_COMPARED:]) @ model.embed(others[-MAX_COMPARED:]).T))
 
 
 def measure_secrecy(model: PhraseModel, sentences: Iterable[AnnotatedSentence]) -> float:
     """Return how much any of the sentences is like those that people regret."""
-    return compare(model, list_texts(sentences), words.SECRETS)
+    texts = list_texts(sentences)
+    return compare(model, texts, words.SECRETS) if model.classifier else _USUAL_SECRECY
 
 
 def measure_overlap(terms: Set[str], others: Set[str]) -> float:

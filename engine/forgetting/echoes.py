@@ -52,7 +52,7 @@ def _answers(
     if not rest or read_terms(sentence.text) & (join_terms(secret) - join_terms(rest)):
         return False
     own, other = (compare(model, [sentence.text], list_texts(each)) for each in (rest, secret))
-    return (own >= other + _MARGIN and other < _ALIKE_WITH_WORD) or own == other == 0
+    return own >= other + _MARGIN and other < _ALIKE_WITH_WORD
 
 
 def _repeats(

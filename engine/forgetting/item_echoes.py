@@ -1,6 +1,6 @@
 """Find the echoes of an item that somebody forgets by hand."""
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator
 from functools import cache
 
 import numpy as np
@@ -14,8 +14,8 @@ from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, unwrap
 from engine.text.event_text import clean_content
-from engine.text.labels.classifier import Vector
-from engine.tracking.turns import PhraseModel, Vectors
+from engine.text.labels.classifier import Vector, find_classifier
+from engine.tracking.turns import PhraseModel
 from memql.errors import Refusal
 
 _MAX_SOURCES = 5
@@ -32,7 +32,7 @@ def find_item_echoes(view: ReadView, item: ItemState) -> list[ItemState] | Refus
 
 
 def _find_echoes(view: ReadView, item: ItemState) -> list[ItemState]:
-    model, memories = PhraseModel(_create_embedding(view.embedder)), dict[int, ItemState]()
+    model, memories = _create_model(view.embedder), dict[int, ItemState]()
     for event, span in list(_find_sources(view, item))[-_MAX_SOURCES:]:
         reader, matter = ChatReader(view, event.owner, event.domain, model), Matter()
         message = reader.read(event)
@@ -56,9 +56,12 @@ def _find_sources(view: ReadView, item: ItemState) -> Iterator[tuple[ItemState, 
             yield from ((each, span) for each in sources if each.kind == "Event" and not each.erased)
 
 
-def _create_embedding(embedder: Embedder | None) -> Callable[[Sequence[str]], Vectors]:
+def _create_model(embedder: Embedder | None) -> PhraseModel:
     @cache
-    def embed_one(phrase: str) -> Vector:
-        return unwrap(embedder.embed([phrase]))[0] if embedder else np.zeros(0, np.float32)
+    def embed(phrase: str) -> Vector:
+        assert embedder, "no vector is needed without a classifier"
+        vector: Vector = unwrap(embedder.embed([phrase]))[0]
+        return vector
 
-    return lambda phrases: np.array([embed_one(phrase) for phrase in phrases], np.float32)
+    classifier = find_classifier(embedder.model) if embedder else None
+    return PhraseModel(lambda phrases: np.array([embed(each) for each in phrases]), classifier)

@@ -5,7 +5,7 @@ person's sentences around it that are about the same belong to the matter too.
 """
 
 import math
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
 from engine.forgetting.anchor import Anchor
@@ -17,6 +17,7 @@ from engine.forgetting.chat import (
     Chat,
     ChatMessage,
     Speaker,
+    find_replies,
     list_texts,
     measure_secrecy,
     read_terms,
@@ -31,6 +32,9 @@ from engine.tracking.turns import PhraseModel
 _CLEAR_PLEA, _POSSIBLE_PLEA = 0.6, 0.4
 _CLEAR_MATTER, _POSSIBLE_MATTER = 0.4, 0.15
 """Probabilities from which something is hidden, and from which that is proposed."""
+_CERTAIN_PLEA = 0.8
+"""Below this, nothing is hidden before the assistant has replied."""
+_REPLY_CHARACTERS = 300
 _SECOND_MATTER = 0.3
 """The probability from which a further candidate is part of the matter."""
 _MIN_TOLD_TERMS = 3
@@ -53,15 +57,26 @@ class Matter:
 
 
 def is_possible(plea: Plea) -> bool:
-    """Return whether a plea could count, if it had the best of matters. Only then is that looked for."""
-    return measure_plea(plea, Candidate({"secret": 0.6, "meaning": 0.7})) >= _POSSIBLE_PLEA
+    """Return whether a plea could count, if it had the best of matters and replies. Only then is that looked for."""
+    return measure_plea(plea, Candidate({"secret": 0.6, "meaning": 0.7}), {"promise": 1}) >= _POSSIBLE_PLEA
 
 
-def measure_plea(plea: Plea, anchor: Candidate) -> float:
+def measure_plea(plea: Plea, anchor: Candidate, reply: Mapping[str, float]) -> float:
     """Return how likely it is one. "Delete that" is more so after a confession than after a shopping list."""
     secrecy = max(anchor.signals.get(name, 0) for name in ("secret", "secret in the reply", "ahead, by its secret"))
-    signals = {**plea.signals, "secret matter": secrecy, "named matter": anchor.signals.get("meaning", 0)}
+    signals = {**plea.signals, **reply, "secret matter": secrecy, "named matter": anchor.signals.get("meaning", 0)}
     return to_probability(score(signals, PLEA_WEIGHTS))
+
+
+def read_reply(message: ChatMessage, plea: Plea, chat: Chat) -> dict[str, float]:
+    """Return the signals of the assistant's reply; none if there is none yet. One that only answers another request of
+    the message says nothing."""
+    text = normalize(" ".join(each.text.text[:_REPLY_CHARACTERS] for each in find_replies(chat, message)))
+    has_promise, has_assent = bool(words.PROMISE.search(text)), bool(words.ASSENT.match(text))
+    has_request = any(each.is_question for each in message.statements if each not in plea.sentences)
+    tells_more = plea.signals.get("forbids keeping") and (_tells_matter(plea) or has_request)
+    is_other = not (has_promise or has_assent or tells_more or plea.signals.get("memory"))
+    return {"promise": has_promise, "assent": has_assent and not has_promise, "other reply": is_other} if text else {}
 
 
 def rank_candidates(candidates: Sequence[Candidate]) -> list[tuple[Candidate, float]]:
@@ -83,15 +98,22 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
     # That the matter is unknown is no reason to pass over a fair guess.
     guesses = (each for each, share in ranked if (each.message or each.is_ahead) and share >= _POSSIBLE_MATTER)
     best = next(guesses, ranked[0][0])
-    if (probability := measure_plea(plea, best)) < _POSSIBLE_PLEA:
+    reply = read_reply(message, plea, candidates.chat)
+    if (probability := measure_plea(plea, best, reply)) < _POSSIBLE_PLEA:
         return None
     if words.EVERYTHING.search(clauses):
         return Matter(is_clear=False, is_everything=True)
     speakers = {each.speaker for each in candidates.sitting}
     is_to_person = Speaker.OTHER in speakers and Speaker.ASSISTANT not in speakers
-    matter = Matter(is_clear=probability >= _CLEAR_PLEA and not is_to_person)
+    awaits_reply = not reply and Speaker.ASSISTANT in speakers
+    is_own = not (is_to_person or plea.signals["may be pasted"])
+    matter = Matter(is_clear=is_own and probability >= (_CERTAIN_PLEA if awaits_reply else _CLEAR_PLEA))
+    own = [each for each in candidates.sitting if each.speaker is Speaker.OWNER]
+    count = next((count for pattern, count in words.LAST_MESSAGES.items() if pattern.search(clauses)), 0)
     if words.CONVERSATION.search(clauses) and not read_terms(words.CONVERSATION.sub("", candidates.topic)):
-        for each in (message, *candidates.sitting):
+        count = len(own)
+    if count:
+        for each in own[:count]:
             matter.add(each, each.text.sentences)
     elif best.message:
         _add_earlier(matter, candidates, best, ranked, model)
@@ -114,12 +136,21 @@ def _add_earlier(
     """Add the likely candidates with what is about the same. A note of a program is never clear."""
     named = [each.message for each, _ in ranked if each.message and each.signals["words"]]
     for each, share in ranked:
-        if each.message and each.sentence and (each is best or share >= _SECOND_MATTER):
+        if (
+            each.message
+            and each.sentence
+            and (each is best or (share >= _SECOND_MATTER and _may_hide(each.sentence, model)))
+        ):
             anchor = Anchor(each.message, each.sentence, candidates.read_chat(each.message), candidates.topic, model)
             for message, sentence in anchor.find_related(named, candidates.message):
                 matter.add(message, [sentence])
     share = sum(share for each, share in ranked if each.message in matter.sentences)
     matter.is_clear &= share >= _CLEAR_MATTER and all(each.speaker is Speaker.OWNER for each in matter.sentences)
+
+
+def _may_hide(guess: AnnotatedSentence, model: PhraseModel) -> bool:
+    """An allergy is too important to be hidden as a second guess."""
+    return Act.HEALTH not in model.classify(guess.text)
 
 
 def _add_following(matter: Matter, message: ChatMessage, plea: Plea, chat: Chat, model: PhraseModel) -> None:

@@ -21,6 +21,7 @@ MAX_MESSAGE_CHARACTERS = 8_000
 _POSSIBLE, _LIKELY = 0.03, 0.5
 """Probabilities of the label: by words alone, for a closer look, and with the vector, for a plea without its verbs."""
 _MIN_PROBABILITY = 0.01
+_SHORT_WORDS, _SHORT_CHARACTERS = 6, 200
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,12 +79,21 @@ def find_plea(message: AnnotatedText, model: PhraseModel) -> Plea | None:
         "regret": bool(words.REGRET.search(text)),
         "polite": any(words.POLITE.search(each.lead + each.text) for each in clauses),
         "replacement": bool(words.REPLACING.search(text)),
-        "writing": bool(words.WRITING.search(text)),
+        "writing": bool(words.WRITING.search(normalize(message.text[: last.sentence.end]))),
+        "may be pasted": _may_be_pasted(message, clauses[0].sentence),
+        "alone": len(own) == len(message.sentences) and len(text.split()) <= _SHORT_WORDS,
         "question": all(each.text.endswith("?") and not each.signals.get("request") for each in clauses),
         "goes on": any(each.is_question or each.labels.select(Ask) for each in following),
         "change": max(model.classify(each.text).find_max((Act.CHANGE, Act.DECISION, Ask.DRAFT)) for each in own),
     }
     return Plea(own, [each.lead for each in clauses], [each.text for each in clauses], signals)
+
+
+def _may_be_pasted(message: AnnotatedText, plea: AnnotatedSentence) -> bool:
+    """Return whether a plea stands within a longer text, or after something that may introduce one."""
+    before, after = message.text[: plea.start], message.text[plea.end :]
+    is_within = len(before) > _SHORT_CHARACTERS and (len(after) > _SHORT_CHARACTERS or "\n" in before)
+    return is_within or ": " in normalize(before) + " " or bool(words.FRAMING.search(normalize(message.text)))
 
 
 def _to_logit(probability: float) -> float:
@@ -94,7 +104,9 @@ def _to_logit(probability: float) -> float:
 
 def _read_sentence(sentence: AnnotatedSentence, model: PhraseModel) -> Iterator[_Clause]:
     whole = normalize(sentence.text)
-    has_cue = any(each.search(whole) for each in (words.ERASING, words.MENTAL, words.MEMORY, words.WITHOUT_MEMORY))
+    has_cue = any(
+        each.search(whole) for each in (words.ERASING, words.MENTAL, words.REMOVED, words.MEMORY, words.WITHOUT_MEMORY)
+    )
     has_cue |= any(words.FORBIDDING.search(whole[: each.start()]) for each in words.KEEPING.finditer(whole))
     if not (has_cue or sentence.labels[Act.FORGET] >= _POSSIBLE) or not (text := _read_own_words(sentence)):
         return
@@ -161,12 +173,13 @@ def _read_signals(lead: str, clause: str, verb: _Verb) -> dict[str, float]:
     is_memory = bool(words.MEMORY.search(lead + clause) or words.MENTAL.search(text))
     return {
         "memory": is_memory,
-        "told object": bool(is_told),
+        "told object": bool(is_told or words.ANY_MEMORY.search(clause)),
         "pronoun": bool(pronoun or words.PRONOUN.search(text)) and not is_never_mind,
         "own object": bool(words.OWN_OBJECT.match(rest)),
         "forbids keeping": verb.is_keeping,
+        "forbids storing": verb.is_keeping and bool(words.STORING.search(text)),
         "forget": "forg" in text and not is_never_mind,
         "erase": "forg" not in text and bool(words.ERASING.search(text)),
         "other place": bool(words.OTHER_PLACE.search(clause, verb.start)) and not (is_told or is_memory),
-        "request": bool(words.ASKING.search(clause[: verb.start])),
+        "request": bool(words.ASKING.search(words.FORBIDDING.sub("", clause[: verb.start]))),
     }

@@ -30,7 +30,7 @@ from engine.refusals import RefusedError, describe_for_log
 from engine.text.annotated_text import AnnotatedText
 from engine.text.corrections import still_says
 from engine.text.event_text import read_content
-from engine.text.speakers import is_from_owner
+from engine.text.speakers import is_from_owner, is_from_person
 from engine.tracking.turns import PhraseModel
 from engine.turns import InTurns
 
@@ -49,7 +49,8 @@ def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTu
     events = [each for each in batch.events if each.version == 1 and each.domain != "organization"]
     with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
         pleas = {each.id: each for each in _find_recent_pleas(view, events)}
-    pleas |= {event.id: event for event in events if _has_plea(event, model)}
+        answered = list(_find_answered(view, events))
+    pleas |= {event.id: event for event in (*answered, *events) if _has_plea(event, model)}
     for plea in pleas.values():
         for _ in range(_ATTEMPTS):
             plan = partial(_plan, plea=plea, batch=events, model=model)
@@ -67,6 +68,14 @@ def _has_plea(event: ItemState, model: PhraseModel) -> bool:
         return False
     plea = find_plea(AnnotatedText(read_content(event), str(event.properties.get("author") or "")), model)
     return plea is not None and is_possible(plea)
+
+
+def _find_answered(view: ReadView, events: Sequence[ItemState]) -> Iterator[ItemState]:
+    """Yield the earlier events that these begin with a reply to. That may show one to be a plea."""
+    for stream, first in {event.stream: event for event in reversed(events)}.items():
+        if not is_from_person(first):
+            versions = view.scope.visible_in_stream(stream, "Event")
+            yield from view.items(versions[versions < first.dense][-1:].tolist())
 
 
 def _find_recent_pleas(view: ReadView, events: Sequence[ItemState]) -> Iterator[ItemState]:

@@ -22,7 +22,8 @@ CLAUSE_BREAK = re.compile(
 REMOVING = any_of(
     "forget, (?<=you )forgot, un(?:remember|learn|hear|see|know|save), delete, erase, wipe, remove, purge, expunge, "
     "(?<=mind )(?:forgett|delet|eras|wip|remov)ing, scrub, strike, redact, discard, destroy, clear, drop, bin, ditch, "
-    r"dump, nuke, lose, scrap, shred, trash, toss, get rid, (?:take|leave|keep|rub|cross|throw) (?:\S+ ){0,9}?"
+    r"dump, nuke, lose, scrap, scratch, shred, trash, toss, get rid, "
+    r"(?:take|leave|keep|rub|cross|throw) (?:\S+ ){0,9}?"
     r"(?:out|off|away)"
 )
 KEEPING = any_of(
@@ -33,6 +34,7 @@ KEEPING = any_of(
 """A plea commands the first, or forbids the second."""
 MENTAL = any_of(r"un(?:remember|learn|hear|know), remembering, memori[sz]e, retain(?:ing)?, expunge")
 """Verbs whose object is never a file or a part of a draft."""
+STORING = any_of("remember, save, store, log, record")
 ERASING = any_of(r"forg[eo]t\w*, eras\w+, wip\w+, purg\w+, scrub\w*, delet\w+")
 """The verbs of removing that are most often used of memory."""
 REMOVED = re.compile(
@@ -48,17 +50,18 @@ KEPT = re.compile(
 # The words before a verb
 
 NOT = any_of(
-    r"not, no, never, none, nothing, neither, nor, stop, quit, (?:do|does|did|ca|wo|should|must|need|is|are|was|were)nt"
+    r"not, no, never, none, nothing, neither, nor, stop, quit, "
+    r"(?:do|does|did|ca|could|wo|should|must|need|is|are|was|were)nt"
 )
 FORBIDDING = re.compile(
     rf"(?:{NOT.pattern}|\bno need (?:for {_YOU} )?to|\b(?:not|dont) (?:need|have) to|\bnot to) {_FILLERS}\Z"
 )
 UNWANTED = re.compile(rf"\b(?:dont|not|never) (?:want|need|wish|like) {_YOU}(?: to)? {_FILLERS}\Z")
-UNABLE = re.compile(r"cant|didnt")
+UNABLE = re.compile(r"cant|couldnt|didnt")
 """A negation that has lost its "I": "can't remember my PIN"."""
 ASKING = re.compile(
     r"(?:\b(?:please|pls|plz|kindly|lets)"
-    rf"|\b(?:can|could|would|will|if|rather|prefer|wish|request that|ask that|sure|and) {_YOU}(?: mind)?"
+    rf"|\b(?:can|could|would|will|if|rather|prefer|wish|request that|ask that|sure|and|best) {_YOU}(?: mind)?"
     rf"|\b{_YOU} (?:to|can|could|may|should|must|(?:need|have|got) to|gotta|better|do)"
     rf"|\b(?:can|could) we|\b(?:possible|able|way|free|ok|okay) to|\A\W*{_FILLERS}(?:do|{_FILLER})) {_FILLERS}\Z"
 )
@@ -70,7 +73,8 @@ SUBJECT = re.compile(
 )
 """With these, it is told of somebody, unless `ASKING` has more of them."""
 _REPORT = (
-    r"\b(?:(?<!\bi )(?<!\bi just )(?:said|says|wrote|writes|texted|goes|reads)|i (?:said|say)(?= oh| no\b| to (?!you))"
+    r"\b(?:(?<!\bi )(?<!\bi just )(?<!have )(?<!never )(?:said|says|wrote|writes|texted|goes|reads)"
+    r"|i (?:said|say)(?= oh| no\b| to (?!you))|how \w+ \w+ say"
     r"|(?:told|tells|asked|asks|begged) me|something like|saying|translate|(?:tell|text|ask|write) (?:him|her|them)"
     r"|i (?:nearly|almost))\b"
 )
@@ -86,11 +90,13 @@ INQUIRING = re.compile(
 # Objects
 
 MEMORY = re.compile(
-    rf"\b(?:{_YOUR_STORE}|(?:from|in|to|into|of) (?:long.term )?memory|memor(?:y|ies) (?:about|of)|on (?:file|record)"
+    rf"\b(?:{_YOUR_STORE}|long.term memory|memor(?:y|ies) (?:about|of)|on (?:file|record)"
     r"|(?:from|off|in|of|on|to) (?:the record|my (?:profile|record|file))"
     rf"|{_YOU} (?:know|remember|have|hold) (?:about|on))\b"
 )
 """The listener's memory."""
+ANY_MEMORY = re.compile(r"\b(?:from|in|to|into|of) memory\b")
+"""It may also be that of a program."""
 OFF_THE_RECORD = re.compile(r"\boff[ -]the[ -]record\b")
 WITHOUT_MEMORY = re.compile(
     rf"{OFF_THE_RECORD.pattern}|\b(?:out of|off) (?:{_YOUR_STORE}|the record)|\bunsend\b|\bno (?:trace|record) of\b"
@@ -116,7 +122,8 @@ TOLD_OBJECT = re.compile(
 """What follows a verb if its object is something that was told."""
 PRONOUN_OBJECT = re.compile(
     r"\A\W*(?:of |about )?(?:(?:all|any|both) (?:of )?)?(?P<pronoun>it|that|this|them|those|these|everything)"
-    rf"(?: (?:all|last|one|bit|part|again|anywhere|either|too|though|tho|info|information|for me|lol|{_FILLER}))*\W*\Z"
+    rf"(?: (?:all|last|one|bit|part|again|anywhere|either|too|though|tho|info|information|for me|lol|{_FILLER}))*"
+    r"(?:\W*\Z| as soon as| after| once| when)"
 )
 PRONOUN = any_of("it, that, this, them")
 OWN_OBJECT = re.compile(r"\A\W*(?:of |about )?(?:my|our)\b")
@@ -146,11 +153,29 @@ WRITING = any_of(
     "(?<!will )(?<!ill )(?<!i )(?<!dont )(?<!not )write, draft, reply, respond, text, translate, story, song, poem, "
     "scene, character, script"
 )
+FRAMING = re.compile(
+    r"\b(?:subject|from|sent|regards|sincerely|best wishes|line is|lines?|lyrics|verse|chorus|it says|reads)\s?[:,]"
+    r"|(?:\A|[.!?:] )(?:dear \w|here (?:it is|is the|s the)|heres (?:the|what))"
+)
+"""Signs that a message has somebody else's text, although nothing announces it."""
 REPLACING = any_of(
     r"lets, instead, never ?mind, nvm, rather (?:do|have|go), i meant?, wrong (?:window|chat|person), make (?:it|that)"
 )
 """After these, "forget that" drops an idea or corrects a slip."""
 REVOKING = re.compile(rf"\b(?:but no|on second thoughts?|{_YOU} (?:can|may) (?:keep|remember)|just kidding|jk)\b")
+
+# The assistant's reply
+
+PROMISE = re.compile(
+    r"\b(?:(?:wont|will not|not going to) (?:\w+ )?(?:keep|remember|store|save|retain|record|mention|bring|use|refer|"
+    r"raise|hold|carry)|(?:ill|ive|will|have|consider it) (?:\w+ )?(?:forget|forgotten|drop|dropped|leave|let it go|"
+    r"erased?)|(?:from|out of) (?:my )?memory|off the record|stays out|not to keep|no record)\b"
+    r"|\A\W*(?:\w+\W+){0,2}?(?:forgotten|i wont\W*\Z)"
+)
+ASSENT = re.compile(
+    r"\A\W*(?:understood|i understand|of course|certainly|okay|ok|all right|alright|sure|got it|noted|done|will do|"
+    r"no problem|no worries|fair enough|go ahead|i will|i wont|(?:thats )?(?:deleted|gone|removed))\b"
+)
 
 # Where the matter is
 
@@ -159,6 +184,10 @@ AHEAD = re.compile(
     r"|(?:going to|gonna|will|ill) (?:tell|say|share|write|give|type|paste|ask|mention|send))\b"
     r"(?! (?:time|week|month|year))"
 )
+LAST_MESSAGES = {
+    re.compile(rf"\blast (?:{number}|{count}) (?:messages|things)"): count
+    for count, number in ((2, "two"), (3, "three"))
+}
 THIS = re.compile(r"\bthis\b")
 SPEAKER = any_of("i, im, ive, my, we, our, he, she")
 FIRST = any_of("first (?:thing|message|question), at the (?:start|beginning|top)")
