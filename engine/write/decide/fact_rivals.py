@@ -11,7 +11,7 @@ from typing import TypeAlias
 from engine.model.events import ItemRecorded
 from engine.model.item_names import NameQuery, fact_claim, fact_holders, fact_topic, normalize_name
 from engine.model.state import ItemState
-from engine.text.facts.changes import is_region
+from engine.text.facts.changes import is_address, is_region
 from engine.write.decide.decision import DecisionView
 from memql.catalog.predicates import HOLDER_EXCLUSIVITIES, OPPOSITES
 from memql.types.values import Value
@@ -96,11 +96,14 @@ def ends(view: DecisionView, later: Claim, earlier: Claim) -> bool:
 
 
 def _is_within(later: Claim, earlier: Claim) -> bool:
-    """Return whether a home may be in that of the other fact: Porto in Portugal, "Soho, London" in London."""
+    """Return whether a home may be in that of the other fact: Porto in Portugal, "Soho, London" in London. A
+    street and a town hold together in either order, unless the later fact tells of a move."""
     if later.get("predicate") != "lives_in":
         return False
     if earlier.get("exclusivity") == "uncertain" and is_region(object_key(earlier)):
         return not is_region(object_key(later))
+    if later.get("exclusivity") != "single" and is_address(object_key(later)) != is_address(object_key(earlier)):
+        return True
     text = normalize_name(str(later.get("text", "")))
     places = (f"{object_key(later)}{link} {object_key(earlier)}" for link in (",", " in", " near"))
     return any(place in text for place in places)
