@@ -35,8 +35,8 @@ from server.auth.local_access import find_key_requirement
 from server.auth.origins import is_origin_allowed
 from server.auth.startup import open_key_store
 from server.cluster.contract import Cluster
-from server.config.auth_settings import split_list
 from server.config.attachment_reader_choice import create_attachment_readers
+from server.config.auth_settings import split_list
 from server.config.embedder_choice import end_requests
 from server.config.fact_extractor_choice import MISSING_PARSER_NOTICE, choose_fact_extractor, create_parser
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path

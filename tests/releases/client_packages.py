@@ -12,9 +12,8 @@ _TSC = PACKAGE / "node_modules" / "typescript" / "bin" / "tsc"
 
 
 def install_python_client(folder: Path) -> None:
-    shutil.copytree(
-        ROOT / "memql" / "client", folder / "memql" / "client", ignore=shutil.ignore_patterns("__pycache__")
-    )
+    for name in ("client", "text"):
+        shutil.copytree(ROOT / "memql" / name, folder / "memql" / name, ignore=shutil.ignore_patterns("__pycache__"))
     shutil.copy(ROOT / "memql" / "__init__.py", folder / "memql")
 
 
