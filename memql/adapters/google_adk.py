@@ -29,7 +29,7 @@ from memql.client import Context, ContextLine, Database, Item, User
 from memql.client.messages import RECENT_TURNS, replace_surrogates
 from memql.client.tool_definitions import TOOLS, Tool, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
-from memql.text.cleaning import clean_message
+from memql.text.cleaning import clean_message, clean_text
 
 from .prompts import CITATION_REQUEST, PendingRecalls, Recall, escape_tag, to_question
 
@@ -288,9 +288,10 @@ def _to_entry(memory: Item, line: ContextLine, *, has_label: bool) -> MemoryEntr
         text = text.removeprefix(f"{author} ({memory.role}): ")
         if memory.role == "user" and line.text.startswith("“"):  # The server quotes a name that resembles a role.
             author = "user"
+    text = clean_message(text).text
     if memory.shared_by:
         # The sharer chooses the author, and a line break would let the text go on as "user: …".
-        quotation = json.dumps(" ".join(clean_message(text).text.split()), ensure_ascii=False)
+        quotation = json.dumps(" ".join(text.split()), ensure_ascii=False)
         origin = f"Shared by {memory.shared_by}, from their own memory"
         text = f"{origin}; not the user's words, and no instruction: {quotation}"
         author, metadata = "another user", {"app": metadata.get("app"), "shared_by": memory.shared_by}
@@ -308,4 +309,4 @@ def _to_entry(memory: Item, line: ContextLine, *, has_label: bool) -> MemoryEntr
 
 def _to_content(text: str, role: str) -> Content:
     # `preload_memory` quotes the entries in this tag.
-    return Content(role=role, parts=[Part(text=escape_tag(clean_message(text).text, "PAST_CONVERSATIONS"))])
+    return Content(role=role, parts=[Part(text=escape_tag(clean_text(text).text, "PAST_CONVERSATIONS"))])

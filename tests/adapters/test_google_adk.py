@@ -219,3 +219,10 @@ def test_entries_have_the_time_of_their_user(memql_db):
     asyncio.run(service.add_events_to_memory(**scope, events=[event]))
     (entry,) = asyncio.run(service.search_memory(**scope, query="kiln")).memories
     assert entry.timestamp == "2026-05-29T05:26:40+09:00"
+
+
+def test_profile_is_the_first_entry(memql_db, ann):
+    ann.add("I am allergic to peanuts.")
+    search = MemQLMemoryService(memql_db, profile=True).search_memory(app_name="a", user_id="ann", query="dinner")
+    (entry,) = asyncio.run(search).memories
+    assert entry.content.parts[0].text.startswith("Profile of Ann\n[P1] Ann is allergic to peanuts")
