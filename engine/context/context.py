@@ -90,7 +90,7 @@ def write_context(
 ) -> WrittenContext:
     """Return the context from the items of the mask `keep`, of which `ranking` has all candidates of the search.
     `is_own_profile`: the principal wants its own, even if there is none yet. That of another entity is shown whole."""
-    corpus = Corpus(view, keep, ranking.passage_query)
+    corpus = Corpus(view, keep, ranking.passage_query, request.zone)
     labels: list[LabelQuery] = [
         *(STANDING if is_own_profile else ()),
         *request.labels.select(Subject),
@@ -118,7 +118,7 @@ def write_context(
     for line in (each for each in statements if not each.is_always and portrait.keeps(each, draft)):
         if not (is_whole or line.sentence.terms <= line.terms) or not selection.add_statement(line, _PROFILE_SHARE):
             left.append(line)
-    own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request), request.zone)
+    own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request))
     has_state = not request.is_overview and add_state(draft, own_items, request, max_bytes - len(remarks.encode()))
     for decision in find_decisions(history, profile) if request.is_overview else ():
         selection.add_sentence(decision, Cause(Reason.MATCH))

@@ -1,6 +1,7 @@
 """What the steps of one context read: the items that it may quote, their words, vectors and neighbours."""
 
 from collections.abc import Sequence
+from datetime import UTC, tzinfo
 
 import numpy as np
 
@@ -17,10 +18,10 @@ from memql.errors import Refusal
 
 
 class Corpus:
-    """The items of the mask `keep`, for the query of a search."""
+    """The items of the mask `keep`, for the query of a search, and a reader whose days are those of `zone`."""
 
-    def __init__(self, view: ReadView, keep: Mask, query: PassageQuery) -> None:
-        self.view, self.query = view, query
+    def __init__(self, view: ReadView, keep: Mask, query: PassageQuery, zone: tzinfo = UTC) -> None:
+        self.view, self.query, self.zone = view, query, zone
         self.keep = view.scope.columns.remove_erased(keep)
         self.messages = MessageReader(view)
         self.words = view.word_query(query.words)

@@ -141,7 +141,8 @@ class Draft:
         item = sentences[0].message.item
         self._read_stream_names({item.stream})
         notes = [note.text for note in self.find_notes(sentences)]
-        return create_entry(sentences, self._stream_names[item.stream], notes, is_shared=self._view.is_granted(item))
+        stream, zone = self._stream_names[item.stream], self._corpus.zone
+        return create_entry(sentences, stream, notes, zone, is_shared=self._view.is_granted(item))
 
     def _format_profile(
         self,

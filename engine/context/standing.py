@@ -14,7 +14,7 @@ from engine.context.own_sentences import find_own_sentences, says_no_more
 from engine.context.request import Request
 from engine.context.text import format_dated_line
 from engine.model.key_scopes import item_scope
-from engine.model.local_time import utc_offset
+from engine.model.time_zones import shown_offset
 from engine.profiles.profile import Profile, ProfileLine
 from engine.profiles.sections import Section, has_health_predicate, is_health_fact
 from engine.search.weights import SELECTION_WEIGHTS
@@ -59,7 +59,7 @@ def find_profile_statements(corpus: Corpus, request: Request | None, profile: Pr
         if is_always or not request or (is_possible and _is_relevant(line, terms - name_terms, request)):
             sentence = _find_sentence(corpus, line, terms)
             is_always = is_always and (has_own_words or _is_confirmed(line, sentence))
-            text = format_dated_line(line, utc_offset(sentence.message.item))
+            text = format_dated_line(line, shown_offset(sentence.message.item, corpus.zone))
             if read_reading_category(sentence.message.item) == TRANSCRIPTION:
                 text += " (from a recording, transcribed by a model)"
             if is_always or not request or is_possible:

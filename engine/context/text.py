@@ -16,6 +16,7 @@ can pass for another hit, a heading or a note.
 import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
+from datetime import UTC, tzinfo
 from itertools import count, groupby
 
 from engine.context.messages import Message, Sentence
@@ -26,6 +27,7 @@ from engine.model.documents import (
 )
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
+from engine.model.time_zones import shown_offset
 from engine.profiles.profile import Profile, ProfileLine, Quotation
 from engine.profiles.sections import Section
 from engine.read.doubts import Doubt
@@ -70,11 +72,13 @@ def estimate_prompt_tokens(text: str) -> int:
     return -(-len(text.encode()) // BYTES_PER_TOKEN)
 
 
-def create_entry(sentences: Sequence[Sentence], stream: str, notes: Iterable[str], *, is_shared: bool) -> Entry:
+def create_entry(
+    sentences: Sequence[Sentence], stream: str, notes: Iterable[str], zone: tzinfo = UTC, *, is_shared: bool
+) -> Entry:
     """Return the entry for some sentences of one message, given in their order."""
     message = sentences[0].message
     item = message.item
-    day = to_local(item.valid_from, utc_offset(item)).date()
+    day = to_local(item.valid_from, shown_offset(item, zone)).date()
     heading = str(day) if _GENERATED_NAME.fullmatch(stream) else f"{day}, {_format_name(stream)}"
     speaker = message.speaker if item.kind in ("Memory", "Event") else item.kind
     if message.is_section:

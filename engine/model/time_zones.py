@@ -4,7 +4,7 @@ exported, restored and erased with the owner's other items."""
 from datetime import UTC, datetime, timedelta, tzinfo
 from zoneinfo import ZoneInfo
 
-from engine.model.local_time import local_time
+from engine.model.local_time import local_time, utc_offset
 from engine.model.state import ItemState
 from memql.types.temporal.zones import zone_names
 from memql.types.values import instant
@@ -31,6 +31,11 @@ def to_zone(time: int, zone: tzinfo) -> datetime:
 def offset_in(zone: tzinfo, time: int) -> int:
     """Return the seconds by which a zone is ahead of UTC at a time in microseconds."""
     return (to_zone(time, zone).utcoffset() or timedelta()) // timedelta(seconds=1)
+
+
+def shown_offset(item: ItemState, zone: tzinfo) -> int:
+    """Return the offset at which a reader in `zone` is told the day of an item: its own, unless it came in UTC."""
+    return utc_offset(item) or offset_in(zone, item.valid_from)
 
 
 def prefer_zone(moment: datetime, zone: tzinfo | None) -> datetime:

@@ -126,3 +126,9 @@ def test_key_that_only_reads_gets_a_warning(memql_server, memql_db, caplog):
 def test_lease_ends_after_it_is_signed(ann):
     say(ann, "2026-10-09T10:00:00Z", "I signed a lease with Norda until April.")
     assert [fact.text for fact in ann.facts()] == ["Ann signed a lease with Norda until April 2027"]
+
+
+def test_message_that_came_in_utc_has_the_day_of_its_reader(ann):
+    say(ann, "2026-05-05T02:00:00Z", "I ate a risotto for dinner.")
+    text = ann.context("What did I eat yesterday?", now=at("2026-05-05T22:00:00-07:00")).text
+    assert text == "2026-05-04\n[1] Ann: I ate a risotto for dinner.\n(Today is Tuesday, 2026-05-05.)"

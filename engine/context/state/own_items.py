@@ -1,7 +1,7 @@
 """The tracked items that a context may use: the principal's own, whose sentences it could also quote."""
 
 from collections.abc import Iterable
-from datetime import date, tzinfo
+from datetime import date
 from functools import cached_property
 
 import numpy as np
@@ -17,10 +17,10 @@ from memql.syntax.quoting import quote_string
 
 
 class OwnItems:
-    """`now` is the present time of the request, in microseconds, and `zone` that of the user's days."""
+    """`now` is the present time of the request, in microseconds."""
 
-    def __init__(self, corpus: Corpus, profile: Profile | None, now: int, zone: tzinfo) -> None:
-        self.corpus, self.view, self.now, self.zone = corpus, corpus.view, now, zone
+    def __init__(self, corpus: Corpus, profile: Profile | None, now: int) -> None:
+        self.corpus, self.view, self.now, self.zone = corpus, corpus.view, now, corpus.zone
         self.owner = corpus.view.scope.principal.id
         entity = profile.entity.properties if profile else {}
         aliases = entity.get("aliases")
