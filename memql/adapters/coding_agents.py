@@ -146,6 +146,7 @@ class _Turn:
 
     def run(self) -> None:
         from memql.client import ClientError, OperationError, UnavailableError
+        from memql.client.messages import hash_values
 
         from .prompts import quote
 
@@ -158,7 +159,13 @@ class _Turn:
                     self._record_account(user, project, account)
                 if event.role and event.text.strip():
                     # Cursor also runs the hooks of Claude Code, so the same event may come twice.
-                    identity = {"id": event.generation} if event.generation else {"time": self.time}
+                    # A generation has several answers, of which none is an edit of another.
+                    id_ = (
+                        f"{event.generation}/{hash_values(event.text)}"
+                        if event.role == "assistant"
+                        else event.generation
+                    )
+                    identity = {"id": id_} if event.generation else {"time": self.time}
                     message = {"role": event.role, "content": event.text, **identity}
                     user.add(message, conversation=event.session, metadata={"project": project, "agent": event.agent})
                 recorded = filter(None, (each.event_id for each in load_failures(find_file(event.session))))
