@@ -169,7 +169,7 @@ REMOVE_DOCUMENT = _mutation("removeDocument", "... on RemoveDocumentPayload { re
 CORRECT = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ {_ITEM} }} }}")
 CORRECT_TASK = _mutation("correctItem", f"... on CorrectItemPayload {{ item {{ ... on Task {{ {_TASK} }} }} }}")
 FORGET = _mutation("forgetItem", "... on ForgetItemPayload { position }")
-FORGET_FOR_MODEL = _mutation(
+FORGET_WITH_REPEATS = _mutation(
     "forgetItem",
     f"... on ForgetItemPayload {{ item {{ restatements {{ {_TEXT} }} echoes {{ {_TEXT} }} }} }}",
 )

@@ -66,7 +66,7 @@ class AsyncTools:
                 return await self._remember(**arguments)
             case "forget":
                 fields = {"id": arguments["item"], "reason": arguments["reason"]}
-                item = (await connection.execute(operations.FORGET_FOR_MODEL, {"input": fields}))["result"]["item"]
+                item = (await connection.execute(operations.FORGET_WITH_REPEATS, {"input": fields}))["result"]["item"]
                 return {"forgotten": arguments["item"], **(item or {})}
             case "tasks":
                 status = arguments["status"] and arguments["status"].upper()

@@ -67,7 +67,7 @@ class Tools:
                 return self._remember(**arguments)
             case "forget":
                 fields = {"id": arguments["item"], "reason": arguments["reason"]}
-                item = (connection.execute(operations.FORGET_FOR_MODEL, {"input": fields}))["result"]["item"]
+                item = (connection.execute(operations.FORGET_WITH_REPEATS, {"input": fields}))["result"]["item"]
                 return {"forgotten": arguments["item"], **(item or {})}
             case "tasks":
                 status = arguments["status"] and arguments["status"].upper()

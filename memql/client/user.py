@@ -98,12 +98,21 @@ class AsyncUser(AsyncQueries):
         fields = without_none(id=id, set=properties, validTo=to_expiry(expires), reason=reason)
         return Item.parse((await self._connection.execute(operations.CORRECT, {"input": fields}))["result"]["item"])
 
-    async def forget(self, id: str | None = None, *, key: str | None = None, reason: str | None = None) -> None:
+    async def forget(
+        self, id: str | None = None, *, key: str | None = None, reason: str | None = None, echoes: bool = False
+    ) -> None:
         """Forget the item `id`, or the memory with a `key`, with a `reason` for the audit log. No read finds it any
-        more; it stays in the history, and can be undone. Raise `NotFoundError` if there is none, and `ConflictError` if
-        it is forgotten already."""
+        more; it stays in the history, and can be undone. With `echoes`, also forget the memories that repeat it: the
+        message that told it, and the assistant's replies. Raise `NotFoundError` if there is none, and `ConflictError`
+        if it is forgotten already."""
         fields = to_reference(id, key) | without_none(reason=reason)
-        await self._connection.execute(operations.FORGET, {"input": fields})
+        if not echoes:
+            await self._connection.execute(operations.FORGET, {"input": fields})
+            return
+        await self.memories(limit=1)  # This waits for the memories of what was just added.
+        item = (await self._connection.execute(operations.FORGET_WITH_REPEATS, {"input": fields}))["result"]["item"]
+        for other in (each for each in (*item["restatements"], *item["echoes"]) if each["id"].startswith("mem_")):
+            await self.forget(other["id"], reason=reason)
 
     async def erase(self, ids: str | Sequence[str] | EllipsisType = ..., *, reason: str | None = None) -> Erased:
         """Erase everything of this user, or the items `ids`, with their history and all that was derived from them.

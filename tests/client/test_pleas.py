@@ -208,6 +208,12 @@ def test_operator_turns_it_off():
         assert list_memories(db.user("ann")) == list(DEBT)
 
 
+def test_forgetting_by_hand_takes_the_echoes_along(ann):
+    tell(ann, "I have asthma.", "With asthma, avoid smoke.", "I play the oboe.")
+    ann.forget(ann.facts()[0].id, echoes=True)
+    assert list_memories(ann) == ["I play the oboe."]
+
+
 def test_echoes_of_a_memory_and_of_a_fact(ann):
     tell(ann, "I live in Porto. I have asthma.", "Porto is lovely in May.", "Any tips?", "With asthma, avoid smoke.")
     query = "query ($id: ID!) { item(id: $id) { echoes { ... on Memory { text } } } }"

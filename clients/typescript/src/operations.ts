@@ -164,7 +164,7 @@ export const operations = {
   rememberItem: mutation("rememberItem", `... on RememberItemPayload { item { ${VERSION} } }`),
   correct: mutation("correctItem", `... on CorrectItemPayload { item { ${ITEM} } }`),
   forget: mutation("forgetItem", "... on ForgetItemPayload { position }"),
-  forgetForModel: mutation(
+  forgetWithRepeats: mutation(
     "forgetItem",
     `... on ForgetItemPayload { item { restatements { ${TEXT} } echoes { ${TEXT} } } }`,
   ),

@@ -114,7 +114,7 @@ export class Tools {
 
   private async forget({ item: id, reason }: Record<string, unknown>) {
     type Receipt = { item: object | null };
-    const { item } = await this.connection.execute<Receipt>(operations.forgetForModel, {
+    const { item } = await this.connection.execute<Receipt>(operations.forgetWithRepeats, {
       input: { id, reason },
     });
     return { forgotten: id, ...item };

@@ -191,13 +191,29 @@ export class User extends Queries {
 
   /**
    * Forgets an `item`, given by its ID or the key of a memory, with a `reason` for the audit log. No read finds it any
-   * more; it stays in the history, and can be undone.
+   * more; it stays in the history, and can be undone. With `echoes`, also forgets the memories that repeat it: the message
+   * that told it, and the assistant's replies.
    */
-  async forget(item: Reference, options: { readonly reason?: string } = {}): Promise<void> {
-    this.connection.checkOptions("forget", options, ["reason"]);
-    await this.connection.execute(operations.forget, {
-      input: { ...toReference(item), reason: options.reason },
-    });
+  async forget(
+    item: Reference,
+    options: { readonly reason?: string; readonly echoes?: boolean } = {},
+  ): Promise<void> {
+    this.connection.checkOptions("forget", options, ["reason", "echoes"]);
+    const input = { ...toReference(item), reason: options.reason };
+    if (!options.echoes) {
+      await this.connection.execute(operations.forget, { input });
+      return;
+    }
+    await this.memories({ limit: 1 }); // This waits for the memories of what was just added.
+    const { restatements, echoes } = (
+      await this.connection.execute<{ item: Record<"restatements" | "echoes", { id: string }[]> }>(
+        operations.forgetWithRepeats,
+        { input },
+      )
+    ).item;
+    for (const { id } of [...restatements, ...echoes])
+      if (id.startsWith("mem_"))
+        await this.connection.execute(operations.forget, { input: { id, reason: input.reason } });
   }
 
   /**

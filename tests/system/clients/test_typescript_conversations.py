@@ -1,4 +1,4 @@
-"""The TypeScript client with pictures, recordings and groups."""
+"""The TypeScript client with pictures, recordings, groups, edits and pleas to forget."""
 
 import json
 import shutil
@@ -20,3 +20,8 @@ def test_attachments_and_groups(application):
     (application / "attachment_forms.json").write_text(json.dumps(forms))
     shutil.copy(PACKAGE / "test" / "attachments.test.mjs", application)
     run(application, "node", "--test", "attachments.test.mjs", **DEFAULTS)
+
+
+def test_edits_and_pleas(application):
+    shutil.copy(PACKAGE / "test" / "edits.test.mjs", application)
+    assert "# pass 9\n" in run(application, "node", "--test-reporter=tap", "edits.test.mjs", **DEFAULTS)

@@ -1,0 +1,93 @@
+// Messages that are edited, tried again or taken back. tests/system/clients/test_typescript_conversations.py runs this.
+
+import assert from "node:assert/strict";
+import { after, test } from "node:test";
+
+import { open } from "memql-client";
+
+const db = await open();
+after(() => db.close());
+
+const say = (content, fields = {}) => ({ role: "user", content, ...fields });
+const reply = (content, fields = {}) => ({ role: "assistant", content, ...fields });
+const createUser = (id) => db.user(id, { name: "Ada" });
+const listTexts = async (items) => (await items).map(({ text }) => text);
+
+test("an edit replaces the message with its ID, and the answer to it", async () => {
+  const ada = createUser("edit");
+  for (const nut of ["pecans", "peanuts"])
+    await ada.add([say(`I am allergic to ${nut}.`, { id: "m1" }), reply(`No ${nut} for you.`)]);
+  assert.deepEqual(await listTexts(ada.facts()), ["Ada is allergic to peanuts"]);
+  assert.deepEqual(await listTexts(ada.conversation().events()), [
+    "I am allergic to peanuts.",
+    "No peanuts for you.",
+  ]);
+});
+
+test("an ID that several messages have edits nothing", async () => {
+  const ada = createUser("placeholder");
+  for (const text of ["I like tea.", "I like jazz."]) await ada.add(say(text, { id: "__fake_id__" }));
+  await ada.add([say("I like rain.", { id: "1" }), say("I like snow.", { id: "1" })]);
+  assert.equal((await ada.conversation().events()).length, 4);
+});
+
+test("a regenerated answer replaces the discarded one", async () => {
+  const ada = createUser("regenerate");
+  await ada.add([say("Which hotel?"), reply("I recommend the Astoria.")]);
+  await ada.add([say("Which hotel?"), reply("I recommend the Miramar."), say("Book it.")]);
+  const { text } = await ada.context("Which hotel did you recommend?");
+  assert.deepEqual([text.includes("Miramar"), text.includes("Astoria")], [true, false]);
+});
+
+test("a history without the calls of tools discards nothing", async () => {
+  const ada = createUser("tools");
+  const call = reply("", { tool_calls: [{ id: "call_1" }] });
+  const result = { role: "tool", content: "Astoria", tool_call_id: "call_1" };
+  const { ids } = await ada.add([say("Which hotel?"), call, result, reply("The Astoria.")]);
+  await ada.add([say("Which hotel?"), reply("The Astoria."), say("Book it.")]);
+  assert.deepEqual(
+    (await ada.conversation().events()).slice(0, 4).map(({ id }) => id),
+    ids,
+  );
+});
+
+test("a retry after pop is recorded", async () => {
+  const ada = createUser("retry");
+  await ada.add([say("I have asthma."), reply("OK.")]);
+  await ada.conversation().pop();
+  await ada.conversation().pop();
+  await ada.add([say("I have asthma."), reply("Noted.")]);
+  assert.deepEqual(await listTexts(ada.conversation().events()), ["I have asthma.", "Noted."]);
+  assert.deepEqual(await listTexts(ada.facts()), ["Ada has asthma"]);
+});
+
+test("a correction stays with what it corrects", async () => {
+  const ada = createUser("father");
+  await ada.add([say("I have diabetes."), reply("Noted."), say("Sorry, that was about my father, not me.")]);
+  assert.match((await ada.context("Plan my Saturday")).text, /diabetes[^]*about my father/);
+});
+
+test("a context that comes back is not learned again", async () => {
+  const ada = createUser("echo");
+  for (const text of ["I live in Porto.", "I moved to Lisbon.", "Any cafe near me?"])
+    await ada.add(`${(await ada.context("Where do I live?")).text}\n\n${text}`);
+  assert.deepEqual((await listTexts(ada.facts())).sort(), ["Ada lives in Lisbon", "Ada moved to Lisbon"]);
+});
+
+test("a plea to forget hides its matter", async () => {
+  const ada = createUser("plea");
+  await ada.add("Don't remember this: I have diabetes.");
+  assert.equal((await ada.context("Plan my Saturday")).text, "");
+});
+
+test("forgetting by hand can take the echoes along", async () => {
+  const ada = createUser("echoes");
+  await ada.add([
+    say("I owe 8k on a credit card."),
+    reply("8k on a credit card is costly."),
+    say("I play chess."),
+  ]);
+  const [memory] = await ada.memories();
+  await ada.forget(memory.id, { echoes: true });
+  assert.deepEqual(await listTexts(ada.memories()), ["I play chess."]);
+});
