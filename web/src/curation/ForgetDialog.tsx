@@ -11,12 +11,13 @@ import { WriteDialog } from "./WriteDialog";
 /** Forget an item, and if somebody wants it also what else tells the same, which answers may otherwise still contain. */
 export function ForgetDialog({ item, onClose }: ItemDialogProps) {
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
-  const sameSentence = useRead(Restatements, { id: item.id }).data?.item?.restatements ?? [];
+  const { restatements: sameSentence = [], echoes = [] } =
+    useRead(Restatements, { id: item.id }).data?.item ?? {};
   // The facts of an event or a memory are forgotten with it, as the preview shows.
   const restatements = sameSentence.filter(
     ({ kind }) => item.kind === "Fact" || (item.kind !== "Event" && kind !== "Fact"),
   );
-  const others = restatements.filter(({ id }) => chosen.has(id));
+  const others = [...restatements, ...echoes].filter(({ id }) => chosen.has(id));
   return (
     <WriteDialog
       title={text.forgetTitle}
@@ -30,13 +31,20 @@ export function ForgetDialog({ item, onClose }: ItemDialogProps) {
     >
       <ItemLink item={item} />
       <p className={styles.hint}>{text.forgetHint}</p>
-      {restatements.length > 0 && (
-        <ItemChoices
-          legend={text.forgetRestatements}
-          items={restatements.map((other) => ({ key: other.id, item: other }))}
-          chosen={chosen}
-          onChange={setChosen}
-        />
+      {[
+        { legend: text.forgetRestatements, items: restatements },
+        { legend: text.forgetEchoes, items: echoes },
+      ].map(
+        ({ legend, items }) =>
+          items.length > 0 && (
+            <ItemChoices
+              key={legend}
+              legend={legend}
+              items={items.map((other) => ({ key: other.id, item: other }))}
+              chosen={chosen}
+              onChange={setChosen}
+            />
+          ),
       )}
     </WriteDialog>
   );

@@ -8,6 +8,7 @@ export interface ProposedChange {
 }
 
 export type ProposalGroup =
+  | "pleas"
   | "contradictions"
   | "duplicates"
   | "names"
@@ -20,6 +21,7 @@ export type ProposalGroup =
   | "others";
 
 const GROUP_BY_CATEGORY: Readonly<Record<string, ProposalGroup>> = {
+  plea: "pleas",
   contradiction: "contradictions",
   duplicate: "duplicates",
   alias: "names",
@@ -96,10 +98,17 @@ export function resultOwnership(
   };
 }
 
+/** Return the ids of the messages that a proposal would erase. They are hidden already. */
+export function erasedIds({ command, input }: ProposedChange): string[] {
+  const { ids } = inputFields(inputFields(input).selection);
+  return command === "erase" && Array.isArray(ids) ? ids.map(String) : [];
+}
+
 /** Return the ids of all items that a proposal changes or leads to. */
-export function referencedIds({ input }: ProposedChange): string[] {
-  const fields = inputFields(input);
-  return REFERENCES.map((name) => referenceText(fields[name])).filter((id) => id !== undefined);
+export function referencedIds(proposal: ProposedChange): string[] {
+  const fields = inputFields(proposal.input);
+  const ids = REFERENCES.map((name) => referenceText(fields[name])).filter((id) => id !== undefined);
+  return [...ids, ...erasedIds(proposal)];
 }
 
 /** Return the properties that a new item would get, beside its text, in words. */

@@ -4,6 +4,7 @@ import { itemText } from "../../domain/kinds";
 import {
   addedTexts,
   describedFields,
+  erasedIds,
   inputFields,
   referenceText,
   resultOwnership,
@@ -42,6 +43,8 @@ export function ChangeSentence({ proposal, items }: ChangeProps) {
     }
     case "forgetItem":
       return <Sentence parts={text.forget} items={[name("id")]} />;
+    case "erase":
+      return text.erase(erasedIds(proposal).length);
     case "correctItem":
       return <Sentence parts={text.correct} items={[name("id")]} />;
     case "link":
@@ -61,7 +64,7 @@ export function ChangeSentence({ proposal, items }: ChangeProps) {
 /** Whose memory a proposal would change, and who would see the result. */
 export function Ownership({ proposal, items }: ChangeProps) {
   const fields = inputFields(proposal.input);
-  const target = fields.stream ?? fields.source ?? fields.id;
+  const target = fields.stream ?? fields.source ?? fields.id ?? erasedIds(proposal)[0];
   const ownership = resultOwnership(proposal) ?? items.get(referenceText(target) ?? "");
   const named = inputFields(target ?? fields);
   const owner = ownership?.owner ?? (typeof named.owner === "string" ? named.owner : proposal.owner);

@@ -1,7 +1,9 @@
 import { useState } from "react";
 import type { OpenProposalFragment } from "../../api/operations";
+import { UndoDialog } from "../../curation/UndoDialog";
 import { WritePreview } from "../../curation/WritePreview";
-import { addedTexts } from "../../domain/proposals";
+import { itemText } from "../../domain/kinds";
+import { addedTexts, erasedIds } from "../../domain/proposals";
 import { Button } from "../../ui/Button";
 import { Checkbox, TextField } from "../../ui/Field";
 import { Time } from "../../ui/Time";
@@ -11,7 +13,7 @@ import styles from "./review.module.css";
 import { text } from "./text";
 import type { Decision } from "./useDecisions";
 
-const CONSOLIDATION = "memql:consolidation";
+const SERVER_PREFIX = "memql:";
 
 interface ProposalProps {
   proposal: OpenProposalFragment;
@@ -59,26 +61,29 @@ export function Proposal(props: ProposalProps) {
 function Details({ proposal, items, isPending, onDecide }: ProposalProps) {
   const [reason, setReason] = useState("");
   const given = reason.trim() || undefined;
+  const [isRestoring, setIsRestoring] = useState(false);
   const [firstText, ...otherTexts] = addedTexts(proposal);
+  const erased = erasedIds(proposal).flatMap((id) => items.get(id) ?? []);
+  const isErasure = proposal.command === "erase";
   return (
     <div className={styles.details}>
-      {otherTexts.map((added, index) => (
+      {[...otherTexts, ...erased.map(itemText)].map((added, index) => (
         <p key={index}>
           <q>{added}</q>
         </p>
       ))}
-      {proposal.text !== firstText && <p>{proposal.text}</p>}
+      {proposal.text !== firstText && <p>{isErasure ? text.hidden : proposal.text}</p>}
       <ChangedValues proposal={proposal} items={items} />
       <Evidence proposal={proposal} />
       <p className={styles.hint}>
-        {proposal.provenance.actor === CONSOLIDATION
+        {proposal.provenance.actor.startsWith(SERVER_PREFIX)
           ? text.consolidation
           : `${text.by} ${proposal.provenance.actor}`}
         {proposal.confidence !== null && `, ${text.confidence(proposal.confidence)}`}
       </p>
       {onDecide && !isPending && (
         <>
-          <WritePreview write={{ acceptProposal: { id: proposal.id } }} />
+          {!isErasure && <WritePreview write={{ acceptProposal: { id: proposal.id } }} />}
           <form
             className={styles.decision}
             onSubmit={(event) => {
@@ -99,7 +104,15 @@ function Details({ proposal, items, isPending, onDecide }: ProposalProps) {
             <Button onPress={() => onDecide("reject", given)}>
               {text.reject} <kbd>x</kbd>
             </Button>
+            {isErasure && <Button onPress={() => setIsRestoring(true)}>{text.restore}</Button>}
           </form>
+          {isRestoring && (
+            <UndoDialog
+              position={proposal.provenance.position}
+              isRestoring
+              onClose={() => setIsRestoring(false)}
+            />
+          )}
         </>
       )}
     </div>

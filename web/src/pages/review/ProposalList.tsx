@@ -1,7 +1,8 @@
 import { useNavigate, useSearch } from "@tanstack/react-router";
 import { useEffect, useEffectEvent, useRef, useState } from "react";
 import type { OpenProposalFragment } from "../../api/operations";
-import { proposalGroup, type ProposalGroup } from "../../domain/proposals";
+import { EraseDialog } from "../../curation/EraseDialog";
+import { erasedIds, proposalGroup, type ProposalGroup } from "../../domain/proposals";
 import { isTyping } from "../../shell/useShortcuts";
 import { Button } from "../../ui/Button";
 import { Checkbox } from "../../ui/Field";
@@ -24,6 +25,7 @@ export function ProposalList({ proposals, items, canDecide }: ProposalListProps)
   const { proposal: requestedId } = useSearch({ from: "/review" });
   const navigate = useNavigate({ from: "/review" });
   const [selected, setSelected] = useState<ReadonlySet<string>>(new Set());
+  const [erasures, setErasures] = useState<readonly OpenProposalFragment[]>([]);
   const { decide, pending, refusal } = useDecisions();
   const list = useRef<HTMLDivElement>(null);
   const mustFocus = useRef(false);
@@ -43,7 +45,14 @@ export function ProposalList({ proposals, items, canDecide }: ProposalListProps)
     void navigate({ search: (old) => ({ ...old, proposal: id }), replace: true });
   }
 
-  function decideOn(targets: readonly string[], decision: Decision, reason?: string) {
+  function decideOn(requested: readonly string[], decision: Decision, reason?: string) {
+    // An erasure can't be undone, so it takes more than a key.
+    const toConfirm = proposals.filter(
+      ({ id, command }) => decision === "accept" && command === "erase" && requested.includes(id),
+    );
+    const targets = requested.filter((id) => !toConfirm.some((each) => each.id === id));
+    setErasures(toConfirm);
+    if (targets.length === 0) return;
     const isWaiting = (id: string) => !targets.includes(id) && !pending.has(id);
     const start = ids.indexOf(targets.at(-1) ?? "");
     decide(targets, decision, reason);
@@ -118,6 +127,9 @@ export function ProposalList({ proposals, items, canDecide }: ProposalListProps)
         </div>
       )}
       {refusal && <ErrorPanel error={refusal.error} />}
+      {erasures.length > 0 && (
+        <EraseDialog selection={{ ids: erasures.flatMap(erasedIds) }} onClose={() => setErasures([])} />
+      )}
       {groups.map(({ group, members }) => (
         <Section
           key={group}

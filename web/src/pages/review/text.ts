@@ -3,6 +3,7 @@ import type { ProposalGroup } from "../../domain/proposals";
 export const text = {
   title: "Review",
   groups: {
+    pleas: "Users asked to forget",
     contradictions: "Contradictions",
     duplicates: "Duplicates",
     names: "The same under two names",
@@ -47,6 +48,11 @@ export const text = {
   confidence: (value: number) => `${Math.round(value * 100).toLocaleString()} % sure`,
   past: "This shows what waited then. Go back to now to decide.",
 
+  erase: (count: number) =>
+    `Erase ${count === 1 ? "1 hidden message" : `${count.toLocaleString()} hidden messages`}`,
+  hidden:
+    "Contexts no longer have what the user asked to forget. If you reject the erasure, it stays hidden.",
+  restore: "Restore…",
   moreTexts: (count: number) => `and ${count.toLocaleString()} more`,
 
   // Sentences for the changes, around the items
