@@ -16,6 +16,7 @@ READERS = {
     "own graph": (("guides/own-graph.md",), 2),
     "sharing": (("guides/sharing.md",), 1),
     "state": (("guides/state.md",), 2),
+    "forgetting": (("guides/forgetting.md",), 1),
     "analytics": (("guides/analytics.md",), 2),
 }
 """The pages that one reader follows, in this order and in one program, and the number of their examples."""
