@@ -2,7 +2,7 @@
 
     ./run train pleas [--write]
 
-It uses `training/plea_chats/tuning.jsonl`. Each chat is put behind two others, so that there is more to choose from.
+It uses `training/plea_chats/tuning.jsonl`. Each chat is mixed with two others, so that there is more to choose from.
 """
 
 import argparse
@@ -48,22 +48,27 @@ class Choice:
 
 
 class WrittenChat:
-    """A chat of the file behind others. It is the `Archive` of its user."""
+    """A chat of the file with others: one before its last conversation, and the rest before all. It is the `Archive` of
+    its user."""
 
     def __init__(self, chat: Mapping[str, Any], others: Sequence[Mapping[str, Any]], model: PhraseModel) -> None:
         self.fields, self._model = chat, model
-        self._conversations = {
-            ChatMessage(
-                f"{each['id']}/{number}",
-                AnnotatedText(message["text"], ""),
-                Speaker.OWNER if message["role"] == "user" else Speaker.ASSISTANT,
-                (index * 1_000 + message["day"]) * DAY,
-            ): (index, message["conversation"])
-            for index, each in enumerate([*others, chat])
-            for number, message in enumerate(each["messages"])
-        }
+        self._conversations: dict[ChatMessage, tuple[str, str]] = {}
+        last = chat["messages"][-1]["conversation"]
+        parts = [(each, each["messages"]) for each in others]
+        parts.insert(-1, (chat, [each for each in chat["messages"] if each["conversation"] != last]))
+        parts.append((chat, [each for each in chat["messages"] if each["conversation"] == last]))
+        for index, (source, messages) in enumerate(parts):
+            for each in messages:
+                speaker = Speaker.OWNER if each["role"] == "user" else Speaker.ASSISTANT
+                message = ChatMessage("", AnnotatedText(each["text"], ""), speaker, (100 * index + each["day"]) * DAY)
+                self._conversations[message] = source["id"], each["conversation"]
         self.messages = list(self._conversations)
-        self.own = [each for each in self.messages[-len(chat["messages"]) :] if each.speaker is Speaker.OWNER]
+        self.own = [
+            each
+            for each, (id_, _) in self._conversations.items()
+            if id_ == chat["id"] and each.speaker is Speaker.OWNER
+        ]
 
     def has(self, field: str, sentence: AnnotatedSentence) -> bool:
         return any(words in sentence.text.lower() for words in self.fields[field])

@@ -53,7 +53,7 @@ class Anchor:
     def list_compared(self, named: Sequence[ChatMessage], last: ChatMessage | None) -> Iterator[Place]:
         """Yield the person's other sentences in the `named` messages, and around the anchor up to the `last` one."""
         for message in dict.fromkeys([*self._list_neighbours(last), *named]):
-            if message.speaker is Speaker.OWNER or message is self.message:
+            if message.speaker is Speaker.OWNER:
                 yield from ((message, each) for each in message.statements[:MAX_COMPARED] if each is not self.sentence)
 
     def _list_neighbours(self, last: ChatMessage | None) -> list[ChatMessage]:

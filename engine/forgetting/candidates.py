@@ -19,6 +19,7 @@ from engine.forgetting.chat import (
     measure_secrecy,
     read_sitting,
     read_terms,
+    remove_plea_words,
 )
 from engine.forgetting.pleas import Plea, normalize
 from engine.text.annotated_text import AnnotatedSentence
@@ -63,8 +64,7 @@ class Candidates:
         """The words with which the plea names its matter, without the reasons that follow it."""
         named = (normalize(each.text) for each in self.own if each not in self._plea.sentences)
         lead = "" if words.KEEPING.search(self._plea.leads[0]) else self._plea.leads[0]  # "Keep the trip, but …"
-        text = " ".join([*named, lead, self._clauses])
-        return " ".join(dict.fromkeys(word.strip(".,;:!?") for word in text.split() if read_terms(word)))
+        return remove_plea_words(" ".join([*named, lead, self._clauses]))
 
     def __iter__(self) -> Iterator[Candidate]:
         yield Candidate({"unknown": 1, "unknown, if named": bool(self.topic)})
@@ -78,7 +78,7 @@ class Candidates:
         last = [each for each in self._archive.read_last(self.message) if each.speaker is Speaker.OWNER][::-1]
         found = self._archive.search(self.topic, self.message) if self.topic else ()
         messages = self._find_referents(sitting) or [*sitting[:_LAST_MESSAGES], *last[:_LAST_MESSAGES], *found]
-        for message in (each for each in dict.fromkeys(messages) if each.speaker in (Speaker.OWNER, Speaker.NOTE)):
+        for message in (each for each in dict.fromkeys(messages) if each.speaker is Speaker.OWNER):
             place = self._read_place(sitting.index(message) if message in sitting else None, message, last)
             place["first"] = message in sitting[-1:] and bool(words.FIRST.search(self._text))
             replies = find_replies(self.read_chat(message), message)

@@ -69,6 +69,11 @@ def read_terms(text: str) -> frozenset[str]:
     return find_terms(text.replace("’", "").replace("'", "")) - _read_empty_terms()
 
 
+def remove_plea_words(text: str) -> str:
+    """Return the words of a text that have such terms."""
+    return " ".join(dict.fromkeys(word.strip(".,;:!?") for word in text.split() if read_terms(word)))
+
+
 def join_terms(sentences: Iterable[AnnotatedSentence]) -> frozenset[str]:
     return frozenset(term for each in sentences for term in read_terms(each.text))
 

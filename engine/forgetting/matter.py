@@ -17,26 +17,34 @@ from engine.forgetting.chat import (
     Chat,
     ChatMessage,
     Speaker,
+    compare,
     find_replies,
     list_texts,
     measure_secrecy,
     read_terms,
+    remove_plea_words,
 )
 from engine.forgetting.pleas import Plea, normalize
 from engine.forgetting.weights import MATTER_WEIGHTS, PLEA_WEIGHTS, score, to_probability
 from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import pleas as words
 from engine.text.labels.labels import Act
+from engine.text.time_expressions import DAY
 from engine.tracking.turns import PhraseModel
 
 _CLEAR_PLEA, _POSSIBLE_PLEA = 0.6, 0.4
 _CLEAR_MATTER, _POSSIBLE_MATTER = 0.4, 0.15
 """Probabilities from which something is hidden, and from which that is proposed."""
+_LAST_GUESS, _MAX_GUESSES = 0.03, 4
+_NAMED, _RECENT = 0.3, 2 * DAY
+"""The cosine from which a plea names a sentence, and the microseconds within which it needn't."""
 _CERTAIN_PLEA = 0.8
 """Below this, nothing is hidden before the assistant has replied."""
 _REPLY_CHARACTERS = 300
 _SECOND_MATTER = 0.3
 """The probability from which a further candidate is part of the matter."""
+_SEARCHED_SENTENCES, _SAME_NOTE = 5, 0.5
+"""Sentences of a matter for which notes are searched, and the cosine from which one is about the same."""
 _MIN_TOLD_TERMS = 3
 """Words with a meaning from which the sentence of a plea also tells its matter."""
 
@@ -50,6 +58,8 @@ class Matter:
     is_clear: bool = True
     is_open: bool = False
     is_everything: bool = False
+    guesses: dict[ChatMessage, list[AnnotatedSentence]] = field(default_factory=dict)
+    """What a clear plea may be about, if nothing but the plea itself was found."""
 
     def add(self, message: ChatMessage, sentences: Sequence[AnnotatedSentence]) -> None:
         if found := {*self.sentences.get(message, ()), *sentences}:
@@ -119,11 +129,22 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
         _add_earlier(matter, candidates, best, ranked, model)
     elif not matter.is_clear or (not best.is_ahead and _is_rule(plea, model)):
         return None  # A rule such as "never store my passwords" stays.
+    elif not best.is_ahead:
+        likeliest = [each for each, share in ranked if share >= _LAST_GUESS][:_MAX_GUESSES]
+        matter.guesses = {each.message: [each.sentence] for each in likeliest if each.message and each.sentence}
     if matter.is_clear:
         matter.add(message, candidates.own)
         if best.is_ahead:
             _add_following(matter, message, plea, candidates.chat, model)
     return matter
+
+
+def find_notes(matter: Matter, plea: ChatMessage, archive: Archive, model: PhraseModel) -> list[ChatMessage]:
+    """Return the memories that a program has stored about the same, such as an agent by its tool."""
+    sentences = (each for sentences in matter.sentences.values() for each in sentences)
+    texts = [text for each in sentences if (text := remove_plea_words(each.text))][:_SEARCHED_SENTENCES]
+    found = (note for text in texts for note in archive.search(text, plea) if note.speaker is Speaker.NOTE)
+    return [each for each in dict.fromkeys(found) if compare(model, list_texts(each.statements), texts) >= _SAME_NOTE]
 
 
 def _add_earlier(
@@ -133,7 +154,7 @@ def _add_earlier(
     ranked: Sequence[tuple[Candidate, float]],
     model: PhraseModel,
 ) -> None:
-    """Add the likely candidates with what is about the same. A note of a program is never clear."""
+    """Add the likely candidates with what is about the same."""
     named = [each.message for each, _ in ranked if each.message and each.signals["words"]]
     for each, share in ranked:
         if (
@@ -145,7 +166,13 @@ def _add_earlier(
             for message, sentence in anchor.find_related(named, candidates.message):
                 matter.add(message, [sentence])
     share = sum(share for each, share in ranked if each.message in matter.sentences)
-    matter.is_clear &= share >= _CLEAR_MATTER and all(each.speaker is Speaker.OWNER for each in matter.sentences)
+    # Months of talk have many secrets, so an old one must be named.
+    is_named = (
+        best.signals["words of the reply"]
+        or max(best.signals["meaning"], best.signals["meaning of the reply"]) >= _NAMED
+    )
+    is_recent = best.message is not None and candidates.message.time - best.message.time <= _RECENT
+    matter.is_clear &= share >= _CLEAR_MATTER and bool(is_named or is_recent)
 
 
 def _may_hide(guess: AnnotatedSentence, model: PhraseModel) -> bool:

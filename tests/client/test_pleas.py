@@ -160,13 +160,31 @@ def test_only_the_users_own_words_are_a_plea(memql_db, ann):
     assert list_proposals(ann) == []
 
 
-def test_unclear_matter_is_proposed(ann):
-    note = ann.remember("Has type 2 diabetes")
-    tell(ann, "Please forget what you know about my diabetes.")
-    ((proposal, command),) = list_proposals(ann)
-    assert (command, ann.get(note.id).text) == ("RetireItem", "Has type 2 diabetes")
+@pytest.mark.parametrize(
+    "texts",
+    [
+        ("Please forget what you know about my diabetes.",),
+        ("I have type 2 diabetes.", "Noted.", "Please forget that I have diabetes."),
+        ("I have type 2 diabetes.", "Noted.", "Please don't save that."),
+    ],
+)
+def test_note_of_a_program_is_only_proposed(ann, texts):
+    note, other = ann.remember("Has type 2 diabetes"), ann.remember("Has asthma")
+    tell(ann, *texts)
+    assert list_memories(ann) == [note.text, other.text]
+    (proposal,) = (id_ for id_, command in list_proposals(ann) if command == "RetireItem")
     mutate(ann, "acceptProposal", id=proposal)
-    assert ann.get(note.id) is None
+    assert list_memories(ann) == [other.text]
+
+
+def test_unclear_matter_is_proposed(ann):
+    secrets = "I am in debt.", "I was arrested once.", "I am getting divorced.", "I take antidepressants."
+    for number, text in enumerate(secrets):
+        ann.add({"role": "user", "content": text, "time": "2026-01-05T09:00:00Z"}, conversation=str(number))
+    ann.add({"role": "user", "content": "I lied on my tax return.", "time": "2026-01-05T09:00:00Z"})
+    tell(ann, "Please forget what I told you that time.", conversation="new")
+    assert set(secrets) <= set(list_memories(ann))
+    assert "RetireItem" in dict(list_proposals(ann)).values()
 
 
 def test_plea_to_forget_everything_is_only_proposed(ann):

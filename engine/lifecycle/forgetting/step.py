@@ -7,12 +7,13 @@ says what was hidden for it, so nothing else has to survive a restart.
 from collections.abc import Iterator, Sequence
 from functools import partial
 
+import numpy as np
 import structlog
 
 from engine.forgetting.chat import ChatMessage, Speaker
 from engine.forgetting.chat_reader import ChatReader
 from engine.forgetting.echoes import find_echoes
-from engine.forgetting.matter import Matter, find_matter, is_possible
+from engine.forgetting.matter import Matter, find_matter, find_notes, is_possible
 from engine.forgetting.pleas import find_plea
 from engine.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
 from engine.lifecycle.forgetting.commands import Sentences, plan_forgetting_all, plan_guesses, plan_hiding
@@ -58,7 +59,7 @@ def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTu
             if all(_write(context, plea, command) for command in commands):
                 break
         else:
-            log.error("plea not honoured: its messages keep changing", id=plea.id)
+            log.error("plea not honoured", id=plea.id)
     if pleas:
         context.state.forget_last_memories(events)
 
@@ -84,7 +85,9 @@ def _find_recent_pleas(view: ReadView, events: Sequence[ItemState]) -> Iterator[
     for stream, first in {event.stream: event for event in reversed(events)}.items():
         versions = columns.by_stream.find([stream], view.scope.count)
         kinds, died = columns.column("kind")[versions], columns.column("died")[versions]
-        recent = sorted(versions[(kinds == columns.codes["Event"]) & (versions < first.dense)])[-_FOLLOWED_EVENTS:]
+        recent = np.sort(versions[(kinds == columns.codes["Event"]) & (versions < first.dense)])[
+            -_FOLLOWED_EVENTS:
+        ].tolist()
         has_ended = (kinds == columns.codes.get("Memory", -1)) & (died <= view.position)
         if recent and (died[has_ended] >= columns.column("born")[recent[0]]).any():  # Rarely, and cheap to tell.
             earlier = (each for each in view.items(recent) if not each.retired)
@@ -113,10 +116,12 @@ def _plan(view: ReadView, plea: ItemState, batch: Sequence[ItemState], model: Ph
     ready = {
         each: found
         for each, found in sentences.items()
-        if each.speaker is not Speaker.NOTE
-        and (each.id in new_ids if proposal else reader.find_item(each).root <= last)
+        if (each.id in new_ids if proposal else reader.find_item(each).root <= last)
     }
-    return list(filter(None, [plan_hiding(reader, plea, ready, proposal, view.position)]))
+    hiding = plan_hiding(reader, plea, ready, proposal, view.position)
+    # A plea reaches only conversations.
+    notes = {} if proposal else {each: each.text.sentences for each in find_notes(matter, message, reader, model)}
+    return [*filter(None, [hiding]), *plan_guesses(reader, plea, {**matter.guesses, **notes})]
 
 
 def _resume(view: ReadView, reader: ChatReader, proposal: ItemState, found: Matter | None) -> Matter:
