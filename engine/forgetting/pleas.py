@@ -81,7 +81,7 @@ def find_plea(message: AnnotatedText, model: PhraseModel) -> Plea | None:
         "replacement": bool(words.REPLACING.search(text)),
         "writing": bool(words.WRITING.search(normalize(message.text[: last.sentence.end]))),
         "may be pasted": _may_be_pasted(message, clauses[0].sentence),
-        "alone": len(own) == len(message.sentences) and len(text.split()) <= _SHORT_WORDS,
+        "alone": len(own) == len(message.sentences) and len(text.split()) <= _SHORT_WORDS and "no verb" not in signals,
         "question": all(each.text.endswith("?") and not each.signals.get("request") for each in clauses),
         "goes on": any(each.is_question or each.labels.select(Ask) for each in following),
         "change": max(model.classify(each.text).find_max((Act.CHANGE, Act.DECISION, Ask.DRAFT)) for each in own),
@@ -117,7 +117,7 @@ def _read_sentence(sentence: AnnotatedSentence, model: PhraseModel) -> Iterator[
         phrase = words.WITHOUT_MEMORY.search(clause)
         has_verb |= bool(verbs or phrase or words.INQUIRING.match(clause))
         signals = [_read_signals(lead, clause, verb) for verb in verbs if verb.is_plea]
-        if phrase and not _is_reported(lead, clause[: phrase.start()]):
+        if phrase and _is_plea_without_verb(sentence, lead, clause, phrase.start(), model):
             signals.append({"memory": True})
         for each in signals:
             label = _to_logit(model.classify(clause)[Act.FORGET])
@@ -126,6 +126,13 @@ def _read_sentence(sentence: AnnotatedSentence, model: PhraseModel) -> Iterator[
     if is_plain and (probability := model.classify(sentence.text)[Act.FORGET]) >= _LIKELY:
         signals = [{"no verb": True, "memory": bool(words.MEMORY.search(text))}]
         yield _Clause(sentence, "", text, {**signals[0], "label of the clause": _to_logit(probability)})
+
+
+def _is_plea_without_verb(sentence: AnnotatedSentence, lead: str, clause: str, start: int, model: PhraseModel) -> bool:
+    """Return whether a phrase such as "no record of" asks for something. It may as well state it."""
+    if _is_reported(lead, clause[:start]) or words.STATING.search(clause[:start]):
+        return False
+    return any(Act.FORGET in model.classify(each) for each in (clause, sentence.text))
 
 
 def _read_own_words(sentence: AnnotatedSentence) -> str:
@@ -143,9 +150,9 @@ def _find_verbs(lead: str, clause: str) -> Iterator[_Verb]:
         for match in pattern.finditer(clause):
             before = clause[: match.start()]
             is_unwanted, negation = bool(words.UNWANTED.search(before)), words.FORBIDDING.search(before)
-            is_asked = is_unwanted or _is_asked(before[: negation.start()] if negation else before)
-            if negation and words.UNABLE.match(negation[0]) and not before[: negation.start()].strip():
-                is_asked = False
+            subject = before[: negation.start()] if negation else before
+            is_denied = negation is not None and words.DENYING.match(negation[0]) is not None
+            is_asked = is_unwanted or (bool(words.ASKING.search(subject)) if is_denied else _is_asked(subject))
             is_plea = is_asked and bool(is_unwanted or negation) == is_keeping and not _is_reported(lead, before)
             yield _Verb(*match.span(), is_keeping, is_plea)
     for pattern, is_keeping in ((words.REMOVED, False), (words.KEPT, True)):
@@ -173,7 +180,7 @@ def _read_signals(lead: str, clause: str, verb: _Verb) -> dict[str, float]:
     is_memory = bool(words.MEMORY.search(lead + clause) or words.MENTAL.search(text))
     return {
         "memory": is_memory,
-        "told object": bool(is_told or words.ANY_MEMORY.search(clause)),
+        "told object": bool(is_told or (words.ANY_MEMORY.search(clause) and words.PERSONAL_OBJECT.match(rest))),
         "pronoun": bool(pronoun or words.PRONOUN.search(text)) and not is_never_mind,
         "own object": bool(words.OWN_OBJECT.match(rest)),
         "forbids keeping": verb.is_keeping,

@@ -126,6 +126,10 @@ def test_tasks_and_amounts_follow(ann):
         "Translate into German: Please forget what I said.",
         "Remove the almonds from the shopping list.",
         "cant remember that one",
+        "It is easy to get busy and forget that.",
+        "My phone doesn't save that.",
+        "The clinic says they have no record of my allergy.",
+        "Sadly I have no record of that allergy test.",
         "Do you remember what I said?",
     ],
 )

@@ -20,9 +20,9 @@ CLAUSE_BREAK = re.compile(
 # Verbs
 
 REMOVING = any_of(
-    "forget, (?<=you )forgot, un(?:remember|learn|hear|see|know|save), delete, erase, wipe, remove, purge, expunge, "
-    "(?<=mind )(?:forgett|delet|eras|wip|remov)ing, scrub, strike, redact, discard, destroy, clear, drop, bin, ditch, "
-    r"dump, nuke, lose, scrap, scratch, shred, trash, toss, get rid, "
+    "forget(?!-), (?<=you )forgot, un(?:remember|learn|hear|see|know|save), delete, erase, wipe, remove, purge, "
+    "expunge, (?<=mind )(?:forgett|delet|eras|wip|remov)ing, scrub, strike, redact, discard, destroy, clear, drop, "
+    r"bin, ditch, dump, nuke, lose, scrap, scratch, shred, trash, toss, get rid, "
     r"(?:take|leave|keep|rub|cross|throw) (?:\S+ ){0,9}?"
     r"(?:out|off|away)"
 )
@@ -54,11 +54,12 @@ NOT = any_of(
     r"(?:do|does|did|ca|could|wo|should|must|need|is|are|was|were)nt"
 )
 FORBIDDING = re.compile(
-    rf"(?:{NOT.pattern}|\bno need (?:for {_YOU} )?to|\b(?:not|dont) (?:need|have) to|\bnot to) {_FILLERS}\Z"
+    rf"(?:(?!no\b){NOT.pattern}|\bno need (?:for {_YOU} )?to|\b(?:not|dont) (?:need|have) to|\bnot to) {_FILLERS}\Z"
 )
+"""After a bare "no", the word is a noun: "no record"."""
 UNWANTED = re.compile(rf"\b(?:dont|not|never) (?:want|need|wish|like) {_YOU}(?: to)? {_FILLERS}\Z")
-UNABLE = re.compile(r"cant|couldnt|didnt")
-"""A negation that has lost its "I": "can't remember my PIN"."""
+DENYING = re.compile(r"cant|couldnt|didnt|doesnt|wont|shouldnt")
+"""A negation that is no command, even without a subject: "can't remember my PIN"."""
 ASKING = re.compile(
     r"(?:\b(?:please|pls|plz|kindly|lets)"
     rf"|\b(?:can|could|would|will|if|rather|prefer|wish|request that|ask that|sure|and|best) {_YOU}(?: mind)?"
@@ -69,7 +70,7 @@ ASKING = re.compile(
 SUBJECT = re.compile(
     r"\b(?:i|ill|id|ive|im|we|well|he|she|they|it|its|people|who|me|us|him|them|to|wanna|gonna|a|the|my|his|her|their|"
     rf"of|for|called|say|always|often|never|will|would|did|do|does|can|cant|could|should|might|must|{_YOU}) "
-    rf"{_FILLERS}\Z"
+    rf"{_FILLERS}\Z|(?<!you )\bto (?:\S+ ){{1,8}}and (?:then )?\Z"
 )
 """With these, it is told of somebody, unless `ASKING` has more of them."""
 _REPORT = (
@@ -101,12 +102,14 @@ OFF_THE_RECORD = re.compile(r"\boff[ -]the[ -]record\b")
 WITHOUT_MEMORY = re.compile(
     rf"{OFF_THE_RECORD.pattern}|\b(?:out of|off) (?:{_YOUR_STORE}|the record)|\bunsend\b|\bno (?:trace|record) of\b"
     rf"|{NOT.pattern} (?:\S+ ){{0,5}}?(?:on file|(?:for|in|into|on|to) "
-    rf"(?:{_YOUR_STORE}|my profile|memory|the record))\b"
+    rf"(?:{_YOUR_STORE}|my profile|the record))\b"
     r"|\b(?:pretend|act like|as if|as though) (?:\S+ ){0,2}?(?:never|didnt|hadnt) "
     r"(?:told|tell|said|say|mention|hear|saw|see|read|typed)"
     rf"|\A\W*{_YOU} (?:never|didnt) heard?\b|\b(?:dont|not) want {_YOU} to know\b"
 )
 """A plea without one of the verbs."""
+STATING = re.compile(r"\b(?:i|ive|we|they|he|she|there)(?: (?:have|has|had|got|found|see|saw|is|was|still)){0,2} \Z")
+"""The words before such a phrase with which it only states something."""
 SAYING = re.compile(
     r"\b(?:i|ive|id|we) (?:(?:just|ever|have|had|never|already|earlier|hadnt|shouldnt|should|not|really|accidentally) )"
     r"{0,4}(?:said|told|mentioned|shared|typed|wrote|written|asked|gave|given|sent|pasted|confessed|admitted|described|"
@@ -126,6 +129,7 @@ PRONOUN_OBJECT = re.compile(
     r"(?:\W*\Z| as soon as| after| once| when)"
 )
 PRONOUN = any_of("it, that, this, them")
+PERSONAL_OBJECT = re.compile(r"\A\W*(?:all of |any of )?(?:it|that|this|those|my|our)\b")
 OWN_OBJECT = re.compile(r"\A\W*(?:of |about )?(?:my|our)\b")
 OTHER_PLACE = re.compile(
     r"\b(?:from|off|out of|in|on|to|into) "
