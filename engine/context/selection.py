@@ -222,6 +222,8 @@ class Selection:
         """Add the most certain later statement and the newest one, then theirs: a decision may change twice."""
         for _ in range(_MAX_LATER_STATEMENTS // 2):
             certain = [each.sentence for each in self._later.find(earlier) if each.is_likely]
+            if self._request.question.time_spans and Act.EVENT in earlier.labels:  # Today's meal changes no other.
+                certain = [each for each in certain if each.labels.select((Act.CHANGE, Act.CORRECTION))]
             if not (others := [each for each in certain if not _says_the_same(each, earlier)]):
                 return
             # The newest may repeat the first: "I live in Porto", after Braga.
