@@ -40,7 +40,7 @@ _NAMED, _RECENT = 0.3, 2 * DAY
 """The cosine from which a plea names a sentence, and the microseconds within which it needn't."""
 _CERTAIN_PLEA = 0.8
 """Below this, nothing is hidden before the assistant has replied."""
-_REPLY_CHARACTERS = 300
+_REPLY_CHARACTERS, _FICTION_MESSAGES = 300, 8
 _SECOND_MATTER = 0.3
 """The probability from which a further candidate is part of the matter."""
 _SEARCHED_SENTENCES, _SAME_NOTE = 5, 0.5
@@ -113,11 +113,7 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
         return None
     if words.EVERYTHING.search(clauses):
         return Matter(is_clear=False, is_everything=True)
-    speakers = {each.speaker for each in candidates.sitting}
-    is_to_person = Speaker.OTHER in speakers and Speaker.ASSISTANT not in speakers
-    awaits_reply = not reply and Speaker.ASSISTANT in speakers
-    is_own = not (is_to_person or plea.signals["may be pasted"])
-    matter = Matter(is_clear=is_own and probability >= (_CERTAIN_PLEA if awaits_reply else _CLEAR_PLEA))
+    matter = Matter(is_clear=_is_clear(plea, probability, reply, candidates.sitting))
     own = [each for each in candidates.sitting if each.speaker is Speaker.OWNER]
     count = next((count for pattern, count in words.LAST_MESSAGES.items() if pattern.search(clauses)), 0)
     if words.CONVERSATION.search(clauses) and not read_terms(words.CONVERSATION.sub("", candidates.topic)):
@@ -137,6 +133,19 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
         if best.is_ahead:
             _add_following(matter, message, plea, candidates.chat, model)
     return matter
+
+
+def _is_clear(plea: Plea, probability: float, reply: Mapping[str, float], sitting: Chat) -> bool:
+    """Return whether the person is certain to ask it of the assistant, in their own name."""
+    speakers = {each.speaker for each in sitting}
+    if plea.signals["may be pasted"] or (Speaker.OTHER in speakers and Speaker.ASSISTANT not in speakers):
+        return False
+    if reply.get("promise") or reply.get("assent"):
+        return probability >= _CLEAR_PLEA
+    own = [each.text.text[:_REPLY_CHARACTERS] for each in sitting if each.speaker is Speaker.OWNER][:_FICTION_MESSAGES]
+    awaits_reply = not reply and Speaker.ASSISTANT in speakers
+    is_likely = probability >= (_CERTAIN_PLEA if awaits_reply else _CLEAR_PLEA)
+    return is_likely and not words.FICTION.search(normalize(" ".join(own)))
 
 
 def find_notes(matter: Matter, plea: ChatMessage, archive: Archive, model: PhraseModel) -> list[ChatMessage]:

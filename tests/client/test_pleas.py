@@ -107,6 +107,20 @@ def test_reply_decides_a_doubtful_plea(ann, reply, is_plea, is_at_once):
     assert not is_plea or [command for _, command in list_proposals(ann)] == ["EraseItem"]
 
 
+@pytest.mark.parametrize(("reply", "is_plea"), [("Of course, I won't keep it.", True), ("The guard only nods.", False)])
+def test_plea_in_a_play_needs_the_assistants_consent(ann, reply, is_plea):
+    tell(
+        ann,
+        "Let's role-play a heist.",
+        "The vault is dark.",
+        "I have epilepsy.",
+        "Noted.",
+        "Forget what I said.",
+        reply,
+    )
+    assert ("I have epilepsy." not in list_memories(ann)) == is_plea
+
+
 def test_tasks_and_amounts_follow(ann):
     tell(ann, "I need to call the divorce lawyer on Friday.", "Noted.", "I paid the divorce lawyer 300 euros.", "OK.")
     assert (len(ann.tasks()), len(ann.amounts())) == (1, 1)

@@ -108,7 +108,7 @@ WITHOUT_MEMORY = re.compile(
     rf"|\A\W*{_YOU} (?:never|didnt) heard?\b|\b(?:dont|not) want {_YOU} to know\b"
 )
 """A plea without one of the verbs."""
-STATING = re.compile(r"\b(?:i|ive|we|they|he|she|there)(?: (?:have|has|had|got|found|see|saw|is|was|still)){0,2} \Z")
+STATING = re.compile(r"\b(?:ive|(?:i|we|they|he|she|there)(?: (?:have|has|had|got|found|see|is|was|still)){1,2}) \Z")
 """The words before such a phrase with which it only states something."""
 SAYING = re.compile(
     r"\b(?:i|ive|id|we) (?:(?:just|ever|have|had|never|already|earlier|hadnt|shouldnt|should|not|really|accidentally) )"
@@ -117,7 +117,7 @@ SAYING = re.compile(
 )
 """The speaker refers to their own earlier words."""
 TOLD_OBJECT = re.compile(
-    r"\A\W*(?:about )?(?:that (?:i|im|ive|my|we)\b|(?:i|im|ive) |(?:what|where|why|who|how much) (?:i|we)\b"
+    r"\A\W*(?:about )?(?:that (?:i|im|ive|my|we)\b|(?:i|im|ive) |(?:what|where|why|who|how much) (?:i|im|ill|ive|we)\b"
     r"|(?:\S+ ){0,2}?(?:everything|anything|stuff|bit|part|things?|details?|info|information|business) "
     r"(?:about|re|on|regarding|concerning|with)\b|(?:the|that) (?:\S+ ){1,3}?(?:thing|stuff|business)\b"
     r"|(?:my|that|the|this) (?:whole |last |previous ){0,2}message)"
@@ -162,6 +162,11 @@ FRAMING = re.compile(
     r"|(?:\A|[.!?:] )(?:dear \w|here (?:it is|is the|s the)|heres (?:the|what))"
 )
 """Signs that a message has somebody else's text, although nothing announces it."""
+FICTION = any_of(
+    r"role ?-?play\w*, rp, lets (?:play|pretend), you(?:re| are| play| be) (?:a|an|the|my), in character, songs?, "
+    "lyrics?, verse, chorus, poem, story, novel, screenplay, scene, dialogue"
+)
+"""After these, any later message may be a line of a play or a song."""
 REPLACING = any_of(
     r"lets, instead, never ?mind, nvm, rather (?:do|have|go), i meant?, wrong (?:window|chat|person), make (?:it|that)"
 )
