@@ -401,6 +401,7 @@ def _distance(groups: Mapping[str, str], moment: datetime, sign: int) -> Period 
 def _window(groups: Mapping[str, str], today: Period, sign: int) -> Period:
     """Return the last or the next days, weeks or months, including today."""
     count, unit = _parse_count(groups)
+    unit = "week" if unit == "weekend" else unit  # As many weeks have these weekends.
     edge = _move(today.start, sign * count, unit)
     precision: Precision = unit  # type: ignore[assignment]
     return Period(edge, today.end, precision) if sign < 0 else Period(today.start, edge + DAY, precision)
