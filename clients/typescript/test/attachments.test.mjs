@@ -1,4 +1,4 @@
-// Messages with attachments, and in groups. tests/system/clients/test_typescript_conversations.py runs this.
+// Messages with attachments, and in groups. tests/system/clients/test_typescript_package.py runs this.
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";

@@ -1,4 +1,4 @@
-// Messages that are edited, tried again or taken back. tests/system/clients/test_typescript_conversations.py runs this.
+// Messages that are edited, tried again or taken back. tests/system/clients/test_typescript_package.py runs this.
 
 import assert from "node:assert/strict";
 import { after, test } from "node:test";

@@ -11,7 +11,10 @@ from pathlib import Path
 import pytest
 
 import memql
+from memql.client.event_keys import assign_keys
+from memql.client.messages import read_messages
 from server import __version__
+from tests.client.test_attachments import FORMS
 from tests.client.test_user import CHAT
 from tests.harness.clients.node import find_node
 from tests.harness.manual.pages import read_examples
@@ -73,6 +76,22 @@ def test_agents(application):
     shutil.copy(PACKAGE / "test" / "agent.test.mjs", application)
     variables = DEFAULTS | {"BAD_CALLS": str(ROOT / "tests" / "client" / "bad_tool_calls.jsonl")}
     assert "# pass 7\n" in run(application, "node", "--test-reporter=tap", "agent.test.mjs", **variables)
+
+
+@needs_model
+@needs_parser
+def test_attachments_and_groups(application):
+    forms = [form | {"key": assign_keys(read_messages(form["message"]), None, [])[0]} for form in FORMS]
+    (application / "attachment_forms.json").write_text(json.dumps(forms))
+    shutil.copy(PACKAGE / "test" / "attachments.test.mjs", application)
+    run(application, "node", "--test", "attachments.test.mjs", **DEFAULTS)
+
+
+@needs_model
+@needs_parser
+def test_edits_and_pleas(application):
+    shutil.copy(PACKAGE / "test" / "edits.test.mjs", application)
+    assert "# pass 9\n" in run(application, "node", "--test-reporter=tap", "edits.test.mjs", **DEFAULTS)
 
 
 @pytest.mark.usefixtures("application")
