@@ -8,7 +8,7 @@ from typing import Any
 from . import operations
 from .connection import AsyncConnection
 from .core.errors import ConflictError, NotFoundError, OperationError
-from .earlier_keys import may_have_earlier_keys, use_earlier_keys
+from .earlier_keys import apply_earlier_keys, may_have_earlier_keys
 from .event_batches import split_batches, without_large_data, without_recorded
 from .event_keys import assign_keys, create_own_key, find_discarded, find_message_ids, is_one_turn
 from .messages import Message, Messages, read_messages
@@ -47,7 +47,7 @@ class AsyncConversation:
         first_key, last_events = await self._read_keys(spoken)
         last_keys = [event["externalKey"] for event in last_events[-len(spoken) :]]
         if may_have_earlier_keys(spoken, [first_key, *last_keys]):
-            spoken = use_earlier_keys(spoken, await self.events(len(spoken) + TURN_EVENTS))
+            spoken = apply_earlier_keys(spoken, await self.events(len(spoken) + TURN_EVENTS))
         keys, recorded = assign_keys(spoken, first_key, last_keys), set(last_keys)
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
         events = [

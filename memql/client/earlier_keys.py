@@ -16,7 +16,7 @@ def may_have_earlier_keys(messages: Sequence[Message], keys: Iterable[str | None
     return any(key and key.startswith(digests) for key in keys)
 
 
-def use_earlier_keys(messages: Sequence[Message], events: Sequence[Item]) -> list[Message]:
+def apply_earlier_keys(messages: Sequence[Message], events: Sequence[Item]) -> list[Message]:
     """Return the messages, with those that are among the events under an earlier key in their earlier form."""
     payloads = [event.message for event in events if may_have_earlier_keys(messages, [event.key])]
     recorded = {message.digest for message in read_messages(payloads, lambda _: None)}

@@ -3,7 +3,7 @@
 import type { Connection } from "./connection.js";
 import { ConflictError, OperationError } from "./core/errors.js";
 import type { Json } from "./core/values.js";
-import { useEarlierKeys } from "./earlier_keys.js";
+import { applyEarlierKeys } from "./earlier_keys.js";
 import { assignKeys, createOwnKey, findDiscarded, findMessageIds, isOneTurn } from "./event_keys.js";
 import type { RecordedEvent } from "./event_keys.js";
 import { withoutLargeData } from "./large_data.js";
@@ -53,7 +53,7 @@ export class Conversation {
     const [firstKey, lastEvents] = await this.readKeys(spoken);
     const lastKeys = lastEvents.slice(-spoken.length).map(({ externalKey }) => externalKey);
     const count = spoken.length + TURN_EVENTS;
-    spoken = await useEarlierKeys(spoken, [firstKey, ...lastKeys], () => this.events(count));
+    spoken = await applyEarlierKeys(spoken, [firstKey, ...lastKeys], () => this.events(count));
     const messageIds = findMessageIds(spoken);
     const keys = await assignKeys(spoken, firstKey, lastKeys);
     const events = this.toEvents(spoken, options).map((event, index) => ({

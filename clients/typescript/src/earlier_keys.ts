@@ -12,7 +12,7 @@ import { isObject } from "./variables.js";
 const DIGEST_LENGTH = 20;
 
 /** Returns the messages, with those that are recorded under an earlier one of `keys` in their earlier form. */
-export async function useEarlierKeys(
+export async function applyEarlierKeys(
   messages: Message[],
   keys: readonly (string | null)[],
   readEvents: () => Promise<Item[]>,
