@@ -80,6 +80,8 @@ class QuestionBoosts:
     def _match_moments(self, dense_ids: DenseIds) -> list[float]:
         """Return how well the day of each item matches the times in the question, from 0 to 1."""
         moments = self._view.scope.columns.column("valid_from")[dense_ids].tolist()
+        if self._question.is_exact:
+            return [any(span.start <= each < span.end for span in self._question.time_spans) for each in moments]
         return [max(_match_day(span, _day_span(moment)) for span in self._question.time_spans) for moment in moments]
 
     def _match_accounts(self, dense_ids: DenseIds) -> list[bool]:

@@ -14,7 +14,7 @@ from engine.text.analyzer import STOP_WORDS, compose, fold, whole_words_pattern
 from engine.text.english import read_words
 from engine.text.english.questions import ABOUT_QUESTIONS, LIST_QUESTION, REPLY_QUESTION, TIME_QUESTION
 from engine.text.roles import ROLE_NAMES
-from engine.text.time_expressions import TimeExpression, TimeSpan, find_time_expressions
+from engine.text.time_expressions import DAY, TimeExpression, TimeSpan, find_time_expressions
 
 _ROLE_NAMES = frozenset([*ROLE_NAMES, "me", "you"])
 """Names of authors that don't refer to the author when they occur in a question."""
@@ -31,7 +31,8 @@ class Question:
     the codes of these authors, and `time_spans` the times that it names. `asks_when`: the answer is a time.
     `asks_for_several`: it is a list or a number of things. `has_topic`: it names anything else than speakers and times.
     `is_about_speakers`: it names speakers alone. `asks_for_reply`: it is about what the assistant has said.
-    `asks_for_questions`: it is about what was asked."""
+    `asks_for_questions`: it is about what was asked. `is_exact`: its times lie within yesterday and today, which
+    nobody misremembers."""
 
     text: str
     speakers: frozenset[int]
@@ -42,6 +43,7 @@ class Question:
     is_about_speakers: bool
     asks_for_reply: bool = False
     asks_for_questions: bool = False
+    is_exact: bool = False
 
 
 def find_names(text: str, names: Mapping[int, str]) -> dict[int, str]:
@@ -87,7 +89,13 @@ def parse_question(
         is_about_speakers=is_about_speakers,
         asks_for_reply=bool(REPLY_QUESTION.search(text)),
         asks_for_questions=bool(ABOUT_QUESTIONS.search(text)),
+        is_exact=now is not None and bool(times) and all(_is_recent_day(time.time_span, now) for time in times),
     )
+
+
+def _is_recent_day(span: TimeSpan, now: int) -> bool:
+    """A day may have 25 hours."""
+    return now - 2 * DAY < span.start <= now and span.end - span.start < 2 * DAY
 
 
 def _has_topic(text: str, times: Sequence[TimeExpression]) -> bool:

@@ -132,3 +132,13 @@ def test_message_that_came_in_utc_has_the_day_of_its_reader(ann):
     say(ann, "2026-05-05T02:00:00Z", "I ate a risotto for dinner.")
     text = ann.context("What did I eat yesterday?", now=at("2026-05-05T22:00:00-07:00")).text
     assert text == "2026-05-04\n[1] Ann: I ate a risotto for dinner.\n(Today is Tuesday, 2026-05-05.)"
+
+
+@pytest.mark.parametrize("meals", [("I ate a risotto.", "I ate a curry."), ("Dinner was lasagne.", "Dinner was soup.")])
+@pytest.mark.parametrize("offset", ["-07:00", "Z"])
+def test_yesterday_is_not_today(ann, meals, offset):
+    for day, meal in enumerate(meals, 4):
+        say(ann, f"2026-05-0{day}T19:00:00{offset}", meal)
+    for word, meal in zip(("yesterday", "today"), meals, strict=True):
+        text = ann.context(f"What did I eat {word}?", now=at(f"2026-05-05T22:00:00{offset}"), max_tokens=32).text
+        assert text.splitlines()[1:-1] == [f"[1] Ann: {meal}"]
