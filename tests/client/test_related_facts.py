@@ -61,9 +61,13 @@ def test_a_later_instruction_replaces_an_earlier_one(ann, later):
         (["That was a tough job, Jon."], "Jon", "person"),
         (["Melanie was late.", "Of course, Melanie."], "Melanie", "person"),
         (["I tried two servers, Gunicorn and Uvicorn."], "Gunicorn", "thing"),
+        (["I saw Susan yesterday."], "Susan", "person"),
+        (["We hugged Ilse."], "Ilse", "person"),
+        (["My favourite book is Dune."], "Dune", "thing"),
+        (["We deployed Marvin yesterday."], "Marvin", "thing"),
     ],
 )
-def test_whoever_is_addressed_is_a_person(ann, texts, name, category):
+def test_people_are_told_from_things(ann, texts, name, category):
     add_each(ann, texts)
     assert [row["c"] for row in ann.query("MATCH (e:Entity {name: $name}) RETURN e.category AS c", name=name)] == [
         category

@@ -30,6 +30,8 @@ _BEFORE_PLACE = read_words("words.names.before_place")
 _BEFORE_ORGANIZATION = read_words("words.names.before_organization")
 _BEFORE_PERSON = read_words("words.names.before_person")
 _TRAVEL_VERBS = read_words("verbs.classes.travel")
+_VERBS_ONLY_WITH_PERSON = read_words("words.names.verbs_only_with_person")
+_VERBS_WITH_PERSON = read_words("words.names.verbs_with_person")
 _GREETINGS = read_words("words.names.greetings")
 _THIRD_PERSON = read_words("words.referents.person_pronouns")
 _PERSON_PRONOUNS = _THIRD_PERSON | read_words("words.referents.speaker_words") | {"you"}
@@ -181,6 +183,8 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
     guess = next((_CATEGORIES[token.entity_type] for token in run if token.entity_type in _CATEGORIES), "thing")
     if len(run) <= 2 and (_is_addressed(sentence, run, guess) or (guess == "person" and _is_personal(sentence, run))):
         return "person"
+    if len(run) == 1 and _must_be_person(sentence, head):
+        return "person"
     while head.dep == "conj" and not sentence.head(head).is_verb:
         head = sentence.head(head)
     governor = sentence.head(head)
@@ -197,6 +201,7 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
         return "person"  # The model takes many first names for those of firms or towns.
     is_supported = {
         "person": is_full_name
+        or _may_be_person(sentence, run, head)
         or (
             is_subject
             and governor.lemma not in ("be", "have")
@@ -209,10 +214,42 @@ def _find_category(sentence: Sentence, run: Sequence[Token]) -> str:
             governor.lower in _BEFORE_PLACE
             or verb.lemma in _TRAVEL_VERBS
             or (verb.lemma == "be" and verb is not governor)
+            or _is_destination(sentence, governor)
         ),
         "organization": before in _BEFORE_ORGANIZATION,
     }
     return guess if is_supported.get(guess) else "thing"
+
+
+def _must_be_person(sentence: Sentence, name: Token) -> bool:
+    """Return whether a name is a person's whatever the model guesses: in "we hugged Ilse" or, addressed without a
+    comma, "you can stay Ilse"."""
+    governor = sentence.head(name)
+    if name.is_common or (name.index and sentence.tokens[name.index - 1].pos in ("DET", "ADJ", "ADP")):
+        return False
+    if name.dep == "dobj":
+        return governor.lemma in _VERBS_ONLY_WITH_PERSON
+    return name.dep in ("npadvmod", "oprd") and any(each.lower == "you" for each in governor.children)
+
+
+def _may_be_person(sentence: Sentence, run: Sequence[Token], head: Token) -> bool:
+    """Return whether a name is mentioned as people are: in "I saw Susan", "it's Otto" or "Greta's car". The model
+    also takes tools, books and firms for people, so its guess isn't enough."""
+    governor, before = sentence.head(head), sentence.tokens[: run[0].index][-1:]
+    if any(each.pos in ("DET", "ADJ") for each in before):
+        return False
+    if any(each.lower in SOFTWARE or any(map(str.isdigit, each.text)) for each in sentence.tokens):
+        return False
+    if head.dep == "attr":
+        return any(each.lower in ("it", "this", "that", "there") for each in governor.find_children("nsubj", "expl"))
+    if head.dep == "poss":
+        return not head.is_common and governor.pos != "PROPN"
+    return head.dep == "dobj" and governor.lemma in _VERBS_WITH_PERSON | _VERBS_ONLY_WITH_PERSON
+
+
+def _is_destination(sentence: Sentence, governor: Token) -> bool:
+    """Return whether a name is where somebody leaves for, or is back from."""
+    return (sentence.head(governor).lemma, governor.lower) in (("leave", "for"), ("back", "from"))
 
 
 def _is_addressed(sentence: Sentence, run: Sequence[Token], guess: str) -> bool:
