@@ -7,6 +7,7 @@ import ssl
 from collections.abc import AsyncGenerator, Awaitable, Callable
 from contextlib import aclosing
 from dataclasses import replace
+from functools import partial
 from typing import Any, Self
 
 import httpx
@@ -44,12 +45,15 @@ class AsyncConnection(Transport):
         self.unsent_time_zone: str | None = None
         """The principal's time zone, until the server has it."""
         url = server if isinstance(server, str) else "http://127.0.0.1"
-        if http is None and all(_is_local(each) for each in url.split(",")):
-            # A proxy can't reach this machine's own addresses. Without TLS, the time to load certificates is saved.
-            verify = True if self.local_server else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-            http = httpx.AsyncClient(trust_env=False, verify=verify)
         token = (lambda: state.key or "") if self.local_server else key
         super().__init__(url, token=token, tenant=tenant, timeout=timeout, retries=retries, http=http)
+
+    def _configure_http(self) -> Callable[[], httpx.AsyncClient]:
+        if not all(map(_is_local, self._urls)):
+            return super()._configure_http()
+        # A proxy can't reach this machine's own addresses. Without TLS, the time to load certificates is saved.
+        verify = True if self.local_server else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        return partial(httpx.AsyncClient, trust_env=False, verify=verify)
 
     @property
     def position(self) -> int:

@@ -8,15 +8,16 @@ from __future__ import annotations
 import copy
 import os
 import threading
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Any, Generic, TypeVar
 
 import httpx
 
 HttpClient = TypeVar("HttpClient", httpx.Client, httpx.AsyncClient)
 
-_inherited_pools: list[object] = []
-"""They are never closed or collected: that could end a TLS session of the parent, or change its event loop."""
+_inherited: list[object] = []
+"""Clients and pools of a parent. To close or collect one could end a TLS session of the parent, or change its event
+loop."""
 
 
 class ProcessLock:
@@ -33,10 +34,14 @@ class ProcessLock:
 
 
 class ProcessHttp(Generic[HttpClient]):
-    """An HTTP client with other connections in each process. On a shared one, each would read the other's responses."""
+    """An HTTP client with other connections in each process. On a shared one, each would read the other's responses.
 
-    def __init__(self, client: HttpClient) -> None:
-        self._client: HttpClient = client
+    `source` is a function that creates a client for each process, or a caller's client, whose connections are replaced.
+    """
+
+    def __init__(self, source: HttpClient | Callable[[], HttpClient]) -> None:
+        self._source: HttpClient | Callable[[], HttpClient] = source
+        self._client: HttpClient = source() if callable(source) else source
         self._pid = os.getpid()
         self._lock = ProcessLock()
 
@@ -44,16 +49,25 @@ class ProcessHttp(Generic[HttpClient]):
     def client(self) -> HttpClient:
         with self._lock:
             if self._pid != os.getpid():
-                _replace_pools(vars(self._client).values(), set())
-                self._client.cookies = httpx.Cookies(self._client.cookies)  # Their jar has a lock too.
+                self._leave_parent()
                 self._pid = os.getpid()
         return self._client
+
+    def _leave_parent(self) -> None:
+        cookies = httpx.Cookies(self._client.cookies)  # Their jar has a lock too.
+        if not callable(self._source):
+            _replace_pools(vars(self._client).values(), set())
+        elif not self._client.is_closed:
+            _inherited.append(self._client)
+            self._client = self._source()
+        self._client.cookies = cookies
 
 
 def _replace_pools(values: Iterable[Any], visited: set[int]) -> None:
     """Give an empty pool to each transport among the values, also to those for proxies and those that others wrap.
 
     This uses a private attribute. httpx has no public way to copy a client with its certificates, proxies and limits.
+    Only the clients of callers need it.
     """
     for value in values:
         if id(value) in visited:
@@ -71,7 +85,7 @@ def _replace_pools(values: Iterable[Any], visited: set[int]) -> None:
 
 def _copy_settings(pool: Any, empty_pool: Any) -> Any:
     """Return a pool with all settings of `pool`, those of TLS too, and the lists and the lock of `empty_pool`."""
-    _inherited_pools.append(pool)
+    _inherited.append(pool)
     own_pool = copy.copy(pool)
     for name, value in vars(empty_pool).items():
         if isinstance(value, list) or name.endswith("_lock"):

@@ -6,6 +6,7 @@ import asyncio
 import copy
 import os
 from collections.abc import AsyncGenerator, Awaitable, Callable
+from functools import partial
 from typing import Any, ClassVar, Self, TypeVar
 
 import httpx
@@ -69,7 +70,11 @@ class Transport:
         self.max_staleness = 0.0
         """How old the data of queries may be, in seconds. If it is not 0, any node of a cluster can read its copy of
         the data. Reads still show this client's own writes."""
-        self._http = ProcessHttp(http or httpx.AsyncClient(verify=choose_authorities(self._urls)))
+        self._http = ProcessHttp[httpx.AsyncClient](http or self._configure_http())
+
+    def _configure_http(self) -> Callable[[], httpx.AsyncClient]:
+        """Return the function that creates the HTTP client of a process."""
+        return partial(httpx.AsyncClient, verify=choose_authorities(self._urls))
 
     async def __aenter__(self) -> Self:
         return self

@@ -7,6 +7,7 @@ import copy
 import os
 import time
 from collections.abc import Callable, Generator
+from functools import partial
 from typing import Any, ClassVar, Self, TypeVar
 
 import httpx
@@ -70,7 +71,11 @@ class SyncTransport:
         self.max_staleness = 0.0
         """How old the data of queries may be, in seconds. If it is not 0, any node of a cluster can read its copy of
         the data. Reads still show this client's own writes."""
-        self._http = ProcessHttp(http or httpx.Client(verify=choose_authorities(self._urls)))
+        self._http = ProcessHttp[httpx.Client](http or self._configure_http())
+
+    def _configure_http(self) -> Callable[[], httpx.Client]:
+        """Return the function that creates the HTTP client of a process."""
+        return partial(httpx.Client, verify=choose_authorities(self._urls))
 
     def __enter__(self) -> Self:
         return self
