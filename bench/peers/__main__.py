@@ -1,6 +1,7 @@
 """Compare MemQL with other systems that agents use as a memory: the same memories, links and questions for all.
 
     python -m bench.peers [--size 3000] [--locomo LOCOMO_JSON] [--vectors FILE] [--only NAME ...]
+                          [--chats CHATS_JSON] [--messages 2000] [--turns 100] [--tables NAME ...]
 
 Prints the tables of docs/reference/peer-benchmark.md in Markdown. Each database runs in processes of its own, without
 telemetry, and gets the same vectors. Databases that aren't installed are left out; `pip install --group peers` installs
@@ -10,6 +11,9 @@ measurement failed.
 With a file of the LoCoMo data set, it also measures how much of the evidence for a question is among the first ten
 results. The data set has the license CC BY-NC 4.0 and may only be used for measurements.
 `python -m bench.inputs locomo` builds the file.
+
+With a file of chats, it also measures the import of a history, the turns that follow, and their disk space. That table
+includes the embedding model and elapsed times. `python -m bench.inputs diaries` builds such a file.
 """
 
 import argparse
@@ -30,10 +34,11 @@ import numpy as np
 
 from bench.harness.measure import print_line, temporary_directory
 from bench.locomo import create_embedder, read_conversations
+from bench.peers.chat import split_history
 from bench.peers.database import Vectors, format_messages
 from bench.peers.sample_memories import SampleMemories
 from bench.peers.systems import SYSTEMS
-from bench.peers.tables import TABLES, Columns
+from bench.peers.tables import CHAT_REMARKS, TABLES, Columns
 from engine.embedding.contract import Embedder
 
 WRITE_COUNT = 200
@@ -102,41 +107,70 @@ def check_ends(columns: Columns) -> None:
             sys.exit(f"{name} follows links to other memories than {next(iter(ends))}")
 
 
-def main() -> int:
+def print_paragraph(text: str, indent: str = "") -> None:
+    print_line(textwrap.fill(text, PAGE_WIDTH, subsequent_indent=indent, break_on_hyphens=False))
+
+
+def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m bench.peers", description=__doc__.splitlines()[0])
     parser.add_argument("--size", type=int, default=3_000, help="number of memories to load")
     parser.add_argument("--locomo", metavar="FILE", help="a file of the LoCoMo data set")
     parser.add_argument("--vectors", metavar="FILE", type=Path, help="keep the vectors here for the next run")
     parser.add_argument("--only", nargs="+", choices=SYSTEMS, default=list(SYSTEMS), help="the databases to measure")
+    parser.add_argument("--chats", metavar="FILE", help="a file of chats with an assistant, for the table `chat`")
+    parser.add_argument("--messages", type=int, default=2_000, help="number of a chat's messages to import")
+    parser.add_argument("--turns", type=int, default=100, help="number of a chat's turns to take after the import")
+    workloads = [table.workload for table in TABLES]
+    parser.add_argument("--tables", nargs="+", choices=workloads, help="the tables to print")
     options = parser.parse_args()
+    options.tables = options.tables or [each for each in workloads if each != "chat" or options.chats]
+    if "chat" in options.tables:
+        if not options.chats or options.turns < 1:
+            parser.error("the table `chat` needs --chats FILE, and at least one turn")
+        try:
+            split_history(Path(options.chats), options.messages, options.turns)
+        except (OSError, ValueError) as error:
+            parser.error(str(error))
+    return options
+
+
+def main() -> int:
+    options = parse_options()
     embedder = create_embedder()
     if embedder is None:
         sys.exit("no embedder is installed: run `memql embedder install`")
-    names = [name for name in options.only if SYSTEMS[name].is_installed]
-    for name in sorted({*options.only} - {*names}):
+    tables = [table for table in TABLES if table.workload in options.tables]
+    chosen_names = [name for name in options.only if any(name in table.systems for table in tables)]
+    names = [name for name in chosen_names if SYSTEMS[name].is_installed]
+    for name in sorted({*chosen_names} - {*names}):
         print(f"{name} is not installed: it needs {', '.join(SYSTEMS[name].modules)}", file=sys.stderr)
     has_failed = False
     with temporary_directory() as directory:
         embed = partial(embed_once, embedder, options.vectors or directory / "embedded.npz")
-        SampleMemories.create(options.size, WRITE_COUNT, embed).save(directory)
+        if has_memories := any(table.workload != "chat" for table in tables):
+            SampleMemories.create(options.size, WRITE_COUNT, embed).save(directory)
         recalls: Columns = {}
-        if options.locomo:
+        if options.locomo and has_memories:
             texts = list_texts(Path(options.locomo))
             (directory / "locomo.json").write_text(json.dumps(texts))
             np.save(directory / "locomo.npy", embed(texts))
             recalls = measure_recalls(names, directory, options.locomo)
-        for table in TABLES:
-            columns = {}
+        for table in tables:
+            data = (options.chats, str(options.messages), str(options.turns)) if table.workload == "chat" else ()
+            columns: dict[str, dict[str, Any]] = {}
             for name in (name for name in table.systems if name in names):
-                load, ask = (measure(name, f"{table.workload}.{step}", directory) for step in ("load", "ask"))
-                columns[name] = {**load, **ask, **recalls.get(name, {})}
+                columns[name] = {**recalls.get(name, {})} if "recall" in table.rows else {}
+                for step in table.steps:
+                    columns[name] |= measure(name, f"{table.workload}.{step}", directory, *data)
                 has_failed |= "failed" in columns[name]
             check_ends(columns)
             if columns:
                 print_line(f"{table.format(columns, options.size)}\n")
+    if "chat" in options.tables:
+        print_paragraph(CHAT_REMARKS)
+        print_line("")
     for name in names:
-        remarks = f"- **{name}** {SYSTEMS[name].version}".rstrip() + f": {SYSTEMS[name].remarks}"
-        print_line(textwrap.fill(remarks, PAGE_WIDTH, subsequent_indent="  ", break_on_hyphens=False))
+        print_paragraph(f"- **{name}** {SYSTEMS[name].version}".rstrip() + f" {SYSTEMS[name].remarks}", "  ")
     print_line(f"\nPython {platform.python_version()} on {platform.machine()} with {os.cpu_count()} processors")
     return 1 if has_failed else 0
 

@@ -25,13 +25,16 @@ START_COUNT = 50
 class MemoryDatabase(ABC):
     """A database in one directory, used by the fastest method that its documentation names."""
 
+    calls_embedder = False
+    """Whether it embeds the texts itself, and ignores the vectors that it is given."""
+
     def __init__(self, path: Path, embedder: Embedder) -> None:
         self.path = path
         self.embedder = embedder
 
     @abstractmethod
     def load(self, memories: Sequence[Memory], vectors: Vectors) -> None:
-        """Add many memories to the empty database, and wait until searches find them."""
+        """Add memories with the next numbers, and wait until searches find them."""
 
     @abstractmethod
     def write(self, memory: Memory, vector: Vectors) -> None:
@@ -104,6 +107,11 @@ def fuse_rankings(*rankings: Sequence[T]) -> dict[T, float]:
         for rank, hit in enumerate(ranking, 1):
             scores[hit] = scores.get(hit, 0.0) + 1 / (60 + rank)
     return dict(sorted(scores.items(), key=lambda entry: (-entry[1], entry[0])))
+
+
+def count_bytes(directory: Path) -> int:
+    """Return the sum of the sizes of all files in the directory."""
+    return sum(file.stat().st_size for file in directory.rglob("*") if file.is_file())
 
 
 def cpu_seconds(pids: Iterable[int]) -> float:

@@ -13,7 +13,7 @@ from engine.embedding.contract import Embedder
 
 
 class LangGraph(UserMemoryDatabase):
-    """The store calls the embedder itself, so the vectors that it is given are not used."""
+    calls_embedder = True
 
     def __init__(self, path: Path, embedder: Embedder) -> None:
         super().__init__(path, embedder)
@@ -25,7 +25,8 @@ class LangGraph(UserMemoryDatabase):
         self._store.setup()
 
     def _embed_texts(self, texts: Sequence[str]) -> list[list[float]]:
-        return [self.embed(text).tolist() for text in texts]
+        vectors: list[list[float]] = self.embedder.embed(texts).tolist()
+        return vectors
 
     def load(self, memories: Sequence[Memory], vectors: Vectors) -> None:
         for start in range(0, len(memories), BATCH_SIZE):

@@ -1,9 +1,9 @@
 """Measure one database in a process of its own, and print the results as JSON.
 
-    python -m bench.peers.measurement DATABASE PHASE DIRECTORY [LOCOMO_JSON]
+    python -m bench.peers.measurement DATABASE PHASE DIRECTORY [LOCOMO_JSON | CHATS_JSON MESSAGES TURNS]
 
-The phases are users.load, users.ask, links.load, links.ask and recall. Some databases can't be loaded together, and
-their memory could not be told apart.
+The phases are users.load, users.ask, links.load, links.ask, recall and chat.run. Some databases can't be loaded
+together, and their memory could not be told apart.
 """
 
 import gc
@@ -20,9 +20,10 @@ from typing import Any
 
 import numpy as np
 
-from bench.peers.database import MemoryDatabase, UserMemoryDatabase, cpu_seconds, resident_mb
+from bench.peers.database import MemoryDatabase, UserMemoryDatabase, count_bytes, cpu_seconds, resident_mb
 from bench.peers.sample_memories import PrecomputedEmbedder, SampleMemories, name_user
 from bench.peers.systems import SYSTEMS, System
+from engine.embedding.contract import Embedder
 
 START_COUNT = 100
 """Memories from which two links are followed: the last ones, since links lead to earlier memories."""
@@ -63,7 +64,7 @@ def load(system: System, path: Path, sample: SampleMemories) -> Results:
     database.finish_writes()
     write_seconds = measure_cpu(database) - start
     database.close()
-    disk_bytes = sum(file.stat().st_size for file in path.rglob("*") if file.is_file())
+    disk_bytes = count_bytes(path)
     write_count = len(sample.memories) - sample.load_count
     return {"load_s": load_seconds, "write_ms": 1e3 * write_seconds / write_count, "disk_mb": disk_bytes / 1e6}
 
@@ -92,7 +93,7 @@ def ask(system: System, path: Path, sample: SampleMemories) -> Results:
     return results
 
 
-def open_for_users(system: System, path: Path, embedder: PrecomputedEmbedder) -> UserMemoryDatabase:
+def open_for_users(system: System, path: Path, embedder: Embedder) -> UserMemoryDatabase:
     database = system.load_adapter()(path, embedder)
     assert isinstance(database, UserMemoryDatabase)
     return database
@@ -152,6 +153,15 @@ def measure_recall(system: System, path: Path, data: Path) -> Results:
     return {"recall": 100 * statistics.mean(recalls), "questions": len(recalls)}
 
 
+def run_chat(name: str, path: Path, file: str, message_count: str, turn_count: str) -> Results:
+    from bench.locomo import create_embedder
+    from bench.peers.chat import MemqlChat, PeerChat, measure_chat, split_history
+
+    history, turns = split_history(Path(file), int(message_count), int(turn_count))
+    memory = MemqlChat(path) if name == "MemQL" else PeerChat(open_for_users(SYSTEMS[name], path, create_embedder()))
+    return {**measure_chat(memory, path, history, turns)}
+
+
 def refuse_network(event: str, arguments: tuple[Any, ...]) -> None:
     """End the process if Python code is about to use the network. Libraries would catch an exception."""
     is_sending = event in {"socket.connect", "socket.sendto"} and arguments[0].family != socket.AF_UNIX
@@ -161,13 +171,16 @@ def refuse_network(event: str, arguments: tuple[Any, ...]) -> None:
 
 
 def main() -> None:
-    sys.addaudithook(refuse_network)
     name, phase, directory, *data = sys.argv[1:]
+    if (name, phase) != ("MemQL", "chat.run"):  # There, the client connects to its own server.
+        sys.addaudithook(refuse_network)
     gc.set_threshold(200_000, 50, 100)  # as in the server
     workload, _, step = phase.partition(".")
     system, path = SYSTEMS[name], Path(directory) / f"{name} {workload}"
     if workload == "recall":
         results = measure_recall(system, path, Path(data[0]))
+    elif workload == "chat":
+        results = run_chat(name, path, *data)
     elif workload == "users":
         sample = SampleMemories.read(Path(directory)).divide_among_users()
         results = (load if step == "load" else ask_and_erase)(system, path, sample)

@@ -10,28 +10,29 @@ from spacy.lang.en.stop_words import STOP_WORDS
 
 from bench.peers.database import RESULT_COUNT, UserMemoryDatabase, Vectors
 from bench.peers.sample_memories import Memory, PrecomputedEmbedder
+from engine.embedding.contract import Embedder
 
 
 class _SharedEmbedder(EmbeddingBase):
     """The embedder of all databases, with the interface of mem0."""
 
-    def __init__(self, embedder: PrecomputedEmbedder) -> None:
+    def __init__(self, embedder: Embedder) -> None:
         super().__init__()
         self._embedder = embedder
 
     def embed(self, text: str, memory_action: str | None = None) -> list[float]:
         # mem0 also embeds the names in a question, to look for entities. It has none with `infer=False`, so their
-        # vectors don't matter, and no figure may include the embedder.
-        if text not in self._embedder:
+        # vectors don't matter where the figures leave out the embedder.
+        if isinstance(self._embedder, PrecomputedEmbedder) and text not in self._embedder:
             return [1.0] * self._embedder.width
         vector: list[float] = self._embedder.embed([text])[0].tolist()
         return vector
 
 
 class Mem0(UserMemoryDatabase):
-    """It calls the embedder itself, so the vectors that it is given are not used."""
+    calls_embedder = True
 
-    def __init__(self, path: Path, embedder: PrecomputedEmbedder) -> None:
+    def __init__(self, path: Path, embedder: Embedder) -> None:
         super().__init__(path, embedder)
         path.mkdir(exist_ok=True)
         store = {"path": str(path / "qdrant"), "on_disk": True, "embedding_model_dims": embedder.width}

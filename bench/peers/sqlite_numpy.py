@@ -42,16 +42,10 @@ class SqliteNumpy(UserMemoryDatabase):
             self._vectors[number] = np.frombuffer(vector, np.float32)
 
     def load(self, memories: Sequence[Memory], vectors: Vectors) -> None:
-        self._insert(memories, vectors)
-        self._vectors = vectors
-
-    def write(self, memory: Memory, vector: Vectors) -> None:
-        self._insert([memory], vector[None])
-        if memory.number >= len(self._vectors):  # Grow the array by doubling it, as a list does.
-            self._vectors = np.concatenate([self._vectors, np.zeros_like(self._vectors)])
-        self._vectors[memory.number] = vector
-
-    def _insert(self, memories: Sequence[Memory], vectors: Vectors) -> None:
+        end, capacity = memories[-1].number + 1, len(self._vectors)
+        if end > capacity:  # Grow the array by doubling it, as a list does.
+            self._vectors = np.pad(self._vectors, ((0, max(end - capacity, capacity)), (0, 0)))
+        self._vectors[memories[0].number : end] = vectors
         rows = [
             (memory.number, memory.text, memory.user, vector.tobytes())
             for memory, vector in zip(memories, vectors, strict=True)
@@ -62,6 +56,9 @@ class SqliteNumpy(UserMemoryDatabase):
         self._db.executemany("INSERT INTO words (rowid, text, user) VALUES (?, ?, ?)", [row[:3] for row in rows])
         self._db.executemany("INSERT INTO links VALUES (?, ?, ?)", links)
         self._db.execute("COMMIT")
+
+    def write(self, memory: Memory, vector: Vectors) -> None:
+        self.load([memory], vector[None])
 
     def search(self, text: str) -> list[int]:
         return self._read_best(self._rank(text))
@@ -76,7 +73,7 @@ class SqliteNumpy(UserMemoryDatabase):
         return numbers
 
     def _rank(self, text: str, user: str = "") -> dict[int, float]:
-        words = " OR ".join(f'"{word}"' for word in re.findall(r"\w+", text))
+        words = " OR ".join(f'"{word}"' for word in re.findall(r"\w+", text)) or '""'
         query = "SELECT rowid FROM words WHERE words MATCH ? ORDER BY rank LIMIT 100"
         match = f'text: ({words}) AND user: "{user}"' if user else f"text: ({words})"
         text_numbers = [number for (number,) in self._db.execute(query, (match,))]

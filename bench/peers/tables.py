@@ -12,26 +12,35 @@ Columns = Mapping[str, Mapping[str, Any]]
 
 @dataclass(frozen=True, slots=True)
 class Table:
-    """`workload` names its phases in `measurement`. `rows` has the title of each result."""
+    """`workload` and `steps` name its phases in `measurement`. `rows` has the title of each result. Each result is
+    followed by its ratio to that of the system `baseline`, if that was measured."""
 
     workload: str
     systems: tuple[str, ...]
     rows: Mapping[str, str]
+    steps: tuple[str, ...] = ("load", "ask")
+    baseline: str = ""
 
     def format(self, columns: Columns, size: int) -> str:
-        questions = max(results.get("questions", 0) for results in columns.values())
+        numbers = {"size": size, "links": LINKS_PER_MEMORY, "users": USER_COUNT}
+        for count in ("questions", "messages", "turns"):
+            numbers[count] = max(results.get(count, 0) for results in columns.values())
         lines = [f"| | {' | '.join(columns)} |", f"|---|{'--:|' * len(columns)}"]
         for key, title in self.rows.items():
             if any(key in results for results in columns.values()):
-                cells = " | ".join(format_number(results.get(key)) for results in columns.values())
-                numbers = {"size": size, "links": LINKS_PER_MEMORY, "users": USER_COUNT, "questions": questions}
+                base = columns.get(self.baseline, {}).get(key)
+                cells = " | ".join(format_cell(results.get(key), base) for results in columns.values())
                 lines.append(f"| {title.format(**numbers)} | {cells} |")
         return "\n".join(lines)
 
 
-def format_number(value: float | None) -> str:
+def format_cell(value: float | None, base: float | None) -> str:
     if value is None:
         return "–"
+    return f"{format_number(value)} ({format_number(value / base)}×)" if base else format_number(value)
+
+
+def format_number(value: float) -> str:
     return f"{value:,.0f}" if value >= 100 else f"{value:.2g}" if value < 10 else f"{value:.3g}"
 
 
@@ -43,10 +52,12 @@ _COMMON_ROWS = {
     "recall": "evidence in the first ten results, {questions:,} questions (%)",
 }
 
+_SYSTEMS_WITH_USERS = ("MemQL", "mem0", "LangGraph", "Chroma", "SQLite + numpy")
+
 TABLES = (
     Table(
         "users",
-        ("MemQL", "mem0", "LangGraph", "Chroma", "SQLite + numpy"),
+        _SYSTEMS_WITH_USERS,
         {
             "load_s": "load {size:,} memories of {users} users (s)",
             "write_ms": "write one more (ms)",
@@ -68,4 +79,25 @@ TABLES = (
             **_COMMON_ROWS,
         },
     ),
+    Table(
+        "chat",
+        _SYSTEMS_WITH_USERS,
+        {
+            "import_cpu_s": "import {messages:,} messages: CPU time (s)",
+            "import_s": "import {messages:,} messages: time until they are searchable (s)",
+            "turn_cpu_ms": "one of {turns:,} turns: CPU time (ms)",
+            "turn_ms": "one of {turns:,} turns: elapsed time (ms)",
+            "message_bytes": "disk space for a message (bytes)",
+        },
+        steps=("run",),
+        baseline="MemQL",
+    ),
+)
+
+CHAT_REMARKS = (
+    "In a chat, the systems don't do the same work. MemQL derives facts, tasks and amounts from the messages, and "
+    "composes a context of at most 1,000 tokens. Its CPU times include its client, its server, and the work that the "
+    "server puts off. The others run in the measuring process, store each message with one vector, and return the ten "
+    "best messages. All times include the same embedding model, and no system has a language model. The ratios "
+    "compare with MemQL."
 )
