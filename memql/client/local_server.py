@@ -11,6 +11,7 @@ from __future__ import annotations
 import json
 import os
 import shutil
+import socket
 import subprocess
 import sys
 import tempfile
@@ -22,6 +23,7 @@ from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import BinaryIO
+from urllib.parse import urlsplit
 
 import httpx
 
@@ -207,11 +209,14 @@ def to_options(settings: Mapping[str, object]) -> list[str]:
 
 
 def _responds(url: str) -> bool:
-    """Wait for a response of a server. It accepts connections before it is ready."""
+    """Return whether a server responds. It refuses connections while it starts."""
     try:
+        # A start has about a hundred refusals, and each would take httpx five times the work of a plain socket.
+        address = urlsplit(url)
+        socket.create_connection((address.hostname, address.port), START_SECONDS).close()
         # Nothing is sent that needs protection, and loading certificates takes longer than the request.
         httpx.get(f"{url}/livez", timeout=START_SECONDS, trust_env=False, verify=False)
-    except httpx.HTTPError:
+    except (OSError, httpx.HTTPError):
         return False
     return True
 
