@@ -7,6 +7,7 @@ import numpy as np
 from engine.embedding.contract import Embedder
 from engine.embedding.minilm import MiniLM
 from engine.model.commands import Embedding
+from engine.model.rounded_vectors import round_vectors
 from engine.text.control_characters import remove_control_characters
 from engine.text.machine_text import find_log_words
 from engine.text.passages import Span, split_passages
@@ -70,11 +71,19 @@ def _embed_all(
     return [
         Embedding(
             model=embedder.model,
-            vector=b"".join(vectors[part] for part in parts),
+            vector=_round(embedder, b"".join(vectors[part] for part in parts)),
             passages=tuple(spans) if len(spans) > 1 else (),
         )
         for parts, spans in zip(parts_by_text, passages_by_text, strict=True)
     ]
+
+
+def _round(embedder: Embedder, vectors: bytes) -> bytes:
+    """Round the vectors of a local model, which moves a cosine by about 0.0003. The models of APIs may have a few
+    large numbers that would leave the others too little precision."""
+    if not isinstance(embedder, MiniLM):
+        return vectors
+    return round_vectors(np.frombuffer(vectors, "<f4").reshape(-1, embedder.width)).tobytes()
 
 
 def _read_parts(text: str, spans: Sequence[Span]) -> Iterator[str]:

@@ -9,6 +9,8 @@ from typing import TypeAlias
 import numpy as np
 from numpy.typing import NDArray
 
+from engine.model.rounded_vectors import unpack_vectors
+
 DenseIds: TypeAlias = NDArray[np.int64]
 Offsets: TypeAlias = NDArray[np.intp]
 UnitVectors: TypeAlias = NDArray[np.float32]
@@ -39,6 +41,33 @@ _ROWS_PER_BLOCK = 4_096
 """Rows per matrix product with many queries."""
 
 
+class PackedRows:
+    """Packed unit vectors, of which only the rows that are read become float32."""
+
+    def __init__(self, packed: NDArray[np.void]) -> None:
+        self._packed = packed
+
+    def __getitem__(self, offsets: Offsets) -> UnitVectors:
+        return unpack_vectors(self._packed.take(offsets))
+
+    def multiply(self, rows: slice | Offsets, queries: UnitVectors) -> Scores:
+        """Return the products of these rows with a query, or with each column of a matrix."""
+        packed = self._packed[rows] if isinstance(rows, slice) else self._packed.take(rows)
+        numbers, products = packed["numbers"], np.empty((len(packed), *queries.shape[1:]), np.float32)
+        for start in range(0, len(packed), _ROWS_PER_PRODUCT):
+            chunk = slice(start, start + _ROWS_PER_PRODUCT)
+            np.matmul(numbers[chunk].astype(np.float32), queries, out=products[chunk])
+        np.multiply(products.T, packed["scale"], out=products.T)
+        return products
+
+
+VectorRows: TypeAlias = UnitVectors | PackedRows
+
+
+def _multiply(vectors: VectorRows, rows: slice | Offsets, queries: UnitVectors) -> Scores:
+    return vectors.multiply(rows, queries) if isinstance(vectors, PackedRows) else vectors[rows] @ queries
+
+
 def normalize(vectors: NDArray[np.float64]) -> UnitVectors | None:
     """Return the vectors scaled to length one; None if one of them has no direction."""
     lengths = np.sqrt(np.einsum("ij,ij->i", vectors, vectors))
@@ -55,7 +84,7 @@ def mean_direction(rows: UnitVectors) -> UnitVectors:
     return mean.astype(np.float32)
 
 
-def exact_cosines(rows: UnitVectors, offsets: Offsets, query: Query) -> Scores:
+def exact_cosines(rows: VectorRows, offsets: Offsets, query: Query) -> Scores:
     """Return the cosines of the rows at these offsets. They are summed in float64 and row by row, so that equal rows
     score equally wherever they are stored, which a matrix product does not guarantee."""
     scores = np.empty(len(offsets), np.float32)
@@ -120,7 +149,7 @@ def merge_hits(one: Hits, other: Hits, limit: int) -> Hits:
     return rank_hits(np.concatenate([one[0], other[0]]), np.concatenate([one[1], other[1]]), limit)
 
 
-def find_nearest(dense_ids: DenseIds, rows: UnitVectors, query: Query, offsets: Offsets, limit: int) -> Hits:
+def find_nearest(dense_ids: DenseIds, rows: VectorRows, query: Query, offsets: Offsets, limit: int) -> Hits:
     """Return the `limit` versions with the highest cosines among the rows at these ascending offsets. A fast float32
     product selects them, and `exact_cosines` scores and ranks them."""
     single_precision = query.astype(np.float32)
@@ -128,26 +157,25 @@ def find_nearest(dense_ids: DenseIds, rows: UnitVectors, query: Query, offsets: 
         return rank_hits(dense_ids[offsets], exact_cosines(rows, offsets, query), limit)
     first, end = offsets[0], offsets[-1] + 1
     if 4 * len(offsets) > end - first:
-        rough = (rows[first:end] @ single_precision)[offsets - first]
+        rough = _multiply(rows, slice(first, end), single_precision)[offsets - first]
     else:
         rough = np.empty(len(offsets), np.float32)
         for start in range(0, len(offsets), _ROWS_PER_PRODUCT):
-            rough[start : start + _ROWS_PER_PRODUCT] = (
-                rows[offsets[start : start + _ROWS_PER_PRODUCT]] @ single_precision
-            )
+            chunk = slice(start, start + _ROWS_PER_PRODUCT)
+            rough[chunk] = _multiply(rows, offsets[chunk], single_precision)
     offsets = offsets[rough >= _lowest_score(dense_ids[offsets], rough, limit) - _MAX_ROUNDING_ERROR]
     return rank_hits(dense_ids[offsets], exact_cosines(rows, offsets, query), limit)
 
 
 def find_similar(
-    dense_ids: DenseIds, rows: UnitVectors, queries: UnitVectors, offsets: Offsets, min_cosine: float, limit: int
+    dense_ids: DenseIds, rows: VectorRows, queries: UnitVectors, offsets: Offsets, min_cosine: float, limit: int
 ) -> list[Hits]:
     """Return, for each query, at most `limit` of the rows at these offsets whose cosine with it is above `min_cosine`.
     Equal cosines are ordered newest first: texts that repeat often are then linked as a chain instead of a hub."""
     candidates: list[list[tuple[Offsets, Scores]]] = [[] for _ in queries]
     for start in range(0, len(offsets), _ROWS_PER_BLOCK):
         block = offsets[start : start + _ROWS_PER_BLOCK]
-        rough = rows[block] @ queries.T
+        rough = _multiply(rows, block, queries.T)
         is_similar = rough > min_cosine - _MAX_ROUNDING_ERROR
         for number in np.flatnonzero(is_similar.any(axis=0)).tolist():
             candidates[number].append((block[is_similar[:, number]], rough[is_similar[:, number], number]))

@@ -188,7 +188,7 @@ class VectorIndex:
                 is_new = ~isin_sorted(np.array([event.dense for event in remaining_events]), first.dense_ids)
                 remaining_events = list(compress(remaining_events, is_new))
             if remaining_events:
-                space = self._spaces.get((model, width)) or self._add_space(FileState(model, width))
+                space = self._spaces.get((model, width)) or self._add_space(FileState(model, width, is_packed=True))
                 space.extend(_select_ascending(remaining_events, space.last_dense))
         for space in self._spaces.values() if erased_roots or erased_versions else ():
             space.erase(np.array(sorted(erased_roots), np.int64), np.array(sorted(erased_versions), np.int64))

@@ -19,6 +19,7 @@ from engine.projections.vectors.nearest import (
     Query,
     Scores,
     UnitVectors,
+    VectorRows,
     exact_cosines,
     find_nearest,
     find_similar,
@@ -99,7 +100,7 @@ def _select_rows(snapshot: SpaceSnapshot, mask: Mask | None, start: int, end: in
     return offsets[_qualifies(snapshot, None, offsets)] if len(snapshot.erased) else offsets
 
 
-def _read_batches(snapshot: SpaceSnapshot, offsets: Offsets) -> Iterator[tuple[DenseIds, UnitVectors, Offsets]]:
+def _read_batches(snapshot: SpaceSnapshot, offsets: Offsets) -> Iterator[tuple[DenseIds, VectorRows, Offsets]]:
     """Yield the rows at these ascending offsets without copying them: dense ids, vectors, and offsets into both."""
     disk_count = snapshot.disk_count
     stored = offsets[: offsets.searchsorted(disk_count)]

@@ -16,6 +16,7 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.model.events import ItemRecorded, VectorRecorded
+from engine.model.rounded_vectors import are_rounded
 from engine.projections.contract import ProjectionError
 from engine.projections.vectors.index_parts import IndexPart, find_due_ranges, open_parts
 from engine.projections.vectors.nearest import (
@@ -124,7 +125,7 @@ class Space:
     @property
     def size(self) -> int:
         """Bytes of all its vectors."""
-        return self.count * self.width * 4
+        return self.count * self.file.vector_bytes
 
     @property
     def has_full_batch(self) -> bool:
@@ -138,9 +139,12 @@ class Space:
             return
         embeddings = [(event, event.vector) for event in events if event.vector]
         data = b"".join([vector.data for _, vector in embeddings])
-        vectors = normalize(np.frombuffer(data, "<f4").reshape(-1, self.width).astype(np.float64))
+        recorded = np.frombuffer(data, "<f4").reshape(-1, self.width)
+        vectors = normalize(recorded.astype(np.float64))
         if vectors is None:
             raise ProjectionError("a recorded vector has no direction")
+        # A rounded vector has the length one already. Scaling it again could change its last bits.
+        np.copyto(vectors, recorded, where=are_rounded(recorded)[:, None])
         counts = [max(1, len(vector.passages)) for _, vector in embeddings]
         passages = [
             (number, start)
@@ -157,7 +161,7 @@ class Space:
         """Append the rows that are only in memory to the file."""
         if len(vectors := self._vectors.rows):
             new = slice(-len(vectors), None)
-            self.file.append(self.dense_ids[new], self._roots.rows[new], self._passages.rows[new], vectors)
+            self.file = self.file.append(self.dense_ids[new], self._roots.rows[new], self._passages.rows[new], vectors)
             self._vectors = self._no_vectors()
             self._publish()
 
@@ -191,10 +195,11 @@ class Space:
 
     def _compact(self) -> None:
         """Continue with new files that have no erased rows. The old ones are no longer among `paths`."""
-        state = FileState(self.model, self.width, self.file.state.generation + 1)
+        state = FileState(self.model, self.width, self.file.state.generation + 1, is_packed=True)
         file = VectorFile(self._folder, self._tenant, state)
         for offsets, vectors in read_rows(self.snapshot):
-            file.append(self.dense_ids[offsets], self._roots.rows[offsets], self._passages.rows[offsets], vectors)
+            roots, passages = self._roots.rows[offsets], self._passages.rows[offsets]
+            file = file.append(self.dense_ids[offsets], roots, passages, vectors)
         file.sync()
         self._open(file.state)
 

@@ -1,7 +1,8 @@
 """The stored rows of a vector space: two files that grow at their ends.
 
 `<name>.vectors` has each vector as float32, followed by a CRC-32. It is mapped into memory, and a row is checked when
-it is first read, so that opening a large one reads none. An erased row is overwritten with zeros.
+it is first read, so that opening a large one reads none. An erased row is overwritten with zeros. As long as all
+vectors are rounded, `<name>.packed.vectors` takes its place, and has them packed.
 `<name>.rows` has the version and the passage of each row, and an entry without a root for each erased version.
 """
 
@@ -16,13 +17,17 @@ import numpy as np
 from numpy.typing import NDArray
 
 from engine.durable_files import sync_file
+from engine.model.rounded_vectors import pack_vectors, packed_type
 from engine.projections.contract import StoreDamagedError
-from engine.projections.vectors.nearest import DenseIds, Mask, Offsets, Passages, UnitVectors
+from engine.projections.vectors.nearest import DenseIds, Mask, Offsets, PackedRows, Passages, UnitVectors, VectorRows
 
 FORMAT = "mapped vectors 1"
 _ENTRY = np.dtype([("dense", "<i8"), ("root", "<i8"), ("passage", "<i4", 2)])
 _FAULT_BYTES = 65_536
 """What Linux maps when a page is first read."""
+_CHECKSUM_BYTES = 4
+_UNPACKED_ROWS = 16_384
+"""Rows that are converted to float32 at once."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,6 +40,7 @@ class FileState:
     row_count: int = 0
     entry_count: int = 0
     entry_checksum: int = 0
+    is_packed: bool = False
 
     @property
     def name(self) -> str:
@@ -49,13 +55,15 @@ class VectorFile:
         self.state = state
         self.max_bytes: int | None = None
         self.is_damaged = False
+        self._folder, self._tenant = folder, tenant
         self.paths = self._vectors_path, self._rows_path = tuple(
-            folder / f"{state.name}.{suffix}" for suffix in ("vectors", "rows")
+            folder / f"{state.name}.{suffix}" for suffix in ("packed.vectors" if state.is_packed else "vectors", "rows")
         )
         self._seed = zlib.crc32(f"{tenant}\0{state.name}".encode())
-        self._row_bytes = 4 * (state.width + 1)
+        self.vector_bytes = packed_type(state.width).itemsize if state.is_packed else 4 * state.width
+        self._row_bytes = self.vector_bytes + _CHECKSUM_BYTES
         self._memory: mmap.mmap | None = None
-        self._matrix: NDArray[np.float32] = np.empty((0, state.width + 1), "<f4")
+        self._show(np.empty((0, self._row_bytes), np.uint8))
         self._is_checked: Mask = np.zeros(state.row_count, np.bool_)
         self._read_bytes = 0
         self._is_synced = True
@@ -82,18 +90,40 @@ class VectorFile:
         self._is_checked = np.isin(dense_ids, erased)
         return dense_ids, roots, passages, erased
 
-    def append(self, dense_ids: DenseIds, roots: DenseIds, passages: Passages, vectors: UnitVectors) -> None:
+    def append(self, dense_ids: DenseIds, roots: DenseIds, passages: Passages, vectors: UnitVectors) -> "VectorFile":
+        """Return the file that has these rows too: this one, or one of float32 if they can't be packed."""
+        packed = pack_vectors(vectors) if self.state.is_packed else None
+        if self.state.is_packed and packed is None:
+            return self._unpack().append(dense_ids, roots, passages, vectors)
         start, end = self.state.row_count, self.state.row_count + len(vectors)
-        rows = np.empty((len(vectors), self.state.width + 1), "<f4")
-        rows[:, :-1] = vectors
-        rows.view("<u4")[:, -1] = self._compute_checksums(rows, np.arange(start, end), dense_ids)
         self._vectors_path.parent.mkdir(parents=True, exist_ok=True)
         with self._vectors_path.open("ab") as file:
-            file.write(rows.data)
+            file.write(self._encode_rows(vectors if packed is None else packed, np.arange(start, end), dense_ids).data)
         self._append_entries(dense_ids, roots, passages)
         self.state = replace(self.state, row_count=end)
         self._is_checked = np.concatenate([self._is_checked, np.ones(len(vectors), np.bool_)])
         self._map()
+        return self
+
+    def _unpack(self) -> "VectorFile":
+        """Return a file with the same rows in the same places, as float32. This one stays for its readers and for the
+        last seal."""
+        unpacked = VectorFile(self._folder, self._tenant, replace(self.state, is_packed=False))
+        if count := self.state.row_count:
+            entries = np.fromfile(self._rows_path, _ENTRY)
+            dense_ids = entries["dense"][entries["root"] > 0]
+            with unpacked.paths[0].open("wb") as file:
+                for start in range(0, count, _UNPACKED_ROWS):
+                    offsets = np.arange(start, min(start + _UNPACKED_ROWS, count))
+                    vectors = self.read(offsets, dense_ids)[offsets]
+                    file.write(unpacked._encode_rows(vectors, offsets, dense_ids[offsets]).data)
+        return unpacked
+
+    def _encode_rows(self, vectors: NDArray[np.generic], offsets: Offsets, dense_ids: DenseIds) -> NDArray[np.uint8]:
+        rows = np.empty((len(vectors), self._row_bytes), np.uint8)
+        rows[:, :-_CHECKSUM_BYTES] = np.ascontiguousarray(vectors).view(np.uint8).reshape(len(vectors), -1)
+        _checksums_of(rows)[:] = self._compute_checksums(rows, offsets, dense_ids)
+        return rows
 
     def erase(self, versions: DenseIds, offsets: Offsets) -> None:
         """Overwrite the rows of these versions, which are at these offsets."""
@@ -121,26 +151,35 @@ class VectorFile:
         """Map the whole file. The last mapping ends with its last reader."""
         with self._vectors_path.open("rb") as file:
             self._memory = mmap.mmap(file.fileno(), 0, access=mmap.ACCESS_READ)
-        self._matrix = np.frombuffer(self._memory, "<f4").reshape(-1, self.state.width + 1)
+        self._show(np.frombuffer(self._memory, np.uint8).reshape(-1, self._row_bytes))
 
-    def read(self, offsets: Offsets, dense_ids: DenseIds) -> UnitVectors:
+    def _show(self, rows: NDArray[np.uint8]) -> None:
+        """Let reads use these rows."""
+        if self.state.is_packed:
+            row_type = np.dtype([*packed_type(self.state.width).descr, ("checksum", "<u4")])
+            self._vectors: VectorRows = PackedRows(rows.view(row_type)[:, 0])
+        else:
+            self._vectors = rows.view("<f4")[:, :-1]
+        self._rows = rows
+
+    def read(self, offsets: Offsets, dense_ids: DenseIds) -> VectorRows:
         """Return a view of all vectors, of which those at these offsets may be used. `dense_ids` are those of all rows.
         Raise `StoreDamagedError` if one doesn't match its checksum."""
         self._limit_memory(offsets)
         if not (is_checked := self._is_checked[offsets]).all():
             new_offsets = offsets[~is_checked]
-            rows = self._matrix[new_offsets]
-            is_valid = rows.view("<u4")[:, -1] == self._compute_checksums(rows, new_offsets, dense_ids[new_offsets])
+            rows = self._rows[new_offsets]
+            is_valid = _checksums_of(rows) == self._compute_checksums(rows, new_offsets, dense_ids[new_offsets])
             if not (is_valid | self._is_checked[new_offsets]).all():  # A row may have been erased meanwhile.
                 self.is_damaged = True
                 raise StoreDamagedError("vectors")
             self._is_checked[new_offsets] = True
-        return self._matrix[:, :-1]
+        return self._vectors
 
-    def _compute_checksums(self, rows: NDArray[np.float32], offsets: Offsets, dense_ids: DenseIds) -> list[int]:
+    def _compute_checksums(self, rows: NDArray[np.uint8], offsets: Offsets, dense_ids: DenseIds) -> list[int]:
         """Return checksums that also fail for a row of another tenant, version or place."""
         seeds = (self._seed + offsets + 1_000_003 * dense_ids) & 0xFFFFFFFF
-        return list(map(zlib.crc32, rows[:, :-1], seeds.tolist()))
+        return list(map(zlib.crc32, rows[:, :-_CHECKSUM_BYTES], seeds.tolist()))
 
     def _limit_memory(self, offsets: Offsets) -> None:
         if self.max_bytes is None or self._memory is None:
@@ -150,3 +189,7 @@ class VectorFile:
             self._memory.madvise(mmap.MADV_DONTNEED)
         blocks = np.sort(offsets) * self._row_bytes // _FAULT_BYTES
         self._read_bytes += _FAULT_BYTES * (1 + int(np.count_nonzero(blocks[1:] != blocks[:-1])))
+
+
+def _checksums_of(rows: NDArray[np.uint8]) -> NDArray[np.uint32]:
+    return rows[:, -_CHECKSUM_BYTES:].view("<u4")[:, 0]
