@@ -5,11 +5,12 @@ from pathlib import Path
 
 from engine.environment import Environment
 from engine.journal.journal import JOURNAL_READ_ERRORS, JournalError
+from engine.journal.record_rows import RECORD_COLUMNS, unpack_record
 from engine.journal.recovery import JournalDamage, open_journal
 from engine.journal.salvage import JOURNAL_FILE, connect_read_only
 from engine.model.commands import CommandRequest, EraseItem, Principal
 from engine.model.events import ItemErased
-from engine.model.record_format import Record, StoredRecord, decode_record
+from engine.model.record_format import Record, decode_record
 from engine.projections.columns.adjacency import Adjacency
 from engine.projections.columns.visibility import Columns
 from engine.write.committer import Committer
@@ -20,11 +21,8 @@ def find_erased_items(directory: Path) -> list[str]:
     """Return the ids of all items that were erased in a journal, as far as it can be read."""
     ids: list[str] = []
     with suppress(*JOURNAL_READ_ERRORS), closing(connect_read_only(directory / JOURNAL_FILE)) as db:
-        rows = db.execute(
-            "SELECT position, at, header, frames, hash FROM records WHERE instr(header, ?)", (b'"t":"erased"',)
-        )
-        for row in rows:
-            record = decode_record(StoredRecord(*row))
+        for row in db.execute(f"SELECT {RECORD_COLUMNS} FROM records WHERE instr(header, ?)", (b'"t":"erased"',)):
+            record = decode_record(unpack_record(row))
             if isinstance(record, Record):
                 ids += [event.id for event in record.events if isinstance(event, ItemErased)]
     return ids

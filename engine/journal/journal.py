@@ -15,13 +15,14 @@ from typing import Self
 
 from engine.durable_files import sync_file, sync_handle
 from engine.journal.commit_witness import CommitWitness
+from engine.journal.record_rows import RECORD_COLUMNS, is_packed, pack_record, unpack_record
 from engine.model.record_format import GENESIS, StoredRecord
 
 SCHEMA_VERSION = 4
 """Version of the file's schema. A file of an older version is rebuilt from its records when it is opened."""
-MAX_FILE_VERSION = 5
-"""The same schema, once it holds a record of version 5. An older release reads only the last records when it opens a
-journal, so the file itself has to say that it is newer."""
+MAX_FILE_VERSION = 6
+"""The same schema, once it holds a packed row or a record of version 5; files of version 5 have only the latter. An
+older release reads only the last records when it opens a journal, so the file itself has to say that it is newer."""
 APPLICATION_ID = 0x4D656D51
 _CREATE = """
 CREATE TABLE meta (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID;
@@ -195,9 +196,9 @@ class Journal:
 
     def replace_frames(self, stored_record: StoredRecord) -> None:
         """Replace the frames of a record after an erasure. Header and hash stay the same."""
-        self.db.execute(
-            "UPDATE records SET frames = ? WHERE position = ?", (stored_record.frames, stored_record.position)
-        )
+        position, _, header, frames, _ = pack_record(stored_record)
+        self.db.execute("UPDATE records SET header = ?, frames = ? WHERE position = ?", (header, frames, position))
+        _raise_file_version(self.db, [header])
 
     def truncate_wal(self) -> bool:
         """Checkpoint SQLite's write-ahead log and truncate it, so that erased content remains in neither file. Return
@@ -238,12 +239,10 @@ class Journal:
         `max_bytes`, but returns at least one record if there is one."""
         records: list[StoredRecord] = []
         with self.read_connection() as db:
-            rows = db.execute(
-                "SELECT position, at, header, frames, hash FROM records WHERE position > ? ORDER BY position LIMIT ?",
-                (after, limit),
-            )
+            query = f"SELECT {RECORD_COLUMNS} FROM records WHERE position > ? ORDER BY position LIMIT ?"
+            rows = db.execute(query, (after, limit))
             for row in rows:
-                records.append(StoredRecord(*row))
+                records.append(unpack_record(row))
                 max_bytes -= len(records[-1].frames)
                 if max_bytes <= 0:
                     break
@@ -296,10 +295,15 @@ def is_disk_full(error: Exception) -> bool:
 
 def insert_records(db: sqlite3.Connection, records: Sequence[StoredRecord]) -> None:
     """Insert records into the open transaction."""
-    rows = [(record.position, record.recorded_at, record.header, record.frames, record.hash) for record in records]
+    rows = list(map(pack_record, records))
     db.executemany("INSERT INTO records VALUES (?, ?, ?, ?, ?)", rows)
-    has_version_5 = any(record.header.startswith(b'{"v":5,') for record in records)
-    if has_version_5 and db.execute("PRAGMA user_version").fetchone()[0] < MAX_FILE_VERSION:
+    _raise_file_version(db, [header for _, _, header, _, _ in rows])
+
+
+def _raise_file_version(db: sqlite3.Connection, headers: Sequence[bytes]) -> None:
+    """Give the file the number that rows with these headers need, in the open transaction."""
+    is_newer = any(is_packed(header) or header.startswith(b'{"v":5,') for header in headers)
+    if is_newer and db.execute("PRAGMA user_version").fetchone()[0] < MAX_FILE_VERSION:
         db.execute(f"PRAGMA user_version = {MAX_FILE_VERSION}")
 
 

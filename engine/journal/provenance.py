@@ -8,7 +8,7 @@ thousand costs a millisecond, not a thousand times as much.
 import sqlite3
 import struct
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence, Set
+from collections.abc import Iterable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 from itertools import count
 from typing import Any, TypeAlias
@@ -16,12 +16,13 @@ from typing import Any, TypeAlias
 import orjson
 
 from engine.journal.journal import JournalError
-from engine.model.record_format import GENESIS, chain_hash, content_json, digest, split_frames
+from engine.journal.record_rows import unpack_record
+from engine.model.record_format import GENESIS, StoredRecord, chain_hash, content_json, digest, split_frames
 from engine.model.state import ItemState, RelationState
 
 VersionState: TypeAlias = ItemState | RelationState
 
-RECORDS_WITH_PREVIOUS_HASH = """
+_RECORDS_WITH_PREVIOUS_HASH = """
     SELECT r.position, r.at, r.header, r.frames, r.hash,
         (SELECT b.hash FROM records b WHERE b.position < r.position ORDER BY b.position DESC LIMIT 1)
     FROM records r WHERE r.position IN (SELECT value FROM json_each(?))
@@ -65,6 +66,19 @@ def read_endings(db: sqlite3.Connection, states: Sequence[VersionState]) -> dict
     )
 
 
+def read_chained_records(db: sqlite3.Connection, positions: Iterable[int]) -> Iterator[StoredRecord]:
+    """Yield the records at these positions. Raises `JournalError` if a header doesn't follow from the record before."""
+    for *row, previous_hash in db.execute(_RECORDS_WITH_PREVIOUS_HASH, (orjson.dumps(list(positions)).decode(),)):
+        record = unpack_record(row)
+        try:
+            is_valid = chain_hash(previous_hash or GENESIS, record.header) == record.hash
+        except TypeError:
+            is_valid = False
+        if not is_valid:
+            raise JournalError(f"the record at position {record.position} is damaged")
+        yield record
+
+
 def _version_number(state: VersionState) -> int:
     return state.dense if isinstance(state, ItemState) else state.row
 
@@ -80,18 +94,15 @@ def _read_changes(
     for number, position in positions.items():
         numbers[position].add(number)
     changes: dict[int, VersionChange] = {}
-    rows = db.execute(RECORDS_WITH_PREVIOUS_HASH, (orjson.dumps(sorted(numbers)).decode(),))
-    for position, recorded_at, header, frames, hash_, previous_hash in rows:
+    for record in read_chained_records(db, sorted(numbers)):
         try:
-            if chain_hash(previous_hash or GENESIS, header) != hash_:
-                raise ValueError
-            header_data = orjson.loads(header)
-            for number, reason in _reasons(header_data, frames, fields, numbers[position]):
+            header = orjson.loads(record.header)
+            for number, reason in _reasons(header, record.frames, fields, numbers[record.position]):
                 changes[number] = VersionChange(
-                    position, recorded_at, header_data["actor"], header_data["command"], reason
+                    record.position, record.recorded_at, header["actor"], header["command"], reason
                 )
         except (ValueError, KeyError, TypeError, struct.error):
-            raise JournalError(f"the record at position {position} is damaged") from None
+            raise JournalError(f"the record at position {record.position} is damaged") from None
     if len(changes) < len(positions):
         raise JournalError("the index refers to records that do not hold the versions it lists")
     return changes

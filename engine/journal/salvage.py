@@ -15,6 +15,7 @@ from engine.journal import commit_witness
 from engine.journal.item_index import ItemIndex
 from engine.journal.journal import JOURNAL_READ_ERRORS, JournalError, create_journal, insert_records
 from engine.journal.name_index import has_names
+from engine.journal.record_rows import RECORD_COLUMNS, unpack_record
 from engine.model.events import (
     DECLARATION_EVENTS,
     Event,
@@ -75,11 +76,8 @@ def walk_records(
     db: sqlite3.Connection, after: int, previous_hash: bytes, end: int = FOREVER
 ) -> Iterator[tuple[StoredRecord, Record] | RecordDamage]:
     """Yield the records after a position up to `end`, each checked against the one before. Ends at the first damage."""
-    rows = db.execute(
-        "SELECT position, at, header, frames, hash FROM records WHERE position > ? AND position <= ? ORDER BY position",
-        (after, end),
-    )
-    return check_records((StoredRecord(*row) for row in rows), after, previous_hash)
+    query = f"SELECT {RECORD_COLUMNS} FROM records WHERE position > ? AND position <= ? ORDER BY position"
+    return check_records(map(unpack_record, db.execute(query, (after, end))), after, previous_hash)
 
 
 def check_records(
@@ -300,16 +298,17 @@ def _salvage_records(path: Path, accept_loss: bool) -> Iterator[tuple[StoredReco
                     return
                 if not accept_loss:
                     raise JournalError(f"the record at position {entry.position} is damaged: {entry.problem}")
-                row = db.execute(
-                    "SELECT position, at, header, frames, hash FROM records WHERE position = ?", (entry.position,)
-                ).fetchone()
+                query = f"SELECT {RECORD_COLUMNS} FROM records WHERE position = ?"
+                damaged = next(map(unpack_record, db.execute(query, (entry.position,))), None)
             except JOURNAL_READ_ERRORS:
                 if accept_loss:
                     return
                 raise
-            if row is None or not isinstance(row[2], bytes) or chain_hash(previous_hash, row[2]) != row[4]:
+            if damaged is None or not isinstance(damaged.header, bytes):
                 return
-            stored_record = mark_missing_content(StoredRecord(*row), drop_damaged=True)
+            if chain_hash(previous_hash, damaged.header) != damaged.hash:
+                return
+            stored_record = mark_missing_content(damaged, drop_damaged=True)
             record = decode_record(stored_record) if stored_record else None
             if stored_record is None or not isinstance(record, Record):
                 return

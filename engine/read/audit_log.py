@@ -12,7 +12,7 @@ import numpy as np
 import orjson
 
 from engine.journal.journal import JournalError
-from engine.journal.provenance import RECORDS_WITH_PREVIOUS_HASH
+from engine.journal.provenance import read_chained_records
 from engine.model.events import (
     FOLLOWED_SOURCE,
     CatalogSet,
@@ -36,7 +36,7 @@ from engine.model.events import (
     TenantConfigured,
     VersionsErased,
 )
-from engine.model.record_format import GENESIS, Record, StoredRecord, chain_hash, decode_record
+from engine.model.record_format import Record, decode_record
 from engine.model.state import NEVER
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.read.read_view import ReadView
@@ -134,13 +134,12 @@ def find_positions(
 def read_entries(view: ReadView, positions: Sequence[int]) -> list[AuditEntry]:
     """Return the records at `positions`, in that order, with their visible changes. Raises `JournalError` if one is
     damaged."""
-    rows = view.index.db.execute(RECORDS_WITH_PREVIOUS_HASH, (orjson.dumps(list(positions)).decode(),))
     entries_by_position: dict[int, AuditEntry] = {}
-    for position, recorded_at, header, frames, hash_, previous_hash in rows:
-        record = decode_record(StoredRecord(position, recorded_at, header, frames, hash_))
-        if not isinstance(record, Record) or chain_hash(previous_hash or GENESIS, header) != hash_:
-            raise JournalError(f"the record at position {position} is damaged")
-        entries_by_position[position] = create_entry(view, record)
+    for stored_record in read_chained_records(view.index.db, positions):
+        record = decode_record(stored_record)
+        if not isinstance(record, Record):
+            raise JournalError(f"the record at position {record.position} is damaged")
+        entries_by_position[record.position] = create_entry(view, record)
     return [entries_by_position[position] for position in positions]
 
 
@@ -275,7 +274,7 @@ def _visible_rows(view: ReadView, rows: Numbers) -> Mask:
 
 
 def _filter_by_header(view: ReadView, positions: Numbers, text: bytes) -> Numbers | Refusal:
-    """Return those of the positions whose record header contains `text`. Headers hold no user content."""
+    """Return those of the positions whose record header contains `text`, an actor or a command."""
     matches: list[int] = []
     for first, last in _ranges(positions):
         if refusal := view.check_deadline():

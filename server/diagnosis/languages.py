@@ -6,9 +6,10 @@ from itertools import islice
 from pathlib import Path
 
 from engine.journal.journal import JOURNAL_READ_ERRORS
+from engine.journal.record_rows import RECORD_COLUMNS, unpack_record
 from engine.journal.salvage import JOURNAL_FILE, connect_read_only
 from engine.model.events import ItemRecorded
-from engine.model.record_format import Record, StoredRecord, decode_record
+from engine.model.record_format import Record, decode_record
 from engine.tenant.tenant_source import TENANT_NAME
 from engine.text.languages.detection import are_often_foreign
 from server.config.embedder_choice import FOREIGN_TEXTS, MULTILINGUAL_ADVICE, SAMPLED_MESSAGES
@@ -37,10 +38,8 @@ def check_languages(settings: Settings) -> Iterator[Finding]:
 def _read_sample(directory: Path) -> list[str]:
     """Return the texts of the newest events. The check of the tenants reports a journal that can't be read."""
     with suppress(*JOURNAL_READ_ERRORS), closing(connect_read_only(directory / JOURNAL_FILE)) as db:
-        rows = db.execute(
-            "SELECT position, at, header, frames, hash FROM records ORDER BY position DESC LIMIT ?", (_MAX_RECORDS,)
-        )
-        records = (decode_record(StoredRecord(*row)) for row in rows)
+        rows = db.execute(f"SELECT {RECORD_COLUMNS} FROM records ORDER BY position DESC LIMIT ?", (_MAX_RECORDS,))
+        records = (decode_record(unpack_record(row)) for row in rows)
         events = (event for record in records if isinstance(record, Record) for event in reversed(record.events))
         messages = (event for event in events if isinstance(event, ItemRecorded) and event.kind == "Event")
         return [str(message.properties.get("content") or "") for message in islice(messages, SAMPLED_MESSAGES)]

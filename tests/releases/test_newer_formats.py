@@ -58,16 +58,17 @@ def check_message(message, code):
     assert "damage" not in message.lower()
 
 
-async def test_first_record_of_version_5_makes_the_file_newer(open_server, data):
+@pytest.mark.parametrize(
+    ("mutation", "arguments"), [("remember", {"text": "tea"}), ("configureTenant", {"activationHalfLifeDays": 7})]
+)
+async def test_first_packed_row_or_record_of_version_5_makes_the_file_newer(mutation, arguments, open_server, data):
+    assert read_version(data / JOURNAL) == 4
     async with open_server() as caller:
-        await caller.do("remember", text="before")
-        assert read_version(data / JOURNAL) == 4
-        await caller.do("configureTenant", activationHalfLifeDays=7)
-        await caller.do("remember", text="after")
-    assert read_version(data / JOURNAL) == 5
+        await caller.do(mutation, **arguments)
+    assert read_version(data / JOURNAL) == 6
     assert recovery.inspect_journal((data / JOURNAL).parent) is True
     assert recovery.rebuild_index((data / JOURNAL).parent) is None
-    assert read_version(data / JOURNAL) == 5
+    assert read_version(data / JOURNAL) == 6
 
 
 def raise_file_version(data):
