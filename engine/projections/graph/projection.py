@@ -72,6 +72,14 @@ QUICK_CHECK_BYTES = 32 << 20
 CHECK_DELAY_MS = 10_000
 """Time from opening until a larger file is checked, unless it is needed before. No search reads it."""
 
+_COMPACTION_GROWTH = 1.5
+"""The file is compacted once it has grown by this factor since the last time. The engine doubles the room of a column
+that is full, and leaves the old room unused, so a file that grows in small writes takes three times what it needs."""
+_MIN_COMPACTED_BYTES, _MAX_COMPACTED_BYTES = 8 << 20, 256 << 20
+"""A smaller file gains little. The largest takes some seconds, during which the store applies no records."""
+_MIN_COMPACTED_BYTES_ON_CLOSING = 32 << 20
+"""Less isn't worth delaying the end of a program."""
+
 
 class GraphRows(NamedTuple):
     """The result of a read, in columns, and the position that the file showed."""
@@ -107,6 +115,8 @@ class GraphStore:
         self._file = GraphFile(directory / "graph.kuzu", engine, limits, self._initialize)
         self._stale_marker = directory / "graph.kuzu.stale"
         """Exists, and is sealed, while the file has stale bytes. To read this from the file would mean to open it."""
+        self._compact_size_file = directory / "graph.kuzu.size"
+        """Has the bytes of the file after its last compaction, and is sealed with it."""
         self._lock = RLock()
         self._open_timer: Timer | None = None
         self._is_checked = self._is_closed = False
@@ -201,40 +211,62 @@ class GraphStore:
             self._checkpoint()
 
     def purge(self) -> bool:
-        """Remove stale bytes from the files in one step, while reads continue.
-
-        The engine never overwrites what it has deleted, so the rows are copied to a new file, which then replaces the
-        old one. The new file is in no seal before that, and is deleted after a crash. A crash between the replacement
-        and the seal costs a rebuild.
-        """
+        """Remove stale bytes from the files in one step. The engine never overwrites what it has deleted."""
         with self._lock:
             self._require_valid()
             if not self.has_files:
                 return True
             self._open_to_write()
             self._write()
-            new_path = self._file.path.with_name("graph.kuzu.new")
-            new_file = GraphFile(new_path, self._engine, self._limits, lambda _: None)
-            try:
-                new_file.open()
-                copy_graph(self._file, new_file, sorted(self._columns), self._buffer.max_rows)
-                new_file.close()
-                self._file.release(interrupt_reads=False, replacement=new_path)
-            # As after any error of the engine, the files are deleted and built again from the journal.
-            except Exception as error:
-                if new_file.is_open:
-                    new_file.close(is_broken=True)
-                raise self._invalidate("the graph could not be copied to a new file") from error
-            self._stale_marker.unlink(missing_ok=True)
-            self._write_seal()
-            return_free_memory()
+            if (copy := self._copy_file()) is None:
+                raise self._invalidate("the graph could not be copied to a new file")
+            self._replace_file(copy)
             return True
+
+    def _copy_file(self) -> Path | None:
+        """Copy the rows to a new file while reads continue, and return its path; None if that failed. The new file is
+        in no seal, so it is deleted after a crash."""
+        new_path = self._file.path.with_name("graph.kuzu.new")
+        new_file = GraphFile(new_path, self._engine, self._limits, lambda _: None)
+        try:
+            new_file.open()
+            copy_graph(self._file, new_file, sorted(self._columns), self._buffer.max_rows)
+            new_file.close()
+        except Exception as error:  # The engine and Arrow raise many types, for example on a full disk.
+            if new_file.is_open:
+                new_file.close(is_broken=True)
+            for path in new_path.parent.glob(f"{new_path.name}*"):
+                path.unlink()
+            log.warning("store not copied", store=self.name, problem=type(error).__name__)
+            return None
+        return new_path
+
+    def _replace_file(self, copy: Path) -> None:
+        """Continue with a copy of the file. A crash between the replacement and the seal costs a rebuild."""
+        try:
+            self._file.release(interrupt_reads=self._is_closed, replacement=copy)
+        except (RuntimeError, OSError) as error:
+            raise self._invalidate("the graph's file could not be replaced") from error
+        self._compact_size_file.write_text(str(self._file.path.stat().st_size))
+        self._stale_marker.unlink(missing_ok=True)
+        self._write_seal()
+        return_free_memory()
+
+    def _compact(self, min_bytes: int) -> None:
+        """Replace the open file, which was just sealed, by a copy without unused space, if that is due."""
+        size = self._file.path.stat().st_size
+        compact_size = int(self._compact_size_file.read_text()) if self._compact_size_file.exists() else 0
+        is_due = max(min_bytes, _COMPACTION_GROWTH * compact_size) <= size <= _MAX_COMPACTED_BYTES
+        if is_due and (copy := self._copy_file()):
+            self._replace_file(copy)
 
     def release_memory(self) -> None:
         """Close the file after the reads that are running; its engine takes most of the memory of an idle tenant."""
         with self._lock:
             if self._file.is_open and not self._is_invalid:
                 self._checkpoint()
+                if not self._buffer:  # Otherwise the tenant is still being written, and the file would soon grow again.
+                    self._compact(_MIN_COMPACTED_BYTES)
                 self._file.release(interrupt_reads=False)
                 return_free_memory()
 
@@ -256,6 +288,8 @@ class GraphStore:
             try:
                 if self._is_checked and not self._is_invalid:
                     self.seal()
+                    if self._file.is_open:
+                        self._compact(_MIN_COMPACTED_BYTES_ON_CLOSING)
             finally:
                 self._file.close(is_broken=self._is_invalid)
 

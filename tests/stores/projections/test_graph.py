@@ -316,7 +316,7 @@ def test_purge_removes_erased_bytes_and_keeps_all_else(
     assert sorted(roots_during_copy) == sorted(world.nodes)
     assert not graph.has_stale_bytes
     assert not files_with_secret(directory)
-    assert sorted(path.name for path in directory.iterdir()) == ["graph.kuzu", "graph.seal"]
+    assert sorted(path.name for path in directory.iterdir()) == ["graph.kuzu", "graph.kuzu.size", "graph.seal"]
     assert graph.dump() == world.expected_dump
 
     assert (tmp_path / "crashed" / "graph.kuzu.new").exists()
@@ -365,6 +365,63 @@ def test_content_erased_in_the_buffer_leaves_no_bytes(open_graph: GraphFactory) 
 
 
 # Files
+
+
+def write_in_steps(graph: GraphStore, world: World) -> None:
+    """Write a file with unused space: the tables that a checkpoint creates take the most."""
+    for _ in range(3):
+        world.add_random_records(60)
+        graph.apply(world.records)
+        graph.seal()
+
+
+def test_idle_store_is_compacted_once(open_graph: GraphFactory, tmp_path: Path) -> None:
+    world, path = World(3), tmp_path / "tenant" / "graph.kuzu"
+    graph = open_graph(world)
+    write_in_steps(graph, world)
+    size = path.stat().st_size
+    graph.release_memory()
+    assert path.stat().st_size < size
+    graph.close()
+    graph, digest = open_graph(world), file_digest(path)
+    assert (graph.position, graph.dump()) == (len(world.records), world.expected_dump)
+    file_number = path.stat().st_ino
+    graph.release_memory()
+    assert (path.stat().st_ino, file_digest(path)) == (file_number, digest)
+
+
+def test_store_with_buffered_records_is_compacted_only_on_closing(
+    open_graph: GraphFactory, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(projection, "_MIN_COMPACTED_BYTES_ON_CLOSING", 0)
+    world, size_file = World(3), tmp_path / "tenant" / "graph.kuzu.size"
+    graph = open_graph(world)
+    write_in_steps(graph, world)
+    world.add_random_records(10)
+    graph.apply(world.records)
+    graph.release_memory()
+    assert not size_file.exists()
+    graph.close()
+    assert int(size_file.read_text()) == (tmp_path / "tenant" / "graph.kuzu").stat().st_size
+    graph = open_graph(world)
+    assert (graph.position, graph.dump()) == (len(world.records), world.expected_dump)
+
+
+def test_compaction_that_fails_leaves_the_store_as_it_was(
+    open_graph: GraphFactory, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def copy_until_the_disk_is_full(*arguments: Any) -> None:
+        file_copy.copy_graph(*arguments)
+        raise RuntimeError("No space left on device")
+
+    monkeypatch.setattr(projection, "copy_graph", copy_until_the_disk_is_full)
+    world = World(3)
+    graph = open_graph(world)
+    write_in_steps(graph, world)
+    graph.release_memory()
+    assert sorted(path.name for path in (tmp_path / "tenant").iterdir()) == ["graph.kuzu", "graph.seal"]
+    write_in_steps(graph, world)
+    assert graph.dump() == world.expected_dump
 
 
 def test_file_is_created_on_first_use(open_graph: GraphFactory, tmp_path: Path) -> None:
