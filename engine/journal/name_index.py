@@ -80,12 +80,15 @@ def find_roots(db: sqlite3.Connection, query: NameQuery, code_of: CodeLookup, la
         parts.append((f" AND domain = {DOMAIN_NUMBERS['organization']}", ()))
     kinds = [code_of(kind) for kind in query.kinds]
     kind_condition = f" AND kind IN ({', '.join('?' * len(kinds))})" if kinds else ""
+    # The items of a stream are newer than the stream, so the key skips those of all earlier ones.
+    in_stream = " AND root > ? AND (SELECT stream FROM items WHERE dense = names.root) = ?" if query.stream else ""
+    streams = (query.stream, query.stream) if query.stream else ()
     name, limit = _digest_name(query.name), -1 if query.limit is None else query.limit
     roots: list[int] = []
     for condition, arguments in parts:
         # Each part uses the primary key, however many items have the name. Those of all owners are too many to sort.
-        sql = f"SELECT root FROM names WHERE name = ?{condition}{kind_condition} AND root <= ?"
-        values = (name, *arguments, *kinds, last_root, limit)
+        sql = f"SELECT root FROM names WHERE name = ?{condition}{kind_condition}{in_stream} AND root <= ?"
+        values = (name, *arguments, *kinds, *streams, last_root, limit)
         rows = db.execute(f"{sql} LIMIT ?", values).fetchall()
         if condition and len(rows) == limit:
             rows = db.execute(f"{sql} ORDER BY root DESC LIMIT ?", values).fetchall()

@@ -76,13 +76,15 @@ MAX_NAMED_ITEMS = 100
 @dataclass(frozen=True, slots=True)
 class NameQuery:
     """The items to look up by name: of these kinds (empty: any), and of these owners (None: any) or, if
-    `includes_organization`, of the domain `organization`. At most `limit` are returned (None: all)."""
+    `includes_organization`, of the domain `organization`. At most `limit` are returned (None: all). With `stream`, the
+    index returns only items of the stream with that root."""
 
     name: str
     kinds: tuple[str, ...] = ()
     owners: frozenset[str] | None = None
     includes_organization: bool = False
     limit: int | None = MAX_NAMED_ITEMS
+    stream: int = 0
 
     def includes(self, kind: str, owner: str, domain: str) -> bool:
         """Return whether the query covers items of that kind, owner and domain."""

@@ -4,6 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from engine.model.item_names import MAX_NAMED_ITEMS
 from memql.text.cleaning import clean_message
 
 
@@ -28,6 +29,14 @@ def test_edit_replaces_the_message_with_its_id(ann):
     assert "pecans" not in ann.context("Am I allergic to pecans?").text
     assert [version.text for version in ann.history(first)] == ["I am allergic to pecans."]
     assert ann.get(second).text == "I am allergic to peanuts."
+
+
+def test_edit_finds_its_message_when_many_later_conversations_have_that_id(ann):
+    ann.add(say("I am allergic to pecans.", id="0"))
+    for number in range(MAX_NAMED_ITEMS + 1):
+        ann.add(say("Hello!", id="0"), conversation=f"later {number}")
+    ann.add(say("I am allergic to peanuts.", id="0"))
+    assert list_texts(ann) == ["I am allergic to peanuts."]
 
 
 def test_edit_can_be_taken_back(ann):

@@ -26,7 +26,7 @@ def find_earlier_version(
     """Return the current event of a stream that a new one with these properties is an edit of."""
     if not isinstance(message_id := properties.get("message_id"), str):
         return None
-    events = view.items_named(NameQuery(message_name(message_id), ("Event",), frozenset([owner])))
+    events = view.items_named(NameQuery(message_name(message_id), ("Event",), frozenset([owner]), stream=stream))
     versions = (
         event
         for event in events
