@@ -7,8 +7,8 @@
 
 `open_async` and `connect_async` return the same with coroutines. `memql.client` has the types and the errors.
 
-The other modules are the query language: values, names, errors, and the compiler from text to plan. They do no I/O and
-read no clock.
+Apart from `adapters` and `directory_users`, the other modules are the query language: values, names, errors, and the
+compiler from text to plan. They do no I/O and read no clock.
 """
 
 from typing import TYPE_CHECKING

@@ -50,8 +50,8 @@ IMPORTERS = {
 }
 """The packages that may import a store, a model or the parser."""
 
-CLIENT = ("memql.client", "memql.adapters")
-"""The packages of the client's own distribution. They do I/O, and can import nothing else of the layers."""
+CLIENT = ("memql.client", "memql.adapters", "memql.directory_users")
+"""The modules of the client's own distribution. They do I/O, and can import nothing else of the layers."""
 SHARED_WITH_CLIENT = "memql.text"
 """Also in that distribution, but without I/O."""
 THIRD_PARTIES_OF_CLIENT = {

@@ -5,7 +5,14 @@ from typing import Any
 
 from hatchling.builders.hooks.plugin.interface import BuildHookInterface
 
-FILES = ("memql/__init__.py", "memql/py.typed", "memql/client", "memql/adapters", "memql/text")
+FILES = (
+    "memql/__init__.py",
+    "memql/py.typed",
+    "memql/client",
+    "memql/adapters",
+    "memql/text",
+    "memql/directory_users.py",
+)
 
 
 class ClientBuildHook(BuildHookInterface):

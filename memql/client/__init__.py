@@ -1,7 +1,7 @@
 """The Python client: `memql.open` and `memql.connect`, what they return, and their errors.
 
-It needs only httpx, and of this package only `text`, so that it can be installed alone. The modules whose names end in
-`_sync` are generated from the asynchronous ones.
+It needs only httpx, and of this package only `text` and `directory_users`, so that it can be installed alone. The
+modules whose names end in `_sync` are generated from the asynchronous ones.
 """
 
 from typing import TYPE_CHECKING

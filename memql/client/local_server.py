@@ -27,9 +27,10 @@ from urllib.parse import urlsplit
 
 import httpx
 
+from memql.directory_users import has_users, join_users, mark_temporary, open_for_lock, try_lock
+
 from .core.errors import GraphqlError, UnavailableError
 from .core.forks import ProcessLock
-from .directory_users import has_users, join_users, mark_temporary, open_for_lock, try_lock
 
 START_SECONDS = 120.0
 """Time for a server to start, the first time on a busy machine."""

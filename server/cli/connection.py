@@ -16,7 +16,7 @@ import orjson
 
 from engine.clock import SystemClock
 from engine.journal.directory_lock import DirectoryInUse, DirectoryLock
-from memql.client.directory_users import USERS_FILE, join_users
+from memql.directory_users import USERS_FILE, join_users
 from memql.errors import Reason, Refusal, invalid, unavailable
 from server.cli.consolidation import show_consolidation
 from server.cluster.member_file import find_member

@@ -164,7 +164,7 @@ def serve(
 
 
 def _stop_when_unused(directory: Path, seconds: float) -> None:
-    from memql.client.directory_users import wait_until_unused
+    from memql.directory_users import wait_until_unused
 
     wait_until_unused(directory, seconds)
     os.kill(os.getpid(), signal.SIGTERM)
@@ -172,7 +172,7 @@ def _stop_when_unused(directory: Path, seconds: float) -> None:
 
 def _end_process(directory: Path) -> None:
     """End as SIGTERM does, and delete a temporary directory: the program that created it may have been killed."""
-    from memql.client.directory_users import delete_if_temporary
+    from memql.directory_users import delete_if_temporary
 
     delete_if_temporary(directory)
     signal.signal(signal.SIGTERM, signal.SIG_DFL)

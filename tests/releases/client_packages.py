@@ -14,7 +14,8 @@ _TSC = PACKAGE / "node_modules" / "typescript" / "bin" / "tsc"
 def install_python_client(folder: Path) -> None:
     for name in ("client", "text"):
         shutil.copytree(ROOT / "memql" / name, folder / "memql" / name, ignore=shutil.ignore_patterns("__pycache__"))
-    shutil.copy(ROOT / "memql" / "__init__.py", folder / "memql")
+    for name in ("__init__.py", "directory_users.py"):
+        shutil.copy(ROOT / "memql" / name, folder / "memql")
 
 
 def install_typescript_client(folder: Path) -> None:

@@ -59,3 +59,13 @@ def test_program_that_only_reads_never_imports_spacy(tmp_path):
         assert ann.search("peanuts")
         assert ann.facts()
     assert "spacy" not in log.read_text()
+
+
+@pytest.mark.slow
+def test_server_imports_neither_the_client_nor_httpx(tmp_path):
+    python, *launcher = find_program()
+    with memql.open(tmp_path, program=[python, "-X", "importtime", *launcher]) as db:
+        db.user("ann").context("What should I cook?")
+    modules = set((tmp_path / LOG_FILE).read_text().split())
+    assert "memql.directory_users" in modules
+    assert not modules & {"memql.client", "httpx"}

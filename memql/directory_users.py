@@ -1,4 +1,7 @@
-"""The lock by which programs tell the server of a data directory that they still use it."""
+"""The lock by which programs tell the server of a data directory that they still use it.
+
+It ships with the client, but is outside its package, so that a server doesn't import the client and httpx for it.
+"""
 
 from __future__ import annotations
 
