@@ -6,7 +6,7 @@ from dataclasses import replace
 import numpy as np
 import orjson
 
-from engine.embedding.minilm_models import ENGLISH
+from engine.embedding.minilm_models import ENGLISH, MULTILINGUAL
 from engine.model.events import ItemRecorded, RelationRecorded, Vector
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
@@ -18,7 +18,8 @@ from memql.types.values import Value, properties_to_json
 _SAME_VECTOR_COSINE = 0.9999
 """Cosine from which two vectors of one text count as equal. A second embedding differs in its last bits."""
 _SAME_8_BIT_COSINE = 0.97
-"""The same for the model whose vectors may be computed in 8 bits or in floats."""
+"""The same for the local models, whose vectors may be computed in 8 bits or in floats, and may be rounded or not."""
+_LOCAL_MODELS = tuple(f"{model.name.lower()}@" for model in (ENGLISH, MULTILINGUAL))
 
 
 def replace_item(
@@ -52,7 +53,7 @@ def _are_equal(new: Vector, old: Vector | None) -> bool:
     if old is None or (new.model, len(new.data)) != (old.model, len(old.data)):
         return False
     first, second = (np.frombuffer(vector.data, "<f4").astype(np.float64) for vector in (new, old))
-    min_cosine = _SAME_8_BIT_COSINE if new.model.startswith(f"{ENGLISH.name.lower()}@") else _SAME_VECTOR_COSINE
+    min_cosine = _SAME_8_BIT_COSINE if new.model.startswith(_LOCAL_MODELS) else _SAME_VECTOR_COSINE
     return bool(first @ second >= min_cosine * np.linalg.norm(first) * np.linalg.norm(second))
 
 
