@@ -75,7 +75,7 @@ class Embedding(BaseModel):
     threads: int = Field(0, ge=0, le=256)
     """Processors that MiniLM uses; 0 means those available to the process, up to 4, since other tasks run here, too."""
     precision: Literal["auto", "int8", "float32"] = "auto"
-    """Numbers that MiniLM multiplies: int8 is faster, and float32 gives the published model's vectors exactly. auto is
+    """Numbers that MiniLM multiplies: int8 is faster, and float32 computes exactly as the published model. auto is
     int8 for the English model, on processors with AVX2 or Arm's dot product. Stored vectors stay valid."""
     base_url: str = Field("https://api.openai.com/v1", min_length=1)
     """The API that embedder = openai uses; any that is compatible with OpenAI's. Its key is read from the variable
