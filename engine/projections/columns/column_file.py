@@ -23,7 +23,7 @@ from engine.projections.columns.visibility import Columns
 T = TypeVar("T")
 
 FILE_NAME = "properties.columns"
-_FORMAT = 2
+_FORMAT = 3
 _TRAILER = struct.Struct("<QI")
 """The end of the file: the offset and the checksum of its header."""
 
@@ -149,15 +149,20 @@ def _read_column(source: BinaryIO, header: dict[str, Any], name: str) -> Propert
     offset, size, text_count, checksum = header["places"][name]
     source.seek(offset)
     body = _check(source.read(size), checksum)
-    numbers = np.frombuffer(body, np.float64, next_dense)
-    text_ends = np.frombuffer(body, np.int64, text_count, offset=numbers.nbytes)
-    type_codes = np.frombuffer(body, np.int8, next_dense, offset=numbers.nbytes + text_ends.nbytes)
-    text = body[numbers.nbytes + text_ends.nbytes + type_codes.nbytes :].decode()
+    decompressor = zlib.decompressobj()
+    arrays = decompressor.decompress(body)
+    numbers = np.frombuffer(arrays, np.float64, next_dense)
+    text_ends = np.frombuffer(arrays, np.int64, text_count, offset=numbers.nbytes)
+    type_codes = np.frombuffer(arrays, np.int8, next_dense, offset=numbers.nbytes + text_ends.nbytes)
+    text = decompressor.unused_data.decode()
     texts = [text[begin:end] for begin, end in pairwise([0, *text_ends.tolist()])]
     return PropertyColumn(name, type_codes, numbers, texts)
 
 
 def _encode_column(column: PropertyColumn) -> bytes:
+    """Return the arrays compressed, since most items lack most properties, and then the texts. These stay as they are,
+    so that anybody can search the files for what was erased."""
     text_ends = np.cumsum([len(text) for text in column.texts], dtype=np.int64)
     numbers, type_codes = column.numbers[: column.next_dense], column.type_codes[: column.next_dense]
-    return b"".join((numbers.tobytes(), text_ends.tobytes(), type_codes.tobytes(), "".join(column.texts).encode()))
+    arrays = zlib.compress(b"".join((numbers.tobytes(), text_ends.tobytes(), type_codes.tobytes())), level=1)
+    return arrays + "".join(column.texts).encode()
