@@ -17,6 +17,7 @@ import os
 import threading
 import zlib
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from importlib import metadata
 from pathlib import Path
 from typing import TYPE_CHECKING, Any, Literal
@@ -47,6 +48,9 @@ MAX_CHARACTERS = 32_768
 """Characters that are tokenized. In ordinary text, 256 tokens have fewer than 2,000."""
 MAX_BATCH_TEXTS, MAX_BATCH_TOKENS = 32, 1_024
 """Texts, and their tokens, in one batch. Larger batches aren't faster, and 8,192 tokens would take 300 MB."""
+TOKENS_PER_THREAD = 200
+"""Tokens for which it is worth starting a thread. Each thread takes whole batches: sharing the small matrices of one
+costs a sixth more processor time, and is hardly faster."""
 SAMPLE_TEXTS = 18
 """Texts to which the rounding to 8 bits is fitted."""
 DEFAULT_THREADS = 4
@@ -70,7 +74,7 @@ class MiniLM:
     def __init__(
         self, directory: Path, threads: int = 0, published: PublishedModel = ENGLISH, precision: Precision = "auto"
     ) -> None:
-        """`threads` is the number of threads for a batch; 0 uses the available processors, up to `DEFAULT_THREADS`.
+        """`threads` is the most threads for one call; 0 uses the available processors, up to `DEFAULT_THREADS`.
         The precision `auto` is int8 if that suits the model and the processor and passes the self-test."""
         self.directory = directory
         self.published = published
@@ -149,8 +153,9 @@ class MiniLM:
 class _LoadedModel:
     """The model in memory. Its word embeddings are mapped from the file."""
 
-    def __init__(self, session: "InferenceSession", tokenize: Tokenize, is_quantized: bool) -> None:
+    def __init__(self, session: "InferenceSession", tokenize: Tokenize, is_quantized: bool, threads: int) -> None:
         self.is_quantized = is_quantized
+        self._threads = threads
         self._session = session
         self._tokenize_text = tokenize
 
@@ -164,17 +169,28 @@ class _LoadedModel:
 
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
         tokens = [ids if len(ids) <= MAX_TOKENS else [*ids[: MAX_TOKENS - 1], ids[-1]] for ids in self.tokenize(texts)]
-        vectors = np.empty((len(tokens), minilm_onnx.WIDTH), np.float32)
         # In 8 bits, the texts of a batch would be rounded on a common scale.
-        for batch in _batches(tokens, 1 if self.is_quantized else MAX_BATCH_TEXTS):
-            ids = np.array([tokens[index] for index in batch], np.int64)
-            try:
-                (rows,) = self._session.run(None, {"ids": ids})
-            except Exception:  # ONNX Runtime's exceptions have no class of their own
-                return unavailable("EMBEDDER_FAILED", "the model could not embed a text", "check the free memory")
-            # The mean isn't part of the graph; `minilm_onnx` says why.
-            means = rows.reshape(*ids.shape, minilm_onnx.WIDTH).mean(axis=1)
-            vectors[batch] = means / np.linalg.norm(means, axis=1, keepdims=True)
+        batches = list(_batches(tokens, 1 if self.is_quantized else MAX_BATCH_TEXTS))
+        inputs = [np.array([tokens[index] for index in batch], np.int64) for batch in batches]
+        threads = min(self._threads, len(batches), sum(map(len, tokens)) // TOKENS_PER_THREAD)
+        try:
+            if threads > 1:
+                with ThreadPoolExecutor(threads, "embed") as pool:
+                    results = list(pool.map(self._embed_batch, inputs))
+            else:
+                results = [self._embed_batch(ids) for ids in inputs]
+        except Exception:  # ONNX Runtime's exceptions have no class of their own
+            return unavailable("EMBEDDER_FAILED", "the model could not embed a text", "check the free memory")
+        vectors = np.empty((len(tokens), minilm_onnx.WIDTH), np.float32)
+        for batch, rows in zip(batches, results, strict=True):
+            vectors[batch] = rows
+        return vectors
+
+    def _embed_batch(self, ids: NDArray[np.int64]) -> Vectors:
+        (rows,) = self._session.run(None, {"ids": ids})
+        # The mean isn't part of the graph; `minilm_onnx` says why.
+        means = rows.reshape(*ids.shape, minilm_onnx.WIDTH).mean(axis=1)
+        vectors: Vectors = means / np.linalg.norm(means, axis=1, keepdims=True)
         return vectors
 
 
@@ -222,7 +238,7 @@ def _open_session(
             graph = _prepare_quantized_graph(weights, published, tokenize)
         else:
             graph = minilm_onnx.build_graph(weights, published.layers)
-        loaded = _LoadedModel(_create_session(graph, weights.parent, threads), tokenize, is_quantized)
+        loaded = _LoadedModel(_create_session(graph, weights.parent), tokenize, is_quantized, threads)
         return _self_test(loaded, published) or loaded
     except Exception as error:  # neither package has a class for what it raises
         return _unsupported_refusal(f"{type(error).__name__}: {' '.join(str(error).split())}")
@@ -235,7 +251,7 @@ def _prepare_quantized_graph(weights: Path, published: PublishedModel, tokenize:
     version = repr((published.files[WEIGHTS].sha256, weights.name, texts, Path(minilm_onnx.__file__).read_bytes()))
     if content := read_cache_file(name, version):
         return minilm_onnx.Graph.from_bytes(content)
-    session = _create_session(minilm_onnx.build_sampling_graph(weights, published.layers), weights.parent, 1)
+    session = _create_session(minilm_onnx.build_sampling_graph(weights, published.layers), weights.parent)
     results = [session.run(None, {"ids": np.array([ids], np.int64)}) for ids in texts]
     samples = {output.name: np.concatenate(rows) for output, *rows in zip(session.get_outputs(), *results, strict=True)}
     del session, results
@@ -244,12 +260,12 @@ def _prepare_quantized_graph(weights: Path, published: PublishedModel, tokenize:
     return graph
 
 
-def _create_session(graph: minilm_onnx.Graph, folder: Path, threads: int) -> "InferenceSession":
+def _create_session(graph: minilm_onnx.Graph, folder: Path) -> "InferenceSession":
     # Otherwise ONNX Runtime stores an id of this machine, and reports its use to its makers.
     os.environ.setdefault("ORT_DISABLE_TELEMETRY", "1")
     import onnxruntime
 
-    options = _options(folder, threads)
+    options = _options(folder)
     if matrices := [onnxruntime.OrtValue.ortvalue_from_numpy(matrix) for matrix in graph.matrices.values()]:
         options.add_external_initializers(list(graph.matrices), matrices)  # the session copies them
     return onnxruntime.InferenceSession(graph.serialized, options, providers=["CPUExecutionProvider"])
@@ -266,13 +282,11 @@ def _load_tokenizer(vocabulary: Path) -> Tokenize:
     return lambda text: encoder.encode(text).ids
 
 
-def _options(folder: Path, threads: int) -> "SessionOptions":
+def _options(folder: Path) -> "SessionOptions":
     import onnxruntime
 
     options = onnxruntime.SessionOptions()
-    options.intra_op_num_threads, options.inter_op_num_threads = threads, 1
-    # Idle threads would spin and take processor time from everything else.
-    options.add_session_config_entry("session.intra_op.allow_spinning", "0")
+    options.intra_op_num_threads = options.inter_op_num_threads = 1
     options.add_session_config_entry("session.model_external_initializers_file_folder_path", str(folder))
     # An arena would keep its peak size, and memory patterns don't repeat, since batches differ in shape.
     options.enable_cpu_mem_arena = options.enable_mem_pattern = False
