@@ -1,27 +1,32 @@
-"""Step 1: score the sentences that a request may need, by their own meaning and words and by their message."""
+"""Step 1: score the sentences that a request may need, by their own meaning and words and by their message.
+
+A context scores hundreds of sentences, so each signal is an array with an entry for each of them.
+"""
 
 import math
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
+from typing import TypeAlias
 
 import numpy as np
+from numpy.typing import NDArray
 
 from engine.context.corpus import Corpus
 from engine.context.document_sentences import add_next_sections, read_document_signals, remove_copies
 from engine.context.history import History
-from engine.context.messages import Message, Sentence
+from engine.context.messages import Sentence
 from engine.context.model_notes import add_note_matches, match_notes
 from engine.context.request import Request
 from engine.model.documents import is_section
 from engine.model.state import ItemState
-from engine.projections.columns.visibility import Numbers
+from engine.projections.columns.visibility import Mask, Numbers
 from engine.projections.vectors.projection import SENTENCES
 from engine.refusals import unwrap
 from engine.search.passages import find_passages
 from engine.search.ranking import MIN_BEST_RELEVANCE, MIN_RELEVANCE, Ranking
 from engine.search.weights import SECTION_WEIGHTS, SENTENCE_WEIGHTS
 from engine.text.english import cues
-from engine.text.labels.labels import LASTING, TASKS, Act, Ask, to_signal
+from engine.text.labels.labels import COLUMNS, LASTING, SUBJECT_COLUMNS, TASKS, Act, Ask, to_signal
 from engine.text.speakers import is_from_person
 
 _MIN_MESSAGES, _TOKENS_PER_MESSAGE = 30, 25
@@ -38,6 +43,8 @@ _MIN_RELEVANCE = 0.2
 _CLEAR_SIGNAL = 0.4
 _CALLERS_SIGNALS = ("graph", "importance", "recency", "use")
 
+_Values: TypeAlias = NDArray[np.float64]
+
 
 @dataclass(frozen=True, slots=True)
 class Candidate:
@@ -48,16 +55,13 @@ class Candidate:
     score: float
     is_relevant: bool
     signals: Mapping[str, float]
+    is_between_people: bool = False
     min_score: float = -math.inf
 
     @property
     def is_close(self) -> bool:
         """Whether the sentence itself has much of the request's meaning or words."""
         return max(self.signals["meaning"], self.signals["words"]) >= _CLEAR_SIGNAL
-
-    @property
-    def is_between_people(self) -> bool:
-        return "message between people" in self.signals
 
 
 def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history: History) -> list[Candidate]:
@@ -73,48 +77,72 @@ def find_candidates(corpus: Corpus, request: Request, ranking: Ranking, history:
         cosines = corpus.read_vectors(sentences) @ corpus.query.vector
         add_note_matches(sentences, cosines, notes)
         cosines = corpus.calibration.convert_matches(cosines)
-    hits, needs = _Hits(ranking, sentences), _read_needs(request)
-    has_match = ranking.default_min_relevance < math.inf or cosines.max() >= MIN_BEST_RELEVANCE
-    shares = corpus.words.word_shares
-    best_cosines: dict[Message, float] = {}
-    for sentence, cosine in zip(sentences, cosines.tolist(), strict=True):
-        best_cosines[sentence.message] = max(cosine, best_cosines.get(sentence.message, cosine))
-    pairs = dict(zip(sentences, cosines.tolist(), strict=True))
-    candidates = list(_score_sections(corpus, request, hits, pairs, has_match))
-    for sentence, cosine in pairs.items():
-        if sentence.message.is_section:
-            continue
-        words = sum(share for term, share in shares.items() if term in sentence.terms)
-        signals = {"meaning": cosine, "words": words, **hits.read_signals(sentence)}
-        signals["words, for a lookup"] = words**0.5 * max(needs[Ask.FACT], needs[Ask.AMOUNT], needs[Ask.REPLY])
-        signals["behind in its message"] = best_cosines[sentence.message] - cosine
-        signals |= _read_signals(sentence, request, needs)
-        relevance = hits.read_relevance(sentence, cosine)
-        if request.min_relevance is not None:
-            is_relevant = relevance >= request.min_relevance
-        elif "not meant" in signals and cosine:
-            is_relevant = has_match and max(cosine, words) >= MIN_BEST_RELEVANCE
-        else:
-            is_near = relevance >= (MIN_RELEVANCE if _needs_little(signals) else _MIN_RELEVANCE)
-            is_relevant = (has_match and is_near) or _is_wanted(sentence, signals)
-        score = sum(SENTENCE_WEIGHTS[name] * value for name, value in signals.items() if value)
-        candidates.append(Candidate(sentence, score, is_relevant, signals))
+    has_match = bool(ranking.default_min_relevance < math.inf or cosines.max() >= MIN_BEST_RELEVANCE)
+    hits = _Hits(ranking, sentences)
+    # The sentences of sections come last.
+    count = sum(not each.message.is_section for each in sentences)
+    in_sections = dict(zip(sentences[count:], cosines[count:].tolist(), strict=True))
+    candidates = [
+        *_score_sections(corpus, request, hits, in_sections, has_match),
+        *_score_messages(corpus, request, hits, sentences[:count], cosines[:count].astype(np.float64), has_match),
+    ]
     return sorted(candidates, key=lambda candidate: (-candidate.score, -candidate.sentence.message.item.root))
+
+
+def _score_messages(
+    corpus: Corpus, request: Request, hits: "_Hits", sentences: Sequence[Sentence], cosines: _Values, has_match: bool
+) -> Iterator[Candidate]:
+    """Yield the candidates among the sentences of messages."""
+    if not sentences:
+        return
+    needs, shares, rows = _read_needs(request), corpus.words.word_shares, hits.find_rows(sentences)
+    terms = frozenset(shares)
+    words = np.array([math.fsum(map(shares.__getitem__, each.terms & terms)) for each in sentences])
+    _, messages = np.unique([each.message.item.dense for each in sentences], return_inverse=True)
+    best_cosines = np.full(len(sentences), -np.inf)
+    np.maximum.at(best_cosines, messages, cosines)
+    signals = {
+        "meaning": cosines,
+        "words": words,
+        "message between people" if hits.is_between_people else "message": hits.scores[rows],
+        **hits.read_signals(rows),
+        "words, for a lookup": words**0.5 * max(needs[Ask.FACT], needs[Ask.AMOUNT], needs[Ask.REPLY]),
+        "behind in its message": best_cosines[messages] - cosines,
+        **_read_signals(sentences, request, needs),
+    }
+    relevances, is_between_people = hits.read_relevances(rows, cosines), (rows >= 0) & hits.is_between_people
+    if request.min_relevance is not None:
+        is_relevant = relevances >= request.min_relevance
+    else:
+        # A taste, a turn between people, or a sentence without a vector counts even if it matches as little as a hit.
+        needs_little = (signals["taste, for advice"] >= _CLEAR_SIGNAL) | is_between_people | (cosines == 0)
+        is_near = relevances >= np.where(needs_little, MIN_RELEVANCE, _MIN_RELEVANCE)
+        is_relevant = np.where(
+            (signals["not meant"] > 0) & (cosines != 0),
+            has_match & (np.maximum(cosines, words) >= MIN_BEST_RELEVANCE),
+            (has_match & is_near) | _select_wanted(sentences, signals),
+        )
+    table = np.column_stack(list(signals.values()))
+    scores = (table * [SENTENCE_WEIGHTS[name] for name in signals]).sum(axis=1)
+    named = (dict(zip(signals, values, strict=True)) for values in table.tolist())
+    yield from map(Candidate, sentences, scores.tolist(), is_relevant.tolist(), named, is_between_people.tolist())
 
 
 def _score_sections(
     corpus: Corpus, request: Request, hits: "_Hits", cosines: Mapping[Sentence, float], has_match: bool
 ) -> Iterator[Candidate]:
     """Yield the candidates among the sentences of documents. The classifier knows talk, so they have no labels."""
-    for sentence, signals in read_document_signals(corpus, {s: c for s, c in cosines.items() if s.message.is_section}):
-        found = hits.read_signals(sentence)
-        signals["section"] = found.pop("message", 0) + found.pop("message between people", 0)
-        signals |= {**found, "length": measure_length(sentence), "bias": 1}
-        relevance = hits.read_relevance(sentence, signals["meaning"])
+    sentences = dict(read_document_signals(corpus, cosines))
+    rows = hits.find_rows(list(sentences))
+    found = {"section": hits.scores[rows], **hits.read_signals(rows)}
+    relevances = hits.read_relevances(rows, np.array([each["meaning"] for each in sentences.values()])).tolist()
+    for number, (sentence, signals) in enumerate(sentences.items()):
+        signals |= {name: values.item(number) for name, values in found.items()}
+        signals |= {"length": measure_length(sentence), "bias": 1}
         if request.min_relevance is not None:
-            is_relevant = relevance >= request.min_relevance
+            is_relevant = relevances[number] >= request.min_relevance
         else:
-            relevance = max(relevance, signals["meaning before it"], signals["words of its lead-in"])
+            relevance = max(relevances[number], signals["meaning before it"], signals["words of its lead-in"])
             is_relevant = has_match and relevance >= (_MIN_SECTION_RELEVANCE if signals["meaning"] else MIN_RELEVANCE)
         score = sum(SECTION_WEIGHTS[name] * value for name, value in signals.items())
         yield Candidate(sentence, score, is_relevant, signals)
@@ -136,18 +164,12 @@ def _count_hits(request: Request) -> int:
     return _MIN_MESSAGES + request.max_tokens // _TOKENS_PER_MESSAGE
 
 
-def _needs_little(signals: Mapping[str, float]) -> bool:
-    """Return whether a sentence counts even if it matches as little as a hit: a taste, a turn between people, or any
-    without a vector."""
-    is_taste = signals.get("taste, for advice", 0) >= _CLEAR_SIGNAL
-    return is_taste or "message between people" in signals or not signals["meaning"]
-
-
-def _is_wanted(sentence: Sentence, signals: Mapping[str, float]) -> bool:
-    """Return whether its labels make a sentence relevant, even if it doesn't resemble the request."""
-    if max(signals.get("task", 0), signals.get("about the user", 0)) >= _CLEAR_SIGNAL:
-        return True
-    return signals["subject"] >= _CLEAR_SIGNAL and sentence.is_own and not sentence.asks
+def _select_wanted(sentences: Sequence[Sentence], signals: Mapping[str, _Values]) -> Mask:
+    """Return which sentences are relevant by their labels, even if they don't resemble the request."""
+    is_wanted: Mask = np.maximum(signals["task"], signals["about the user"]) >= _CLEAR_SIGNAL
+    for number in np.flatnonzero(signals["subject"] >= _CLEAR_SIGNAL).tolist():
+        is_wanted[number] |= sentences[number].is_own and not sentences[number].asks
+    return is_wanted
 
 
 def _find_messages(corpus: Corpus, request: Request, ranking: Ranking, history: History) -> Numbers:
@@ -192,35 +214,35 @@ def _read_sentences(corpus: Corpus, items: Sequence[ItemState]) -> Iterator[Sent
 
 
 class _Hits:
-    """What the search says about the messages of sentences."""
+    """What the search says about the messages of sentences. Each array has a row for each hit, and a last one with 0
+    for all other messages."""
 
     def __init__(self, ranking: Ranking, sentences: Sequence[Sentence]) -> None:
         self._rows = {dense: row for row, dense in enumerate(ranking.dense_ids.tolist())}
-        self._relevances: list[float] = ranking.relevances.tolist()
+        self._relevances = np.append(ranking.relevances, 0)
         totals = ranking.totals
-        scores = (totals - totals.mean()) / (totals.std() or 1) if len(totals) else totals
+        self.scores = np.append((totals - totals.mean()) / (totals.std() or 1) if len(totals) else totals, 0)
         authors = {each.message.author for each in sentences if each.message.is_by_person} - {""}
-        is_between_people = len(authors) > 1
+        self.is_between_people = len(authors) > 1
 
-        def add_parts(*names: str) -> list[float]:
-            return list(
-                sum((part.share for part in ranking.parts if part.name in names), np.zeros(len(totals))).tolist()
+        def add_parts(*names: str) -> _Values:
+            return np.append(
+                sum((part.share for part in ranking.parts if part.name in names), np.zeros(len(totals))), 0
             )
 
-        self._signals = {
-            "message between people" if is_between_people else "message": scores.tolist(),
-            "time": add_parts("said then", "about then"),
-            "caller's weights": add_parts(*_CALLERS_SIGNALS),
-        }
+        self._signals = {"time": add_parts("said then", "about then"), "caller's weights": add_parts(*_CALLERS_SIGNALS)}
 
-    def read_signals(self, sentence: Sentence) -> dict[str, float]:
-        row = self._rows.get(sentence.message.item.dense)
-        return {} if row is None else {name: values[row] for name, values in self._signals.items()}
+    def find_rows(self, sentences: Sequence[Sentence]) -> Numbers:
+        """Return the row of each sentence's message; -1 if that is no hit."""
+        return np.array([self._rows.get(each.message.item.dense, -1) for each in sentences], np.int64)
 
-    def read_relevance(self, sentence: Sentence, cosine: float) -> float:
-        """Return that of the sentence or its message, whichever is more. The search gives fillers none at all."""
-        row = self._rows.get(sentence.message.item.dense)
-        return cosine if row is None else self._relevances[row] and max(cosine, self._relevances[row])
+    def read_signals(self, rows: Numbers) -> dict[str, _Values]:
+        return {name: values[rows] for name, values in self._signals.items()}
+
+    def read_relevances(self, rows: Numbers, cosines: _Values) -> _Values:
+        """Return that of each sentence or its message, whichever is more. The search gives fillers none at all."""
+        relevances = self._relevances[rows]
+        return np.where(rows < 0, cosines, np.where(relevances == 0, 0, np.maximum(cosines, relevances)))
 
 
 def measure_length(sentence: Sentence) -> float:
@@ -235,33 +257,51 @@ def _read_needs(request: Request) -> dict[Ask, float]:
     return needs
 
 
-def _read_signals(sentence: Sentence, request: Request, needs: Mapping[Ask, float]) -> dict[str, float]:
-    """Return the signals that come from the form and the labels of a sentence."""
-    message, signals = sentence.message, {"bias": 1, "length": measure_length(sentence)}
-    signals["question"] = sentence.asks and not request.question.asks_for_questions
-    signals["number"] = needs[Ask.AMOUNT] * sentence.has(cues.NUMBER)
-    if not message.item.stream:
-        signals["written down"] = 1
-    labels, is_reply = sentence.labels, bool(message.role) and not message.is_by_person
-    signals["subject"] = subject = to_signal(labels.match_subjects(request.labels))
-    signals |= {
-        "other subject": max(0, to_signal(float(request.labels.subjects.max() * labels.subjects.max())) - subject),
-        "general request": request.labels[Ask.GENERAL],
-        "small talk": to_signal(labels[Act.SMALLTALK]) if message.item.stream else 0,
-        "log or code": not sentence.is_prose,
-    }
-    if is_reply:
-        return signals | {"reply": 1 - needs[Ask.REPLY], "wanted reply": needs[Ask.REPLY]}
-    if message.is_by_person and (sentence.has_pasted_words or not sentence.is_sincere):
-        return signals | {"subject": 0, "not meant": 1}
-    return signals | {
-        "first person": sentence.is_about_speaker,
-        "subject, for advice": needs[Ask.ADVICE] * subject,
-        "health, for advice": needs[Ask.ADVICE] * to_signal(labels[Act.HEALTH]),
-        "lasting, for advice": needs[Ask.ADVICE] * to_signal(labels.find_max(LASTING)),
-        "taste, for advice": needs[Ask.ADVICE] * to_signal(labels[Act.TASTE]),
-        "change": to_signal(labels[Act.CHANGE]),
-        "account": (1 - needs[Ask.ADVICE]) * to_signal(labels.find_max((Act.EVENT, Act.AMOUNT, *TASKS))),
-        "about the user": needs[Ask.PROFILE] * to_signal(labels[Act.ABOUT]),
-        "task": needs[Ask.TASKS] * to_signal(labels.find_max(TASKS)),
+def _read_form(sentence: Sentence) -> tuple[float, ...]:
+    message = sentence.message
+    is_reply = bool(message.role) and not message.is_by_person
+    is_not_meant = message.is_by_person and not sentence.is_meant
+    return (
+        measure_length(sentence), sentence.asks, sentence.has(cues.NUMBER), not message.item.stream,
+        not sentence.is_prose, is_reply, is_not_meant, sentence.is_about_speaker,
+    )  # fmt: skip
+
+
+def _read_signals(sentences: Sequence[Sentence], request: Request, needs: Mapping[Ask, float]) -> dict[str, _Values]:
+    """Return the signals that come from the form and the labels of each sentence."""
+    forms = np.array([_read_form(each) for each in sentences], np.float64)
+    length, asks, has_number, is_written_down, is_machine_text, is_reply, is_not_meant, is_about_speaker = forms.T
+    labels = np.array([each.labels.probabilities for each in sentences]).astype(np.float64)
+    subjects, is_statement = labels[:, SUBJECT_COLUMNS], 1 - is_reply - is_not_meant
+    # No product of matrices: its last bits depend on the row, and equal sentences must have equal scores.
+    subject = to_signal(np.minimum((subjects * request.labels.subjects).sum(axis=1), 1))
+
+    def read_acts(*acts: Act) -> _Values:
+        """Return the signal of the likeliest of these acts. A reply has none, nor has what isn't meant."""
+        values: _Values = is_statement * to_signal(labels[:, [COLUMNS[act] for act in acts]].max(axis=1))
+        return values
+
+    return {
+        "bias": np.ones(len(sentences)),
+        "length": length,
+        "question": asks * (not request.question.asks_for_questions),
+        "number": needs[Ask.AMOUNT] * has_number,
+        "written down": is_written_down,
+        "subject": (1 - is_not_meant) * subject,
+        "other subject": np.maximum(to_signal(request.labels.subjects.max() * subjects.max(axis=1)) - subject, 0),
+        "general request": np.full(len(sentences), request.labels[Ask.GENERAL]),
+        "small talk": (1 - is_written_down) * to_signal(labels[:, COLUMNS[Act.SMALLTALK]]),
+        "log or code": is_machine_text,
+        "reply": (1 - needs[Ask.REPLY]) * is_reply,
+        "wanted reply": needs[Ask.REPLY] * is_reply,
+        "not meant": is_not_meant,
+        "first person": is_statement * is_about_speaker,
+        "subject, for advice": needs[Ask.ADVICE] * is_statement * subject,
+        "health, for advice": needs[Ask.ADVICE] * read_acts(Act.HEALTH),
+        "lasting, for advice": needs[Ask.ADVICE] * read_acts(*LASTING),
+        "taste, for advice": needs[Ask.ADVICE] * read_acts(Act.TASTE),
+        "change": read_acts(Act.CHANGE),
+        "account": (1 - needs[Ask.ADVICE]) * read_acts(Act.EVENT, Act.AMOUNT, *TASKS),
+        "about the user": needs[Ask.PROFILE] * read_acts(Act.ABOUT),
+        "task": needs[Ask.TASKS] * read_acts(*TASKS),
     }

@@ -74,7 +74,7 @@ class Draft:
         self.outdated: set[Sentence] = set()
         """Those on whose matter a later one in the text has the last word."""
         self.copies = corpus.copies
-        self.changes = TrackedChanges(corpus)
+        self.changes = TrackedChanges(corpus, messages)
         self.profile_text = self.state_text = self.text = self._entries_text = ""
         self.size = 0
 

@@ -145,6 +145,11 @@ class Sentence(AnnotatedSentence):
         """Whether a person says it in their own words, and hasn't pasted it."""
         return self.message.is_by_person and self.is_in_own_words
 
+    @cached_property
+    def is_meant(self) -> bool:
+        """Whether it is sincere, and nothing of it is pasted."""
+        return not self.has_pasted_words and self.is_sincere
+
     @property
     def own_labels(self) -> dict[Label, float]:
         """Its acts and subjects. What a person doesn't say and mean can only be small talk."""

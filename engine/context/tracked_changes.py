@@ -23,8 +23,10 @@ _NUMBER = re.compile(r"\d+")
 class TrackedChanges:
     """Finds them for the sentences of one context."""
 
-    def __init__(self, corpus: Corpus) -> None:
+    def __init__(self, corpus: Corpus, messages: Sequence[Message] = ()) -> None:
+        """`messages` are likely to be quoted, so what is derived from them is looked up at once."""
         self._corpus = corpus
+        self._derived = self._find_derived(messages)
         self._items: dict[Message, list[tuple[ItemState, Sequence[SentenceLink]]]] = {}
 
     def find_items(self, sentence: Sentence) -> Iterator[tuple[ItemState, Sequence[SentenceLink]]]:
@@ -66,17 +68,29 @@ class TrackedChanges:
     def _find_links(self, message: Message, item: ItemState) -> Sequence[SentenceLink]:
         return next(links for each, links in self._items[message] if each is item)
 
-    def _read_items(self, message: Message) -> Iterator[tuple[ItemState, Sequence[SentenceLink]]]:
+    def _find_derived(self, messages: Sequence[Message]) -> dict[int, list[int]]:
+        """Return the visible versions that are derived from each message and have a stream, by the message's root."""
         view = self._corpus.view
-        if not (message.is_by_person and message.item.stream):
+        derived: dict[int, list[int]] = {each.item.root: [] for each in messages if _may_be_source(each)}
+        steps = unwrap(view.expand(list(derived), "in", ["DERIVED_FROM"]))
+        versions = view.scope.visible_versions(steps.ends)
+        is_wanted = (versions > 0) & (view.scope.columns.column("stream")[steps.ends] > 0)
+        for root, version in zip(steps.origins[is_wanted].tolist(), versions[is_wanted].tolist(), strict=True):
+            derived[root].append(version)
+        return derived
+
+    def _read_items(self, message: Message) -> Iterator[tuple[ItemState, Sequence[SentenceLink]]]:
+        view, root = self._corpus.view, message.item.root
+        if not _may_be_source(message):
             return
-        roots = unwrap(view.expand([message.item.root], "in", ["DERIVED_FROM"])).ends
-        versions = view.scope.visible_versions(roots[view.scope.columns.column("stream")[roots] > 0])
-        items = [
-            item for item in view.items(versions[versions > 0].tolist()) if read_sort(item) not in (None, "thread")
-        ]
+        versions = (self._derived if root in self._derived else self._find_derived([message]))[root]
+        items = [item for item in view.items(versions) if read_sort(item) not in (None, "thread")] if versions else []
         links = read_sentence_links(view, items) if items else {}
         yield from ((item, links.get(item.root, ())) for item in items)
+
+
+def _may_be_source(message: Message) -> bool:
+    return message.is_by_person and bool(message.item.stream)
 
 
 def read_linked_sentences(corpus: Corpus, link: SentenceLink) -> list[Sentence]:

@@ -84,7 +84,7 @@ COLUMNS: Mapping[Label, int] = {label: column for column, label in enumerate(LAB
 SUBJECT_COLUMNS = slice(len(Act), len(Act) + len(Subject))
 
 Probabilities: TypeAlias = NDArray[np.float32]
-P = TypeVar("P", bound=float | Probabilities)
+P = TypeVar("P", bound=float | NDArray[np.floating])
 L = TypeVar("L", bound=Label)
 
 
