@@ -1,5 +1,6 @@
 """Read the memories of one owner and domain as the turns that the trackers take."""
 
+from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -15,6 +16,7 @@ from engine.lifecycle.tracking.stored_readings import find_reading
 from engine.model.local_time import local_time
 from engine.model.state import ItemState
 from engine.model.time_zones import prefer_zone
+from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
 from engine.read.time_zones import read_time_zone
@@ -48,10 +50,12 @@ class TurnReader:
         """Read the memories of a group through this view, during the block."""
         self._view, self._messages, self._memories = view, MessageReader(view), list_lasting_memories(view, key)
         self._zone = read_time_zone(view, key.owner)
+        self._conversations: dict[int, tuple[Numbers, list[tuple[int, int]]]] = {}
+        """For each stream that was read, its versions in order, and their times and roots."""
         try:
             yield
         finally:
-            del self._view, self._messages
+            del self._view, self._messages, self._conversations
 
     def clear(self) -> None:
         """Drop all texts. What was read from one turn may depend on another that has changed."""
@@ -60,7 +64,7 @@ class TurnReader:
 
     def read(self, versions: Numbers) -> list[Turn]:
         """Return the turns of those versions in which a person speaks and that are still tracked, in this order."""
-        items = self._view.items(versions[np.isin(versions, self._memories)].tolist())
+        items = self._view.items(versions[isin_sorted(versions, self._memories)].tolist())
         return self._create_turns([item for item in items if is_from_person(item) and _quotes_event(item)])
 
     def read_roots(self, roots: Iterable[int]) -> list[Turn]:
@@ -98,11 +102,14 @@ class TurnReader:
 
     def _list_conversation(self, memory: ItemState) -> tuple[Numbers, int]:
         """Return the versions of a memory's stream in order, and how many of them come before it."""
-        column = self._view.scope.columns.column
-        versions = self._memories[column("stream")[self._memories] == memory.stream]
-        times, roots = column("valid_from")[versions], column("root")[versions]
-        is_earlier = (times < memory.valid_from) | ((times == memory.valid_from) & (roots < memory.root))
-        return versions[np.lexsort((roots, times))], int(is_earlier.sum())
+        if memory.stream not in self._conversations:
+            column = self._view.scope.columns.column
+            versions = self._memories[column("stream")[self._memories] == memory.stream]
+            versions = versions[np.lexsort((column("root")[versions], column("valid_from")[versions]))]
+            orders = zip(column("valid_from")[versions].tolist(), column("root")[versions].tolist(), strict=True)
+            self._conversations[memory.stream] = versions, list(orders)
+        versions, places = self._conversations[memory.stream]
+        return versions, bisect_left(places, (memory.valid_from, memory.root))
 
     def _create_turns(self, items: Sequence[ItemState]) -> list[Turn]:
         readings = {item.dense: find_reading(self._view, item) for item in items}

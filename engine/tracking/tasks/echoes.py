@@ -1,7 +1,8 @@
 """Read what the assistant's reply says has become of a task. It names the task in plainer words than the person did."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from weakref import WeakKeyDictionary
 
 from engine.text.english import tasks as english
 from engine.text.folding import fold
@@ -14,6 +15,8 @@ from engine.tracking.turns import Source, Turn
 _MAX_CHARACTERS = 500
 """Of a remark, and of the part of a reply that may echo it."""
 _MAX_SENTENCES = 2
+_endings: WeakKeyDictionary[Turn, Sequence[tuple[Report, int]]] = WeakKeyDictionary()
+"""Each update reads the replies to the sources of all open tasks again."""
 
 
 def find_echoes(turn: Turn) -> Iterator[tuple[Report, Source]]:
@@ -24,9 +27,17 @@ def find_echoes(turn: Turn) -> Iterator[tuple[Report, Source]]:
         return
     if (reply := turn.read_reply()) is None:
         return
-    for sentence in reply.text.sentences[:_MAX_SENTENCES]:
+    if reply not in _endings:
+        _endings[reply] = list(_read_endings(reply))
+    for report, number in _endings[reply]:
+        yield replace(report, start=remarks[0].start, end=remarks[-1].end), reply.cite(reply.text.sentences[number])
+
+
+def _read_endings(reply: Turn) -> Iterator[tuple[Report, int]]:
+    """Iterate over the endings that a reply names, each with the number of its sentence."""
+    for number, sentence in enumerate(reply.text.sentences[:_MAX_SENTENCES]):
         if sentence.end > _MAX_CHARACTERS or english.ACCEPTANCE.search(fold(sentence.text)):
             continue
         for report in find_reports(sentence, list(split_clauses(reply, sentence)), ()):
             if report.outcome is not Outcome.MOVED and not report.is_reference:
-                yield replace(report, start=remarks[0].start, end=remarks[-1].end), reply.cite(sentence)
+                yield report, number
