@@ -286,7 +286,8 @@ class TextIndex:
             self._writer.garbage_collect_files()
             self._writer.wait_merging_threads()
             self._writer = None
-            self._publish(self._index, self._snapshot.sizes)
+            if read_segments(self._folder) != self._segments:
+                self._publish(self._index, self._snapshot.sizes)
 
     def purge(self) -> bool:
         """Rewrite the segments that have deleted documents, one after the other."""
