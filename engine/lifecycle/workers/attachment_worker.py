@@ -16,6 +16,7 @@ from engine.lifecycle.backfill import plan_missing_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
 from engine.lifecycle.pipeline import write_memories
 from engine.lifecycle.state import ConsolidationState
+from engine.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.model.commands import FoldState, Link, Remember, StateInput
 from engine.model.events import ItemRecorded
 from engine.model.key_scopes import item_scope
@@ -27,11 +28,11 @@ from engine.openai_api.failure import Failure
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, describe_bug, describe_for_log, unwrap
+from engine.refusals import RefusedError, describe_for_log, unwrap
 from engine.tenant_interface import TenantInterface
 from engine.text import event_attachments
 from engine.text.event_attachments import READABLE_TAGS, READING_PREFIX, TRANSCRIPTION, UNREAD
-from engine.worker import MAX_BACKOFF, Worker, WorkerPhase, WorkerStatus, increase_backoff
+from engine.worker import WorkerPhase, WorkerStatus
 from memql.errors import Problem, Refusal
 from memql.text.attachments import Attachment
 from memql.text.cleaning import clean_message
@@ -43,18 +44,17 @@ _SCANNED_ITEMS = 512
 _ANY_TIME = ReadOptions(valid_at=None)
 
 
-class AttachmentWorker(Worker):
+class AttachmentWorker(RetryingWorker):
     """Reads the attachments of one kind in one tenant, the oldest first."""
 
     def __init__(self, tenant: TenantInterface, reader: AttachmentReader) -> None:
-        super().__init__(reader.names.table)
+        super().__init__(reader.names.table, "attachments wait")
         self._tenant, self._reader, self._tag = tenant, reader, READABLE_TAGS[reader.kind]
         self._context = StepContext(tenant, tenant.embedder, tenant.extractor, ConsolidationState())
         self._last_dense = 0
         """The version up to which memories are done."""
         self._position: int | None = None
         """The position before the message that is being read."""
-        self._problem = ""
         self._unwritten: dict[str, str | Problem] = {}
         """The last result by its key, until it is written: an embedder that fails must not cause another call."""
 
@@ -72,35 +72,12 @@ class AttachmentWorker(Worker):
 
     # The thread
 
-    def _run(self) -> None:
-        backoff = 0.0
-        while True:
-            with self._condition:
-                if backoff:
-                    self._condition.wait_for(lambda: self._is_closing, backoff)
-                else:
-                    self._condition.wait_for(lambda: self._is_closing or self._has_news)
-                if self._is_closing:
-                    return
-                self._has_news = False
-            try:
-                while self._process_memories():
-                    pass
-                backoff, self._position, self._problem = 0.0, None, ""
-            except RefusedError as error:
-                backoff = increase_backoff(backoff)
-                self._problem = error.refusal.problems[0].message
-                log.warning("attachments wait", problem=describe_for_log(error.refusal), seconds=backoff)
-            except Exception as error:  # A bug: the message is read again after a while.
-                log.error("attachments wait", **describe_bug(error))
-                backoff, self._problem = MAX_BACKOFF, "an internal error, which is in the log"
-
-    def _process_memories(self) -> bool:
+    def _take_turn(self) -> bool:
         """Do what the next memories with tags need. Return whether there may be more."""
         with self._tenant.read_view(WORKER, replace(_ANY_TIME, at_least=self._tenant.position)) as view:
             memories = view.items(self._find_tagged(view)[:_SCANNED_ITEMS].tolist())
             if not memories:
-                self._last_dense = view.scope.count - 1
+                self._last_dense, self._position = view.scope.count - 1, None
         for memory in memories:
             self._position = memory.born - 1
             if self._tag in event_attachments.read_tags(memory):

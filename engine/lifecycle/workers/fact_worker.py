@@ -8,33 +8,29 @@ take turns, so that one whose events have to wait doesn't hold up the others.
 from collections.abc import Sequence
 from dataclasses import replace
 
-import structlog
-
 from engine.lifecycle.backfill import plan_missing_facts, write_facts
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.doubts.arbitration import Arbitration
 from engine.lifecycle.state import ConsolidationState
+from engine.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.model.commands import FoldState, StateInput
 from engine.model.record_format import Record
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, describe_bug, describe_for_log, unwrap
+from engine.refusals import RefusedError, unwrap
 from engine.tenant_interface import TenantInterface
-from engine.worker import MAX_BACKOFF, Worker, increase_backoff
-
-log = structlog.get_logger(__name__)
 
 _TURNS_PER_ARBITRATION = 16
 """Turns after which doubtful pairs come first, so that they are settled in a tenant that is never idle."""
 _LATE_CODES = ("LLM_LATE", "LLM_RESTS")
 
 
-class FactWorker(Worker):
+class FactWorker(RetryingWorker):
     """Finds the facts of one tenant, one stream after the other."""
 
     def __init__(self, tenant: TenantInterface) -> None:
-        super().__init__("facts")
+        super().__init__("facts", "facts not found")
         self._context = StepContext(tenant, tenant.embedder, tenant.extractor, ConsolidationState())
         self._arbitration = Arbitration(self._context)
         self._turn = 0
@@ -56,29 +52,9 @@ class FactWorker(Worker):
 
     # The thread
 
-    def _run(self) -> None:
-        backoff = 0.0
-        while True:
-            with self._condition:
-                if backoff:
-                    self._condition.wait_for(lambda: self._is_closing, backoff)
-                else:
-                    due_at = min(self._gathering_until.values(), default=None)
-                    seconds = due_at and due_at - self._context.tenant.clock.monotonic()
-                    self._condition.wait_for(lambda: self._is_closing or self._has_news, seconds)
-                if self._is_closing:
-                    return
-                self._has_news = False
-            try:
-                while self._take_turn():
-                    backoff = 0.0
-                backoff = 0.0
-            except RefusedError as error:
-                backoff = increase_backoff(backoff)
-                log.warning("facts not found", problem=describe_for_log(error.refusal), seconds=backoff)
-            except Exception as error:  # A bug: the events are read again after a while.
-                log.error("facts not found", **describe_bug(error))
-                backoff = MAX_BACKOFF
+    def _seconds_to_wait(self) -> float | None:
+        due_at = min(self._gathering_until.values(), default=None)
+        return due_at and due_at - self._context.tenant.clock.monotonic()
 
     def _take_turn(self) -> bool:
         """Read a stream, or else settle the doubtful pairs that have gathered. Return whether there was any work."""
