@@ -34,7 +34,8 @@ def parse_events(context: StepContext, batch: Batch) -> InTurns[None]:
     """Parse what people say in the events that have or get a memory, if there is a parser."""
     if parser := context.tenant.parser:
         spoken = [event for event in batch.events_with_memories if is_from_person(event) or is_section(event)]
-        parses = unwrap((yield from parser.parse_in_turns([read_content(event) for event in spoken])))
+        texts = [read_content(event) for event in spoken]
+        parses = unwrap((yield from parser.parse_in_turns(texts, skips_small_talk=True)))
         batch.parses = {event.id: parsed for event, parsed in zip(spoken, parses, strict=True)}
 
 

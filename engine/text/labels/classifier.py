@@ -1,7 +1,7 @@
 """The classifier of sentences: a logistic regression for each label, on a sentence's words and its stored vector.
 
 The weights are in the files beside this one: one for each local embedder, and one for words alone. Format 1 is NumPy's
-`npz` with the arrays of `Weights`. Nothing that is stored depends on them, so a release may replace them.
+`npz` with the arrays of `Weights`. No stored format depends on them, so a release may replace them.
 """
 
 from dataclasses import dataclass

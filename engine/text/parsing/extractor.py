@@ -100,7 +100,7 @@ class ParserFactExtractor:
                 yield replace(converted, ends=(), exclusivity="none")
 
     def _create_reader(self, speech: Speech, content: str) -> TextReader:
-        (parsed,) = unwrap(self.parser.parse([content]))
+        (parsed,) = unwrap(self.parser.parse([content], skips_small_talk=True))
         return TextReader(replace(speech, text=speech.text[:MAX_PARSED_CHARACTERS]), parsed)
 
     def _find_antecedents(self, previous: ItemState, speech: Speech) -> Antecedents:

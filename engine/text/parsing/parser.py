@@ -15,6 +15,7 @@ from engine.text.english.grammar import SHORT_FORMS
 from engine.text.parsing.model_files import PACKAGE, TESTED_VERSION, identify_version
 from engine.text.parsing.paragraphs import MASK_AS_WORD, is_english, split_paragraphs
 from engine.text.parsing.repairs import repair_parse
+from engine.text.parsing.small_talk import is_small_talk
 from engine.text.parsing.tree import ParsedText, Sentence, Token
 from engine.turns import TURN_CHARACTERS, InTurns, finish
 from memql.errors import Refusal, unavailable
@@ -41,7 +42,7 @@ class Parser:
         self._pipeline: Language | None = None
         self._dictionary: frozenset[str] = frozenset()
         self._lock = threading.Lock()
-        self._parsed: WeakValueDictionary[str, ParsedText] = WeakValueDictionary()
+        self._parsed: WeakValueDictionary[tuple[str, bool], ParsedText] = WeakValueDictionary()
         """The results that a caller still has. So the steps of one batch share them, and no text stays after it."""
 
     @property
@@ -66,14 +67,14 @@ class Parser:
                     self.problem = unavailable("PARSER_UNAVAILABLE", message, _INSTALL_HINT)
             return self.problem
 
-    def parse(self, texts: Sequence[str]) -> list[ParsedText] | Refusal:
+    def parse(self, texts: Sequence[str], *, skips_small_talk: bool = False) -> list[ParsedText] | Refusal:
         """Return the sentences of each text, or a refusal if the model can't be loaded."""
-        return finish(self.parse_in_turns(texts))
+        return finish(self.parse_in_turns(texts, skips_small_talk=skips_small_talk))
 
-    def parse_in_turns(self, texts: Sequence[str]) -> InTurns[list[ParsedText] | Refusal]:
+    def parse_in_turns(self, texts: Sequence[str], *, skips_small_talk: bool) -> InTurns[list[ParsedText] | Refusal]:
         """Do the same as `parse`, with a turn for each few paragraphs."""
         with self._lock:
-            results = {text: parsed for text in texts if (parsed := self._parsed.get(text))}
+            results = {text: parsed for text in texts if (parsed := self._parsed.get((text, skips_small_talk)))}
         sentences: dict[str, list[Sentence]] = {text: [] for text in texts if text not in results}
         foreign: dict[str, list[tuple[int, int]]] = {text: [] for text in sentences}
         calls: list[list[tuple[str, int, str]]] = []
@@ -82,6 +83,8 @@ class Parser:
             for start, paragraph in split_paragraphs(text[:MAX_PARSED_CHARACTERS]):
                 if not is_english(paragraph):
                     foreign[text].append((start, start + len(paragraph)))
+                    continue
+                if skips_small_talk and is_small_talk(paragraph):
                     continue
                 if characters >= TURN_CHARACTERS:
                     calls.append([])
@@ -96,7 +99,7 @@ class Parser:
             self._parse_paragraphs(call, sentences)
         with self._lock:
             for text, found in sentences.items():
-                results[text] = self._parsed[text] = ParsedText(found, foreign[text])
+                results[text] = self._parsed[text, skips_small_talk] = ParsedText(found, foreign[text])
         return [results[text] for text in texts]
 
     def _parse_paragraphs(self, paragraphs: Sequence[tuple[str, int, str]], results: dict[str, list[Sentence]]) -> None:
@@ -150,6 +153,7 @@ def _load_pipeline(directory: Path) -> "Language":
     try:
         import spacy
         from spacy.tokenizer import Tokenizer  # type: ignore[import-not-found]
+        from thinc.api import use_ops
     finally:
         if is_first_import:
             sys.modules.pop(_INFO_MODULE, None)
@@ -158,7 +162,10 @@ def _load_pipeline(directory: Path) -> "Language":
     warnings.filterwarnings("ignore", r"\[W095\]")
     # The model's files replace all rules of the tokenizer, so those of the default one need not be compiled.
     spacy.util.registry.tokenizers.register("memql.empty", func=lambda: lambda pipeline: Tokenizer(pipeline.vocab))
-    return spacy.load(directory, exclude=["senter"], config={"nlp": {"tokenizer": {"@tokenizers": "memql.empty"}}})
+    config = {"nlp": {"tokenizer": {"@tokenizers": "memql.empty"}}}
+    # spaCy's own library for matrices has no fast code for many processors, and then takes twice as long as NumPy.
+    with use_ops("numpy", use_blis=False):
+        return spacy.load(directory, exclude=["senter"], config=config)
 
 
 def _join_sentences(document: "Doc") -> list["Span"]:
