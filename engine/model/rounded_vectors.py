@@ -31,8 +31,7 @@ def pack_vectors(vectors: NDArray[np.float32]) -> NDArray[np.void] | None:
 
 def are_rounded(vectors: NDArray[np.float32]) -> NDArray[np.bool_]:
     """Return for each vector whether rounding leaves its numbers as they are."""
-    is_rounded: NDArray[np.bool_] = np.equal(round_vectors(vectors), vectors).all(axis=1)
-    return is_rounded
+    return np.asarray(np.equal(round_vectors(vectors), vectors).all(axis=1))
 
 
 def unpack_vectors(packed: NDArray[np.void]) -> NDArray[np.float32]:
