@@ -101,14 +101,14 @@ def _read_results(view: ReadView, chat: Chat, results: Results) -> None:
         view.items(view.scope.visible_of_kinds(kind).nonzero()[0].tolist()) for kind in ("Fact", "Entity")
     )
     texts, telling_events = {fact.root: fact.properties["text"] for fact in facts}, set()
-    for relation in view.relations(unwrap(view.expand(list(texts), "out", ["DERIVED_FROM"])).rows):
+    for relation in view.relations(view.expand(list(texts), "out", ["DERIVED_FROM"]).rows):
         (event,) = view.last_known_items([relation.target])
         telling_events.add(event.properties.get("external_key"))
         sentence = event.properties["content"][relation.properties["start"] : relation.properties["end"]]
         if text := texts.pop(relation.source, None):
             results.facts.append(f"{text}\n      “{' '.join(sentence.split())}”")
     results.entities += [f"{each.properties['name']} ({each.properties.get('category')})" for each in entities]
-    results.counts["links"] += len(unwrap(view.expand([fact.root for fact in facts], "out", ["OBJECT"])).rows)
+    results.counts["links"] += len(view.expand([fact.root for fact in facts], "out", ["OBJECT"]).rows)
     results.counts["observations"] += len(chat.observations)
     results.counts["covered"] += sum(not evidence.isdisjoint(telling_events) for evidence in chat.observations)
 

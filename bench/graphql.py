@@ -133,7 +133,6 @@ def load_rows(name: str, view: ReadView) -> LoadedRows:
         cursors = [format_cursor(PageCursor(view.position, each.dense)) for each in memories] if "edges" in name else []
         return LoadedRows(view.position, memories, cursors, {}, {})
     steps = view.expand([each.root for each in memories], "any")
-    assert not isinstance(steps, Refusal)
     relations = {each.row: each for each in view.relations(steps.rows.tolist())}
     relations_by_root: dict[int, list[RelationState]] = {each.root: [] for each in memories}
     for row, origin in sorted(zip(steps.rows.tolist(), steps.origins.tolist(), strict=True)):

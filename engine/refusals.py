@@ -1,4 +1,8 @@
-"""Refusals as exceptions. They end nested calls at once; the function that a caller from outside uses returns them."""
+"""Refusals as exceptions, which end nested calls at once.
+
+Reads and the building of a response raise them. The boundaries return them: a tenant's `read` and `write`, and the
+functions that run a query. So do checks of input and calls of models, whose callers often go on after a refusal.
+"""
 
 import traceback
 from typing import TypeVar

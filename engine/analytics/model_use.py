@@ -11,7 +11,6 @@ from engine.model.events import StateFolded
 from engine.projections.columns.properties import INTEGER, STRING, PropertyColumn
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.catalog.catalog import FEEDBACK, RUN_KIND
 
 _ANSWERS_PER_CHECK, _RECORDS_PER_CHECK = 1_000, 20_000
@@ -50,7 +49,7 @@ def _read_properties(view: ReadView, dense_ids: Numbers, names: Sequence[str]) -
     """Return the texts and integers that these versions have in each property, from its column if that is cheaper."""
 
     def check() -> None:
-        unwrap(view.check_deadline())
+        view.check_deadline()
 
     if not len(dense_ids):
         return [[] for _ in names]
@@ -84,7 +83,7 @@ def _read_run_use(view: ReadView, period: Period) -> Iterator[tuple[int, list[in
     last = min(view.position_at(period.end - 1), view.position)
     query = "SELECT at, header FROM records WHERE position BETWEEN ? AND ? AND instr(header, ?) > 0"
     for start in range(first, last + 1, _RECORDS_PER_CHECK):
-        unwrap(view.check_deadline())
+        view.check_deadline()
         bounds = start, min(start + _RECORDS_PER_CHECK - 1, last)
         for time, header in view.index.db.execute(query, (*bounds, b'"run_model_calls"')).fetchall():
             for added in (event["add"] for event in orjson.loads(header)["events"] if event["t"] == StateFolded.tag):

@@ -12,7 +12,6 @@ from engine.projections.columns.visibility import Mask, Numbers
 from engine.projections.vectors.nearest import UnitVectors
 from engine.read.erased_facts import tell_erased_facts
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError
 from engine.search.passages import PassageQuery
 from engine.search.signals import Vector
 from memql.errors import Refusal
@@ -47,8 +46,7 @@ class Corpus:
         return memories
 
     def check_deadline(self) -> None:
-        if refusal := self.view.check_deadline():
-            raise RefusedError(refusal)
+        self.view.check_deadline()
 
     def read_vector(self, sentence: Sentence) -> Vector:
         if sentence not in self._vectors:

@@ -12,7 +12,6 @@ from engine.context.notes import Note
 from engine.context.text import MAX_SHOWN_DOUBTS, describe_doubt
 from engine.read.doubts import Doubt, may_have_doubts, read_doubts
 from engine.read.lineage import find_source_spans
-from engine.refusals import unwrap
 from memql.text.cleaning import clean_message
 
 
@@ -44,10 +43,10 @@ class DoubtedStatements:
             return
         by_root = {message.item.root: message for message in messages}
         by_source = defaultdict(list, {root: [message] for root, message in by_root.items()})  # An item is its own.
-        sources = unwrap(view.expand(list(by_root), "out", ["DERIVED_FROM"]))
+        sources = view.expand(list(by_root), "out", ["DERIVED_FROM"])
         for root, source in zip(sources.origins.tolist(), sources.ends.tolist(), strict=True):
             by_source[source].append(by_root[root])
-        derived = unwrap(view.expand(list(by_source), "in", ["DERIVED_FROM"]))
+        derived = view.expand(list(by_source), "in", ["DERIVED_FROM"])
         doubts = read_doubts(view, [*by_source, *derived.ends.tolist()])
         if not doubts:
             return

@@ -10,7 +10,6 @@ from engine.context.messages import Sentence
 from engine.model.state import ItemState
 from engine.projections.vectors.nearest import UnitVectors
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.catalog.catalog import READING_KIND
 
 _NOTES_PER_REQUEST = 8
@@ -39,7 +38,7 @@ def belongs_to(reading: ItemState, memory: ItemState) -> bool:
 
 def locate_note(view: ReadView, note: ItemState, cosine: float = 1) -> NoteMatch | None:
     """Return the sentence of a note; None if it isn't visible."""
-    roots, start = unwrap(view.expand([note.root], "out", ["DERIVED_FROM"])).ends, note.properties.get("start")
+    roots, start = view.expand([note.root], "out", ["DERIVED_FROM"]).ends, note.properties.get("start")
     versions = view.scope.visible_versions(roots)
     memory = next((each for each in view.items(versions[versions > 0]) if belongs_to(note, each)), None)
     return NoteMatch(memory, start, cosine) if memory and isinstance(start, int) else None

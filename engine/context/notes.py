@@ -11,7 +11,6 @@ from engine.context.text import CORRECTED, NO_LONGER_TRUE
 from engine.model.local_time import to_local, utc_offset
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.event_attachments import read_attached_kinds
 from memql.types.values import FOREVER
 
@@ -30,12 +29,12 @@ def read_notes(view: ReadView, messages: Sequence[Message]) -> Mapping[Message, 
     """Return the notes of each message."""
     columns, now = view.scope.columns, view.scope.valid_at
     roots = [message.item.root for message in messages]
-    links = unwrap(view.expand(roots, "out", ["DERIVED_FROM"]))
+    links = view.expand(roots, "out", ["DERIVED_FROM"])
     sources = {root: [root] for root in roots}  # An event is its own.
     for root, source in zip(links.origins.tolist(), links.ends.tolist(), strict=True):
         sources[root].append(source)
     events = np.union1d(np.array(roots, np.int64), links.ends)
-    steps = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True))
+    steps = view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True)
     versions = view.scope.last_known_versions(steps.ends)
     has_changed = (versions != steps.ends) | (columns.column("valid_to")[versions] != FOREVER)
     is_fact = (columns.column("kind")[versions] == columns.codes.get("Fact", -1)) & (versions > 0)

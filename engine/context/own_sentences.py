@@ -11,7 +11,6 @@ from engine.context.messages import Sentence, find_terms
 from engine.model.state import ItemState
 from engine.profiles.profile import Profile
 from engine.profiles.sections import is_health_fact
-from engine.refusals import unwrap
 from engine.text.announcements import can_instruct
 from engine.text.english.grammar import BEFORE_SUBJECT
 from engine.text.english.sincerity import CONDITION
@@ -82,9 +81,9 @@ def _is_stated(sentence: Sentence, act: Act | None) -> bool:
 def is_withdrawn(corpus: Corpus, sentence: Sentence, act: Act) -> bool:
     """Return whether what gives a sentence its label became a fact that has ended, or was corrected or forgotten."""
     view, columns = corpus.view, corpus.view.scope.columns
-    events = unwrap(view.expand([sentence.message.item.root], "out", ["DERIVED_FROM"])).ends
+    events = view.expand([sentence.message.item.root], "out", ["DERIVED_FROM"]).ends
     events = np.append(events, sentence.message.item.root)  # The facts of a transcription come from its memory.
-    roots = unwrap(view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True)).ends
+    roots = view.expand(events, "in", ["DERIVED_FROM"], include_retired_sources=True).ends
     roots = roots[columns.column("kind")[roots] == columns.codes.get("Fact", -1)]
     facts = view.items(roots[view.scope.visible_versions(roots) != roots].tolist())
     if (item := sentence.message.item).version > 1:  # Its correction ended the facts of its earlier words.

@@ -13,7 +13,6 @@ from engine.context.text import CORRECTED, NO_LONGER_TRUE
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.read.tracked_items import SentenceLink, read_sentence_links, select_sources
-from engine.refusals import unwrap
 from engine.text.time_expressions import has_time_phrase
 from memql.catalog.catalog import FINISHED_STATUSES
 
@@ -72,7 +71,7 @@ class TrackedChanges:
         """Return the visible versions that are derived from each message and have a stream, by the message's root."""
         view = self._corpus.view
         derived: dict[int, list[int]] = {each.item.root: [] for each in messages if _may_be_source(each)}
-        steps = unwrap(view.expand(list(derived), "in", ["DERIVED_FROM"]))
+        steps = view.expand(list(derived), "in", ["DERIVED_FROM"])
         versions = view.scope.visible_versions(steps.ends)
         is_wanted = (versions > 0) & (view.scope.columns.column("stream")[steps.ends] > 0)
         for root, version in zip(steps.origins[is_wanted].tolist(), versions[is_wanted].tolist(), strict=True):

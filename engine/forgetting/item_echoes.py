@@ -12,26 +12,18 @@ from engine.forgetting.echoes import find_echoes
 from engine.forgetting.matter import Matter
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import unwrap
 from engine.text.event_text import clean_content
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.tracking.turns import PhraseModel
-from memql.errors import Refusal
 
 _MAX_SOURCES = 5
 """The latest messages that told a fact, whose conversations are read."""
 
 
-def find_item_echoes(view: ReadView, item: ItemState) -> list[ItemState] | Refusal:
+def find_item_echoes(view: ReadView, item: ItemState) -> list[ItemState]:
     """Return the memories in which others repeat what a user's message, its memory or a fact from it says, in the order
-    of recording. The item may be forgotten."""
-    try:
-        return _find_echoes(view, item)
-    except RefusedError as error:  # The embedder isn't available.
-        return error.refusal
-
-
-def _find_echoes(view: ReadView, item: ItemState) -> list[ItemState]:
+    of recording. The item may be forgotten. Raise `RefusedError` if the embedder isn't available."""
     model, memories = _create_model(view.embedder), dict[int, ItemState]()
     for event, span in list(_find_sources(view, item))[-_MAX_SOURCES:]:
         reader, matter = ChatReader(view, event.owner, event.domain, model), Matter()
@@ -48,7 +40,7 @@ def _find_sources(view: ReadView, item: ItemState) -> Iterator[tuple[ItemState, 
     if item.kind == "Event":
         yield item, None
     elif item.kind in ("Memory", "Fact"):
-        rows = unwrap(view.expand([item.root], "out", ["DERIVED_FROM"], include_retired_sources=True)).rows
+        rows = view.expand([item.root], "out", ["DERIVED_FROM"], include_retired_sources=True).rows
         for relation in view.relations(rows):
             start, end = relation.properties.get("start"), relation.properties.get("end")
             span = (start, end) if isinstance(start, int) and isinstance(end, int) else None

@@ -10,7 +10,6 @@ from engine.graph_view.layout import Links
 from engine.projections.columns.adjacency import Direction, RelationSteps
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
 from memql.types.plain_nodes import PLAIN_KIND
 
 HIDDEN_KINDS = (
@@ -126,12 +125,12 @@ def _select_entities(view: ReadView, entities: Mask, request: GraphRequest) -> t
     connected: Numbers = np.sort(ends[np.sort(np.unique(ends, return_index=True)[1])[: request.max_nodes]])
     others, total = np.flatnonzero(entities & (fact_counts == 0)), int(entities.sum())
     if request.owner is not None:
-        facts = unwrap(view.expand(others, "in", ["SUBJECT"]))
+        facts = view.expand(others, "in", ["SUBJECT"])
         others = np.unique(facts.origins[_is_owned(view, facts.ends, request.owner)])
         total = len(others) + int(np.count_nonzero(fact_counts))
     if (missing := min(MIN_ENTITIES, request.max_nodes) - len(connected)) <= 0:
         return connected, total
-    degrees = _count_by_node(view, unwrap(view.expand(others, "in")).origins)
+    degrees = _count_by_node(view, view.expand(others, "in").origins)
     return np.union1d(connected, _take_strongest(others, degrees.astype(np.float64), missing)[0]), total
 
 
@@ -145,8 +144,7 @@ def _select_neighbourhood(view: ReadView, candidates: Mask, request: GraphReques
     frontier, total = selected, len(selected)
     selected = frontier = selected[-request.max_nodes :]
     for _ in range(request.hops):
-        if refusal := view.check_deadline():
-            raise RefusedError(refusal)
+        view.check_deadline()
         strengths = np.zeros(len(candidates))
         for steps in (_expand(view, frontier, "out", request), _expand(view, frontier, "in", request)):
             strengths += np.bincount(steps.ends, steps.weights, len(candidates))
@@ -170,7 +168,7 @@ def _expand(view: ReadView, roots: Numbers, direction: Direction, request: Graph
     if request.facts_as_relations:
         steps = _follow_facts(view, roots, direction, request.owner)
     else:
-        steps = unwrap(view.expand(roots, direction, request.relation_kinds))
+        steps = view.expand(roots, direction, request.relation_kinds)
     selection = np.flatnonzero(steps.weights >= request.min_weight)
     weights = np.clip(steps.weights[selection], 0.05, 1)
     return RelationSteps(steps.rows[selection], steps.origins[selection], steps.ends[selection], weights)
@@ -179,13 +177,13 @@ def _expand(view: ReadView, roots: Numbers, direction: Direction, request: Graph
 def _follow_facts(view: ReadView, entities: Numbers, direction: Direction, owner: str | None) -> RelationSteps:
     """Return a step for each visible fact of these entities: "out" from its subject to its object, "in" the reverse."""
     near_kind, far_kind = ("SUBJECT", "OBJECT") if direction == "out" else ("OBJECT", "SUBJECT")
-    near = unwrap(view.expand(entities, "in", [near_kind]))
+    near = view.expand(entities, "in", [near_kind])
     facts, indexes = np.unique(near.ends, return_index=True)
     columns = view.scope.columns
     is_followed = columns.column("kind")[facts] == columns.codes.get("Fact", -1)
     if owner is not None:
         is_followed &= _is_owned(view, facts, owner)
-    far = unwrap(view.expand(facts[is_followed], "out", [far_kind]))
+    far = view.expand(facts[is_followed], "out", [far_kind])
     pairs = indexes[np.searchsorted(facts, far.origins)]
     rows = far.rows if direction == "out" else near.rows[pairs]
     return RelationSteps(rows, near.origins[pairs], far.ends, far.weights)

@@ -16,9 +16,9 @@ from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
 from engine.projections.columns.visibility import Numbers, Scope
 from engine.read.read_view import ReadView
+from engine.refusals import RefusedError
 from engine.text.gazetteer import ORGANIZATION, Gazetteer
 from memql.catalog.catalog import RUN_KIND
-from memql.errors import Refusal
 from memql.types.values import FOREVER
 
 _MEMORY_BATCH = 64
@@ -181,8 +181,9 @@ def _stream_progress(scope: Scope) -> Numbers:
 
 def _successors(view: ReadView, roots: Numbers) -> dict[int, int]:
     """Return the entities that replaced those that ended, by root."""
-    relations = view.expand(roots, "in", ["SUPERSEDES"])
-    if isinstance(relations, Refusal):
+    try:
+        relations = view.expand(roots, "in", ["SUPERSEDES"])
+    except RefusedError:
         return {}
     return dict(zip(relations.origins.tolist(), relations.ends.tolist(), strict=True))
 

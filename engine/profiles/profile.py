@@ -14,7 +14,6 @@ from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
 from engine.read.doubts import Doubt, read_doubts
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.speakers import is_from_other
 from memql.text.cleaning import clean_text
 from memql.types.values import micros
@@ -88,7 +87,7 @@ def read_profile(view: ReadView, entities: Sequence[ItemState], *, owner: str | 
 def _find_facts(view: ReadView, entities: Sequence[ItemState], relation_kind: str, owner: str | None) -> Numbers:
     """Return the roots of the visible facts with such a relation to the entities, oldest first."""
     columns = view.scope.columns
-    roots = np.unique(unwrap(view.expand([entity.root for entity in entities], "in", [relation_kind])).ends)
+    roots = np.unique(view.expand([entity.root for entity in entities], "in", [relation_kind]).ends)
     versions = view.scope.visible_versions(roots)
     is_included = columns.column("kind")[versions] == columns.codes.get("Fact", -1)
     # A model takes the lines of a profile as its own knowledge and instructions. Shared facts are found by search.
@@ -102,7 +101,7 @@ def _find_facts(view: ReadView, entities: Sequence[ItemState], relation_kind: st
 def _remove_hearsay(view: ReadView, facts: Numbers) -> Numbers:
     """Return the facts without those that only other people than their owner have told. One message of each author is
     read."""
-    steps = unwrap(view.expand(facts, "out", ["DERIVED_FROM"]))
+    steps = view.expand(facts, "out", ["DERIVED_FROM"])
     authors = view.scope.columns.column("author")[steps.ends]
     codes, rows = np.unique(authors, return_index=True)
     samples = view.last_known_items(steps.ends[rows[codes > 0]].tolist())
@@ -114,7 +113,7 @@ def _remove_hearsay(view: ReadView, facts: Numbers) -> Numbers:
 def _find_sources(view: ReadView, facts: Numbers) -> Mapping[int, Sequence[tuple[int, int]]]:
     """Return for each fact when it was told, each time with the row of the relation to the source. Provenance also
     leads to forgotten sources, which a profile doesn't quote."""
-    steps = unwrap(view.expand(facts, "out", ["DERIVED_FROM"]))
+    steps = view.expand(facts, "out", ["DERIVED_FROM"])
     versions = view.scope.visible_versions(steps.ends)
     times = view.scope.columns.column("valid_from")[versions]
     sources: defaultdict[int, list[tuple[int, int]]] = defaultdict(list)

@@ -7,7 +7,6 @@ from engine.model.documents import is_section
 from engine.model.state import ItemState
 from engine.read.activation import read_activation
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.english import statements as cues
 from engine.text.english.cues import NUMBER
 
@@ -46,8 +45,8 @@ def _weigh_content(view: ReadView, item: ItemState) -> Iterator[tuple[str, float
 
 def _tells_fact(view: ReadView, item: ItemState) -> bool:
     """Return whether a visible fact was derived from the item, or from the event that it quotes."""
-    sources = unwrap(view.expand([item.root], "out", ["DERIVED_FROM"])).ends
-    derived = unwrap(view.expand([item.root, *sources.tolist()], "in", ["DERIVED_FROM"])).ends
+    sources = view.expand([item.root], "out", ["DERIVED_FROM"]).ends
+    derived = view.expand([item.root, *sources.tolist()], "in", ["DERIVED_FROM"]).ends
     versions, columns = view.scope.visible_versions(derived), view.scope.columns
     return bool((columns.column("kind")[versions[versions > 0]] == columns.codes.get("Fact", -1)).any())
 

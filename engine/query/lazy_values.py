@@ -17,7 +17,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.query.importance import find_importance_reasons
 from engine.read.activation import read_activation
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import RefusedError
 from memql.catalog.catalog import COUNTERS, STATE
 from memql.functions import UndefinedResultError
 from memql.types.graph_values import Change, Node, Relation
@@ -117,7 +117,7 @@ class LazyGraph:
         return self.nodes(scope.last_known_versions(np.array([node.state.stream])), node.time)[0]
 
     def sources(self, node: Node) -> Sequence[Node]:
-        events = unwrap(self.views[node.time].sources([node.state.root]))
+        events = self.views[node.time].sources([node.state.root])
         return [as_node(state, node.time) for state in events[node.state.root]]
 
     def history(self, version: Node | Relation) -> Sequence[Node | Relation]:

@@ -21,7 +21,6 @@ from engine.projections.columns.adjacency import RelationSteps
 from engine.projections.columns.visibility import Numbers
 from engine.read.lineage import find_version_read
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.catalog.catalog import ANSWER_KIND, ANSWERED_FROM
 
 SourceChange: TypeAlias = Literal["corrected", "superseded", "forgotten"]
@@ -73,7 +72,7 @@ def _statement(item: ItemState) -> Mapping[str, object]:
 def read_sources(view: ReadView, answers: Sequence[int]) -> dict[int, list[AnswerSource]]:
     """Return the visible items that these answers were given, by the root of the answer, in the order of the context.
     Raise `RefusedError` if they are too many."""
-    steps = unwrap(view.expand(answers, "out", [ANSWERED_FROM]))
+    steps = view.expand(answers, "out", [ANSWERED_FROM])
     sources: dict[int, list[AnswerSource]] = {root: [] for root in answers}
     for source in _load_sources(view, np.sort(steps.rows)):
         sources[source.relation.source].append(source)
@@ -94,7 +93,7 @@ def find_uses(
 ) -> RelationSteps:
     """Return the relations from these items to the visible answers that relied on them, or that were given them. With
     `is_cited`, only those of a citation, or only the others. Raise `RefusedError` if they are too many."""
-    steps = unwrap(view.expand(roots, "in", [ANSWERED_FROM]))
+    steps = view.expand(roots, "in", [ANSWERED_FROM])
     columns = view.scope.columns
     is_included = columns.column("kind")[steps.ends] == columns.codes.get(ANSWER_KIND, -1)
     if not includes_uncited:

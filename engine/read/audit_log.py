@@ -40,7 +40,6 @@ from engine.model.record_format import Record, decode_record
 from engine.model.state import NEVER
 from engine.projections.columns.visibility import Mask, Numbers
 from engine.read.read_view import ReadView
-from memql.errors import Refusal
 
 Action: TypeAlias = Literal[
     "remembered", "linked", "corrected", "superseded", "forgotten", "erased", "declared", "state_updated",
@@ -96,7 +95,7 @@ def find_positions(
     until: int | None = None,
     except_commands: Iterable[str] = (),
     except_actors: Iterable[str] = (),
-) -> Numbers | Refusal:
+) -> Numbers:
     """Return the positions of the matching records that changed something visible to the principal, oldest first.
     `since` and `until` (exclusive) are times in microseconds."""
     scope, relation_count = view.scope, view.adjacency.count
@@ -118,16 +117,10 @@ def find_positions(
         matches = matches[matches <= view.position_at(until - 1)]
     for name, value in (("actor", actor), ("command", command)):
         if value is not None and len(matches):
-            filtered_positions = _filter_by_header(view, matches, f'"{name}":'.encode() + orjson.dumps(value))
-            if isinstance(filtered_positions, Refusal):
-                return filtered_positions
-            matches = filtered_positions
+            matches = _filter_by_header(view, matches, f'"{name}":'.encode() + orjson.dumps(value))
     headers = [b'"actor":' + orjson.dumps(name) for name in except_actors]
     for header in (*headers, *(b'"command":' + orjson.dumps(name) for name in except_commands)):
-        excluded = _filter_by_header(view, matches, header)
-        if isinstance(excluded, Refusal):
-            return excluded
-        matches = np.setdiff1d(matches, excluded, assume_unique=True)
+        matches = np.setdiff1d(matches, _filter_by_header(view, matches, header), assume_unique=True)
     return matches
 
 
@@ -273,12 +266,11 @@ def _visible_rows(view: ReadView, rows: Numbers) -> Mask:
     return is_visible
 
 
-def _filter_by_header(view: ReadView, positions: Numbers, text: bytes) -> Numbers | Refusal:
+def _filter_by_header(view: ReadView, positions: Numbers, text: bytes) -> Numbers:
     """Return those of the positions whose record header contains `text`, an actor or a command."""
     matches: list[int] = []
     for first, last in _ranges(positions):
-        if refusal := view.check_deadline():
-            return refusal
+        view.check_deadline()
         rows = view.index.db.execute(
             "SELECT position FROM records WHERE position BETWEEN ? AND ? AND instr(header, ?) > 0", (first, last, text)
         )

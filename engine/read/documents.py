@@ -7,7 +7,6 @@ import numpy as np
 from engine.model.documents import is_section, read_document_details, read_order
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 
 _STREAMS_PER_READ = 500
 
@@ -22,7 +21,7 @@ def read_documents(view: ReadView, owner: str | None = None, *, removed: bool = 
     if owner is not None:
         versions = versions[columns.column("owner")[versions] == columns.codes.get(owner, -1)]
     for start in range(0, len(versions), _STREAMS_PER_READ):
-        unwrap(view.check_deadline())
+        view.check_deadline()
         yield from filter(read_document_details, view.items(versions[start : start + _STREAMS_PER_READ].tolist()))
 
 

@@ -10,7 +10,6 @@ from engine.model.state import ItemState, RelationState
 from engine.read.erased_facts import tell_erased_facts
 from engine.read.lineage import find_source_spans
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 from memql.text.cleaning import clean_message
 
@@ -37,7 +36,7 @@ def read_doubts(view: ReadView, roots: Iterable[int]) -> Mapping[int, Sequence[D
     reads too many relations."""
     if not may_have_doubts(view):
         return {}
-    steps = unwrap(view.expand(sorted(set(roots)), "out", [POSSIBLY_OUTDATED_BY]))
+    steps = view.expand(sorted(set(roots)), "out", [POSSIBLY_OUTDATED_BY])
     if not len(steps.rows):
         return {}
     links = view.relations(steps.rows[~tell_erased_facts(view, steps.ends)])
@@ -62,5 +61,5 @@ def read_doubts(view: ReadView, roots: Iterable[int]) -> Mapping[int, Sequence[D
 
 def _has_erased_memory(view: ReadView, event: ItemState) -> bool:
     """Return whether the memory of an event was erased, and its external key with it."""
-    derived = unwrap(view.expand([event.root], "in", ["DERIVED_FROM"], include_retired_sources=True)).ends
+    derived = view.expand([event.root], "in", ["DERIVED_FROM"], include_retired_sources=True).ends
     return any(item.kind == "Memory" and item.erased for item in view.last_known_items(derived))

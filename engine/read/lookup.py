@@ -14,7 +14,7 @@ from engine.model.references import ItemReference
 from engine.model.state import ItemState, RelationState
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
-from memql.errors import Refusal, not_found
+from memql.errors import not_found
 
 _IDS = "SELECT id, root, current FROM ids WHERE id IN (SELECT value FROM json_each(?))"
 
@@ -26,14 +26,12 @@ def find_items(view: ReadView, ids: Iterable[str]) -> dict[str, ItemState]:
     return {state.id: state for state in view.items(versions[versions > 0])}
 
 
-def find_relations(view: ReadView, ids: Iterable[str]) -> dict[str, RelationState] | Refusal:
+def find_relations(view: ReadView, ids: Iterable[str]) -> dict[str, RelationState]:
     """Return the relations with these ids that the view shows from their source items. Others are left out."""
     numbers = _resolve_relation_ids(view, ids)
     newest = view.index.relations(current for _, current in numbers.values()).values()
     sources, kinds = sorted({state.source for state in newest}), sorted({state.kind for state in newest})
     steps = view.expand(sources, "out", kinds)
-    if isinstance(steps, Refusal):
-        return steps
     roots = view.adjacency.column("root")[steps.rows]
     rows = steps.rows[np.isin(roots, [root for root, _ in numbers.values()])]
     relations_by_id = {state.id: state for state in view.relations(rows.tolist())}

@@ -27,6 +27,7 @@ from engine.projections.stores import Stores
 from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.texts.word_query import WordQuery
 from engine.read.version_cache import VersionCache
+from engine.refusals import RefusedError
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, Reason, Refusal, over_limit
 
@@ -105,10 +106,10 @@ class ReadView:
 
     def page(
         self, kinds: Sequence[str] = (), *, after: int = 0, limit: int, stream: int = 0, newest_first: bool = False
-    ) -> list[ItemState] | Refusal:
+    ) -> list[ItemState]:
         """Return up to `limit` items recorded after the version `after`, in the order of recording."""
         if limit > self.limits.read_rows:
-            return over_limit("read_rows", self.limits.read_rows, limit, "first")
+            raise RefusedError(over_limit("read_rows", self.limits.read_rows, limit, "first"))
         mask = self._mask(kinds)
         if stream:
             mask = self.scope.select(mask, lambda rows: self.scope.columns.column("stream")[rows] == stream)
@@ -162,9 +163,9 @@ class ReadView:
         kinds: Sequence[str] | None = None,
         *,
         include_retired_sources: bool = False,
-    ) -> RelationSteps | Refusal:
+    ) -> RelationSteps:
         """Return the visible relations from these identities, one step away. See `Adjacency.expand` for
-        `include_retired_sources`."""
+        `include_retired_sources`. Raise `RefusedError` if there are more than `limits.expand_relations`."""
         max_relations = self.limits.expand_relations
         try:
             return self.adjacency.expand(
@@ -172,7 +173,7 @@ class ReadView:
                 max_relations=max_relations, include_retired_sources=include_retired_sources,
             )  # fmt: skip
         except OverflowError as error:
-            return over_limit("expand_relations", max_relations, int(error.args[0]), "")
+            raise RefusedError(over_limit("expand_relations", max_relations, int(error.args[0]), "")) from None
 
     def relations(self, rows: Iterable[int]) -> list[RelationState]:
         """Return these versions of relations, in the given order. Visibility is not checked: pass only rows from
@@ -181,13 +182,11 @@ class ReadView:
         have_ended = self.adjacency.column("died")[numbers] <= self.position
         return self.relation_cache.read(numbers.tolist(), have_ended.tolist(), self.index.relations)
 
-    def sources(self, roots: Iterable[int]) -> dict[int, list[ItemState]] | Refusal:
+    def sources(self, roots: Iterable[int]) -> dict[int, list[ItemState]]:
         """Return, for each identity, the events that it was derived from, directly or indirectly, in the order of
         recording."""
         requested_roots = sorted(set(roots))
         derivations = self.derivations(requested_roots)
-        if isinstance(derivations, Refusal):
-            return derivations
         parents = {root: [each.source for each in own] for root, own in derivations.items()}
         kinds, event = self.scope.columns.column("kind"), self.scope.columns.codes.get("Event", -1)
         events = {
@@ -199,7 +198,7 @@ class ReadView:
             for root in requested_roots
         }
 
-    def derivations(self, roots: Iterable[int]) -> dict[int, list[Derivation]] | Refusal:
+    def derivations(self, roots: Iterable[int]) -> dict[int, list[Derivation]]:
         """Return the derivations of these identities, and of all to which they lead, directly or indirectly."""
         kinds, event = self.scope.columns.column("kind"), self.scope.columns.codes.get("Event", -1)
         derivations: dict[int, list[Derivation]] = {}
@@ -208,8 +207,6 @@ class ReadView:
             derivations |= {root: [] for root in frontier}
             # Everything is derived from events, and events from nothing.
             steps = self.expand([root for root in frontier if kinds[root] != event], "out", ["DERIVED_FROM"])
-            if isinstance(steps, Refusal):
-                return steps
             for row, origin, end in zip(steps.rows.tolist(), steps.origins.tolist(), steps.ends.tolist(), strict=True):
                 derivations[origin].append(Derivation(row, end))
             frontier = sorted(set(steps.ends.tolist()) - derivations.keys())
@@ -227,9 +224,10 @@ class ReadView:
         hint = "request less data, or raise `limits.read_ms`"
         return Refusal(Reason.LIMIT, (Problem("TOO_SLOW", message, "", hint),))
 
-    def check_deadline(self) -> Refusal | None:
-        """Return the refusal to end with if the read is cancelled or overdue, else None."""
-        return self.abort_refusal() if self.is_overdue() else None
+    def check_deadline(self) -> None:
+        """Raise `RefusedError` if the read is cancelled or overdue."""
+        if self.is_overdue():
+            raise RefusedError(self.abort_refusal())
 
     def state_values(self, root: int) -> Mapping[str, float]:
         """Return the current state values of an item, such as recalls. They are not versioned."""

@@ -9,25 +9,20 @@ from engine.model.state import ItemState, RelationState
 from engine.projections.columns.visibility import isin_codes
 from engine.read.lineage import find_source_spans
 from engine.read.read_view import ReadView
-from memql.errors import Refusal
 
 _KINDS = ("Memory", "Fact")
 MAX_LISTED_ITEMS, _MAX_TEXT_LENGTH = 5, 60
 
 
-def find_restatements(view: ReadView, roots: Sequence[int]) -> Mapping[int, Sequence[ItemState]] | Refusal:
+def find_restatements(view: ReadView, roots: Sequence[int]) -> Mapping[int, Sequence[ItemState]]:
     """Return for each identity the memories and facts that were derived from the same passage of the same event, in the
     order of recording, without forgotten ones. The identities may be forgotten. Two facts of a passage tell the same
     only if they have the same object."""
     columns = view.scope.columns
     kinds, event_code = columns.column("kind"), columns.codes.get("Event", -1)
     own_steps = view.expand(roots, "out", ["DERIVED_FROM"], include_retired_sources=True)
-    if isinstance(own_steps, Refusal):
-        return own_steps
     events = {root for root in (*roots, *own_steps.ends.tolist()) if kinds[root] == event_code}
     steps = view.expand(sorted(events), "in", ["DERIVED_FROM"], include_retired_sources=True)
-    if isinstance(steps, Refusal):
-        return steps
     versions = view.scope.last_known_versions(steps.ends)
     is_restatement = (columns.column("died")[versions] > view.position) & isin_codes(
         columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in _KINDS]

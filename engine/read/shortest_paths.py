@@ -9,7 +9,6 @@ import numpy as np
 from engine.projections.columns.adjacency import Direction
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
 
 
 @dataclass(frozen=True, slots=True)
@@ -33,10 +32,9 @@ class _Side:
 
     def advance(self, kinds: Sequence[str] | None) -> None:
         """Reach all identities that are one hop farther away."""
-        if refusal := self._view.check_deadline():
-            raise RefusedError(refusal)
+        self._view.check_deadline()
         directions: tuple[Direction, ...] = ("out", "in")
-        steps = [unwrap(self._view.expand(self.frontier, direction, kinds)) for direction in directions]
+        steps = [self._view.expand(self.frontier, direction, kinds) for direction in directions]
         rows, origins, ends = (
             np.concatenate([getattr(each, name) for each in steps]) for name in ("rows", "origins", "ends")
         )

@@ -10,7 +10,6 @@ from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import TRACKED_KINDS, read_sort
 from engine.projections.columns.visibility import Numbers, Scope
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 
 
@@ -56,7 +55,7 @@ def read_tracked_items(view: ReadView, owner: str, kinds: Sequence[str] = TRACKE
 def find_linked_memories(view: ReadView, items: Iterable[ItemState]) -> Mapping[int, Sequence[int]]:
     """Return the roots of the memories that these items are linked to, also of forgotten sources, by the roots of the
     items. This reads no relation."""
-    steps = unwrap(view.expand([item.root for item in items], "out", _link_kinds(view)))
+    steps = view.expand([item.root for item in items], "out", _link_kinds(view))
     memories: defaultdict[int, list[int]] = defaultdict(list)
     columns = view.scope.columns
     is_memory = columns.column("kind")[steps.ends] == columns.codes.get("Memory", -1)
@@ -67,7 +66,7 @@ def find_linked_memories(view: ReadView, items: Iterable[ItemState]) -> Mapping[
 
 def read_sentence_links(view: ReadView, items: Iterable[ItemState]) -> Mapping[int, Sequence[SentenceLink]]:
     """Return the links of these items to sentences, in the order in which those were said, by the items' roots."""
-    steps, columns = unwrap(view.expand([item.root for item in items], "out", _link_kinds(view))), view.scope.columns
+    steps, columns = view.expand([item.root for item in items], "out", _link_kinds(view)), view.scope.columns
     order = np.lexsort((steps.ends, columns.column("valid_from")[steps.ends]))
     order = order[columns.column("kind")[steps.ends[order]] == columns.codes.get("Memory", -1)]
     links: defaultdict[int, list[SentenceLink]] = defaultdict(list)

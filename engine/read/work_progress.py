@@ -6,10 +6,9 @@ from graphlib import TopologicalSorter
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from memql.catalog.catalog import WORK_KINDS
-from memql.errors import Refusal
 
 
-def compute_progress(view: ReadView, items: Sequence[ItemState]) -> Mapping[int, float | None] | Refusal:
+def compute_progress(view: ReadView, items: Sequence[ItemState]) -> Mapping[int, float | None]:
     """Return the progress of these goals and tasks by root, from 0 to 1.
 
     It is the value that was set or, once an item is done, 1. Otherwise it is the mean of the goals and tasks that are
@@ -21,8 +20,6 @@ def compute_progress(view: ReadView, items: Sequence[ItemState]) -> Mapping[int,
     while unexpanded_roots:
         computed_roots = [root for root in unexpanded_roots if _own_progress(states[root]) is None]
         steps = view.expand(computed_roots, "in", ["PART_OF"])
-        if isinstance(steps, Refusal):
-            return steps
         new_roots = set(steps.ends.tolist()) - states.keys()
         states |= {state.root: state for state in view.last_known_items(sorted(new_roots))}
         for parent, part in zip(steps.origins.tolist(), steps.ends.tolist(), strict=True):

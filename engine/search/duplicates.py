@@ -7,6 +7,7 @@ import numpy as np
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, isin_codes
 from engine.read.read_view import ReadView
+from engine.refusals import RefusedError
 from engine.search.ranking import DenseIds, Scores
 from engine.text.noise_filter import detect_noise
 from engine.text.questions import question_share
@@ -79,7 +80,8 @@ def is_quotation(view: ReadView, dense_ids: DenseIds) -> Mask:
 
 def read_events(view: ReadView, memories: Sequence[ItemState]) -> list[ItemState]:
     """Return the event that each memory quotes, or the memory itself if none can be read."""
-    sources = view.sources(memory.root for memory in memories) if memories else {}
-    if isinstance(sources, Refusal):
+    try:
+        sources = view.sources(memory.root for memory in memories) if memories else {}
+    except RefusedError:
         return list(memories)
     return [next(iter(sources[memory.root]), memory) for memory in memories]

@@ -11,6 +11,7 @@ from numpy.typing import NDArray
 
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
+from engine.refusals import RefusedError
 from memql.errors import Problem, Reason, Refusal
 
 DECAY = 0.5
@@ -28,8 +29,9 @@ def graph_proximity(view: ReadView, roots: Numbers, max_distance: int) -> NDArra
     for _ in range(max_distance):
         if not len(frontier):
             break
-        relations = view.expand(frontier, "any")
-        if isinstance(relations, Refusal):
+        try:
+            relations = view.expand(frontier, "any")
+        except RefusedError:
             return _limit_refusal(view.limits.expand_relations)
         reached = best.copy()
         # Chains grow by exactly one hop at a time: what this hop improves counts only from the next hop on.

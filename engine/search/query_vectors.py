@@ -103,7 +103,7 @@ class QueryVectors:
         self._sentence_count += len(sentences)
         if not sentences or view.embedder is None or self._sentence_count > view.limits.search_texts:
             return None
-        vectors = view.check_deadline() or view.embedder.embed(sentences)
+        vectors = None if view.is_overdue() else view.embedder.embed(sentences)
         return None if isinstance(vectors, Refusal) else vectors
 
     def can_read(self, text: str) -> bool:

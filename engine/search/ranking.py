@@ -190,9 +190,6 @@ class Replies:
     answers: DenseIds
 
 
-EMPTY_RANKING = Ranking(np.empty(0, np.int64), np.empty(0), np.empty(0), ())
-
-
 def rank_candidates(
     candidates: DenseIds,
     signals: Sequence[Signal],

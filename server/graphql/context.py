@@ -160,7 +160,9 @@ class Context:
         at_least = max(current_options.at_least, session_position)
         options = replace(current_options, stores=tuple(needs), at_least=at_least, session_position=None)
         with Cancellation().activate() as cancellation:
-            read = start_in_thread(partial(tenant.read_sync, partial(self._build, build), self.principal, options))
+            read = start_in_thread(
+                partial(tenant.read_sync, lambda view: build(self.response_builder(view)), self.principal, options)
+            )
         try:
             result = await self._run_to_end(read)
         except asyncio.CancelledError:
@@ -336,11 +338,6 @@ class Context:
         task = asyncio.ensure_future(work)
         self._tasks.append(task)
         return await asyncio.shield(task)
-
-    def _build(self, build: Callable[[ResponseBuilder], T], view: ReadView) -> T | Refusal:
-        builder = self.response_builder(view)
-        result = build(builder)
-        return builder.refusal or result
 
 
 ResolverInfo: TypeAlias = Info[Context, Any]

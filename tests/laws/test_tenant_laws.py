@@ -99,7 +99,6 @@ def read_everything(view: ReadView) -> dict[str, Any]:
     assert isinstance(items, list)
     roots = [item.root for item in items]
     steps = view.expand(roots, "any")
-    assert not isinstance(steps, Refusal)
     query = normalize(_query_vector())
     assert query is not None
     vector_hits = search_vector(view, "toy", query[0], limit=5)

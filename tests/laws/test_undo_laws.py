@@ -22,7 +22,6 @@ def read_content(view: ReadView) -> dict[str, Any]:
     assert isinstance(items, list)
     roots = [item.root for item in items]
     steps = view.expand(roots, "any")
-    assert not isinstance(steps, Refusal)
     relations = {relation.id: relation for relation in view.relations(steps.rows)}
     hits = {word: search_text(view, word, limit=1_000) for word in WORDS[:4]}
     return {

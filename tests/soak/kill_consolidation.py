@@ -171,7 +171,6 @@ def _source_event_key(view: ReadView, memory: ItemState) -> object:
 
 def _read_relations(view: ReadView, item: ItemState) -> list[RelationState]:
     steps = view.expand([item.root], "out")
-    assert not isinstance(steps, Refusal)
     return view.relations(steps.rows.tolist())
 
 

@@ -131,7 +131,6 @@ def test_relations_are_valid_since_the_time_of_the_event(world: World) -> None:
         memories = view.page(["Memory"], limit=10)
         assert isinstance(memories, list)
         steps = view.expand([memory.root for memory in memories], "out")
-        assert not isinstance(steps, Refusal)
         return {relation.kind for relation in view.relations(steps.rows.tolist())}
 
     assert world.tenant.read_sync(relation_kinds, ADA, ReadOptions(valid_at=micros(NOON))) == {

@@ -261,7 +261,6 @@ async def test_record_is_read_completely_or_not_at_all(tmp_path: Path, monkeypat
 
     def read_tasks(view: ReadView) -> tuple[int, int, int]:
         steps = view.expand([view.root_of(task.ids[0])], "any", ["DEPENDS_ON"])
-        assert not isinstance(steps, Refusal)
         return view.position, view.count("Task"), len(steps.ends)
 
     def read_before(apply: Callable[[Record], None], record: Record) -> None:

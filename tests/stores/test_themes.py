@@ -106,7 +106,6 @@ class World:
 
         def query(view: ReadView) -> dict[str, float]:
             steps = view.expand([theme.root], "in", ["SUPPORTS"])
-            assert not isinstance(steps, Refusal)
             items = view.last_known_items(steps.ends.tolist())
             return {
                 str(item.properties["text"]): relation.weight
@@ -264,7 +263,6 @@ def test_a_theme_has_the_owner_and_domain_of_its_memories(world: World) -> None:
 
         def owners(view: ReadView, root: int = theme.root) -> set[tuple[str, str]]:
             steps = view.expand([root], "in", ["SUPPORTS"])
-            assert not isinstance(steps, Refusal)
             return {(item.owner, item.domain) for item in view.last_known_items(steps.ends.tolist())}
 
         assert world.read(owners) == {(theme.owner, theme.domain)}

@@ -12,7 +12,6 @@ from engine.lifecycle.proposals.verdicts import is_open, verdict_key
 from engine.model.commands import CONSOLIDATION_ID, SupersedeItem
 from engine.model.state import NEVER, ItemState, RelationState
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.tenant_interface import TenantInterface
 from engine.text.event_text import clean_content
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY, READING_KIND
@@ -90,7 +89,7 @@ def _read_proposals(view: ReadView, after: int) -> Iterator[tuple[int, DoubtfulP
         if not (item and successor and item.kind == successor.kind == kind):
             continue
         old, new = (item, successor) if kind == "Fact" else (successor, item)
-        steps = unwrap(view.expand([(new if kind == "Fact" else proposal).root], "out", ["DERIVED_FROM"]))
+        steps = view.expand([(new if kind == "Fact" else proposal).root], "out", ["DERIVED_FROM"])
         for link in view.relations(np.sort(steps.rows)):
             if events := [each for each in view.last_known_items([link.target]) if each.kind == "Event"]:
                 yield proposal.born, DoubtfulPair(old, new, events[0], _read_start(link), proposal=proposal.id)

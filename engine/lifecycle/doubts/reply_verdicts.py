@@ -27,7 +27,6 @@ from engine.model.item_names import NameQuery, fact_topic, normalize_name
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.event_text import read_content
 from engine.text.speakers import find_speaker
 
@@ -119,7 +118,7 @@ def _find_fact(view: ReadView, fact: str | ModelFact | None, event: ItemState) -
     if not isinstance(fact, ModelFact):
         item = view.item(fact) if fact else None
         return item if item and is_open(view, item) else None
-    roots = unwrap(view.expand([view.root_of(fact.event)], "in", ["DERIVED_FROM"])).ends
+    roots = view.expand([view.root_of(fact.event)], "in", ["DERIVED_FROM"]).ends
     facts = [
         each
         for each in view.last_known_items(roots.tolist())

@@ -17,7 +17,6 @@ from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.gazetteer import BLOCKED, EntityRef, Gazetteer, fold_for_lookup, is_extracted
 from engine.text.nicknames import addresses, is_other_name, short_forms
 
@@ -103,7 +102,7 @@ def _check_alias(
     author_codes = np.unique(columns.column("author")[columns.find_versions("owner", entity.owner)]).tolist()
     if any(fold_for_lookup(columns.names[code]) == name for code in author_codes if code):
         return None  # Somebody writes under this name.
-    mentions = unwrap(view.expand([entity.root], "in", ["MENTIONS"])).ends[-_MAX_EVIDENCE:]
+    mentions = view.expand([entity.root], "in", ["MENTIONS"]).ends[-_MAX_EVIDENCE:]
     memories = [memory for memory in view.last_known_items(mentions.tolist()) if memory.stream]
     in_stream = [memory for memory in memories if memory.stream == stream]
     said_by_others = [memory for memory in in_stream if memory.properties.get("author") != person_ref.name]

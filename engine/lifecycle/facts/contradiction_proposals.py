@@ -12,7 +12,6 @@ from engine.model.item_names import NameQuery, fact_holders, fact_topic
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.write.decide.fact_rivals import says_same
 from memql.catalog.predicates import OPPOSITES
 from memql.types.values import FOREVER
@@ -45,7 +44,7 @@ def propose_replacements(context: StepContext, batch: Batch) -> None:
 
 
 def _read_facts(view: ReadView, events: list[ItemState]) -> list[ItemState]:
-    steps = unwrap(view.expand(sorted({event.root for event in events}), "in", ["DERIVED_FROM"]))
+    steps = view.expand(sorted({event.root for event in events}), "in", ["DERIVED_FROM"])
     columns = view.scope.columns
     roots = steps.ends[columns.column("kind")[steps.ends] == columns.codes.get("Fact", -1)]
     return [fact for fact in view.last_known_items(sorted(set(roots.tolist()))) if _is_open(fact)]
@@ -55,7 +54,7 @@ def _read_sentences(view: ReadView, fact: ItemState) -> list[tuple[ItemState, in
     """Return the events that tell a fact, each with the characters of its sentence."""
     return [
         (event, start, end)
-        for source in view.relations(unwrap(view.expand([fact.root], "out", ["DERIVED_FROM"])).rows)
+        for source in view.relations(view.expand([fact.root], "out", ["DERIVED_FROM"]).rows)
         for event in view.last_known_items([source.target])
         if isinstance(start := source.properties.get("start"), int)
         and isinstance(end := source.properties.get("end"), int)

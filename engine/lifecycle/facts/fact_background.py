@@ -25,7 +25,7 @@ from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
 from engine.projections.vectors.nearest import UnitVectors
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
+from engine.refusals import RefusedError
 from engine.text.event_text import read_content
 from memql.errors import Refusal
 
@@ -96,9 +96,10 @@ def _find_similar_facts(view: ReadView, key: GroupKey, vectors: UnitVectors, fac
     """Return the roots of what was derived from the messages that are most similar to the events, among those that
     tell these facts. Facts have no vectors, so the memories of their messages stand for them."""
     assert view.embedder
-    sources = view.expand(facts, "out", ["DERIVED_FROM"])
-    derived = sources if isinstance(sources, Refusal) else view.expand(np.unique(sources.ends), "in", ["DERIVED_FROM"])
-    if isinstance(derived, Refusal):
+    try:
+        sources = view.expand(facts, "out", ["DERIVED_FROM"])
+        derived = view.expand(np.unique(sources.ends), "in", ["DERIVED_FROM"])
+    except RefusedError:
         return []  # The other rankings remain.
     roots, memories = view.scope.columns.column("root"), group_versions(view, key, "Memory")
     mask = np.zeros(view.scope.count, np.bool_)
@@ -116,7 +117,7 @@ def _choose_entities(view: ReadView, key: GroupKey, facts: Sequence[ItemState], 
     """Return the entities whose names share words with the events, in turns with those of the chosen facts."""
     versions = group_versions(view, key, "Entity")
     versions = versions[view.scope.columns.column("valid_to")[versions] == NEVER]
-    ends = unwrap(view.expand([fact.root for fact in facts], "out", ["SUBJECT", "OBJECT"])).ends
+    ends = view.expand([fact.root for fact in facts], "out", ["SUBJECT", "OBJECT"]).ends
     of_facts = versions[np.isin(view.scope.columns.column("root")[versions], ends)]
     entities = map(_describe_entity, view.items(versions[-_MAX_CANDIDATES:].tolist()))
     named = _rank_by_words({each: " ".join([each.name, *each.aliases]) for each in entities}, stems)

@@ -138,7 +138,7 @@ def _read_backwards(view: ReadView, event: ItemState) -> Iterator[ItemState]:
 def _find_recorded_facts(view: ReadView, events: Sequence[ItemState]) -> dict[str, list[RecordedFact]]:
     """Return what all versions of the facts say that were derived from these events, also of retired ones."""
     ids = {event.root: event.id for event in events}
-    steps = unwrap(view.expand(list(ids), "in", ["DERIVED_FROM"], include_retired_sources=True))
+    steps = view.expand(list(ids), "in", ["DERIVED_FROM"], include_retired_sources=True)
     if not len(steps.ends):
         return {}
     columns = view.scope.columns

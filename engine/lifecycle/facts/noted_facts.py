@@ -76,8 +76,8 @@ def find_noted_facts(view: ReadView, message: ItemState, vectors: UnitVectors, m
         memory = match.memory
         is_earlier = (memory.valid_from, memory.root) < (message.valid_from, message.root)
         if is_earlier and memory.domain == message.domain and match.cosine >= min_cosine:
-            events = unwrap(view.expand([memory.root], "out", ["DERIVED_FROM"])).ends
-            derived = unwrap(view.expand(events, "in", ["DERIVED_FROM"])).ends
+            events = view.expand([memory.root], "out", ["DERIVED_FROM"]).ends
+            derived = view.expand(events, "in", ["DERIVED_FROM"]).ends
             yield from derived[columns.column("kind")[derived] == columns.codes.get("Fact", -1)].tolist()
 
 

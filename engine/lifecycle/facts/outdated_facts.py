@@ -14,7 +14,6 @@ from engine.model.state import ItemState
 from engine.projections.texts.terms import tokenize
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english import read_pattern, read_table, read_words
@@ -81,10 +80,10 @@ def link_outdated_facts(context: StepContext, batch: Batch) -> None:
 def _find_left_addresses(context: StepContext, event: ItemState) -> list[ItemState]:
     """Return the current addresses of those whose town an event has replaced, without telling of a move."""
     with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
-        told = unwrap(view.expand([event.root], "in", ["DERIVED_FROM"])).ends
-        ended = view.last_known_items(unwrap(view.expand(told, "out", ["SUPERSEDES"])).ends.tolist())
+        told = view.expand([event.root], "in", ["DERIVED_FROM"]).ends
+        ended = view.last_known_items(view.expand(told, "out", ["SUPERSEDES"]).ends.tolist())
         subjects = {str(each.properties["subject"]) for each in ended if each.properties.get("predicate") == "lives_in"}
-        facts = unwrap(view.expand(list(view.roots_of(subjects).values()), "in", ["SUBJECT"])).ends
+        facts = view.expand(list(view.roots_of(subjects).values()), "in", ["SUBJECT"]).ends
         return [
             fact
             for fact in view.last_known_items(facts[-MAX_COMPARED_FACTS:].tolist())
@@ -179,7 +178,7 @@ def _is_ellipsis(text: str) -> bool:
 
 
 def _read_sources(view: ReadView, fact: ItemState) -> list[ItemState]:
-    return view.last_known_items(unwrap(view.expand([fact.root], "out", ["DERIVED_FROM"])).ends.tolist())
+    return view.last_known_items(view.expand([fact.root], "out", ["DERIVED_FROM"]).ends.tolist())
 
 
 def _is_earlier(view: ReadView, fact: ItemState, event: ItemState) -> bool:

@@ -15,7 +15,6 @@ from engine.model.references import DOMAINS, Domain
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask, Scope
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.roles import read_role
 from engine.text.time_expressions import DAY
 from memql.catalog.catalog import WORK_KINDS
@@ -124,7 +123,7 @@ def remove_temporary(view: ReadView, versions: Numbers) -> Numbers:
         mask: Mask = (kinds[items] == columns.codes.get("Event", -1)) & (valid_to[items] != FOREVER)
         return mask
 
-    steps = unwrap(view.expand(np.unique(roots[versions[valid_to[versions] != FOREVER]]), "out", ["DERIVED_FROM"]))
+    steps = view.expand(np.unique(roots[versions[valid_to[versions] != FOREVER]]), "out", ["DERIVED_FROM"])
     is_temporary = is_temporary_event(steps.ends)
     is_lasting = ~is_temporary & (view.scope.visible_versions(steps.ends) > 0)
     derived = np.setdiff1d(steps.origins[is_temporary], steps.origins[is_lasting])
@@ -167,7 +166,7 @@ def _text(item: ItemState, name: str) -> str:
 
 
 def _read_mentions(view: ReadView, items: Sequence[ItemState]) -> defaultdict[int, list[int]]:
-    steps = unwrap(view.expand([item.root for item in items], "out", ["MENTIONS"]))
+    steps = view.expand([item.root for item in items], "out", ["MENTIONS"])
     entities: defaultdict[int, list[int]] = defaultdict(list)
     for origin, end in zip(steps.origins.tolist(), steps.ends.tolist(), strict=True):
         entities[origin].append(end)
@@ -176,7 +175,7 @@ def _read_mentions(view: ReadView, items: Sequence[ItemState]) -> defaultdict[in
 
 def _find_memories_by_programs(view: ReadView, items: Sequence[ItemState]) -> set[int]:
     """Return the memories that quote an assistant, a tool or a system prompt. Older ones lack their event's role."""
-    steps = unwrap(view.expand([item.root for item in items if item.stream], "out", ["DERIVED_FROM"]))
+    steps = view.expand([item.root for item in items if item.stream], "out", ["DERIVED_FROM"])
     sources = view.last_known_items(np.unique(steps.ends).tolist())
     by_programs = [source.root for source in sources if read_role(source.properties.get("role")) != "user"]
     by_own_role = {item.root for item in items if item.stream and read_role(item.properties.get("role")) != "user"}

@@ -28,7 +28,6 @@ from engine.model.events import FOLLOWED_SOURCE
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState, RelationState
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.types.values import Value, instant
 
 METHOD = "extractive"
@@ -156,7 +155,7 @@ class Reconciler:
 
     def _read_relations(self, item: ItemState, kind: str) -> list[tuple[RelationState, str]]:
         """Return the relations of an insight with the ids of their other ends."""
-        steps = unwrap(self.view.expand([item.root], "in" if kind == "SUPPORTS" else "out", [kind]))
+        steps = self.view.expand([item.root], "in" if kind == "SUPPORTS" else "out", [kind])
         ends = {end.root: end.id for end in self.view.last_known_items(steps.ends.tolist())}
         relations = self.view.relations(steps.rows)
         return [(relation, ends[end]) for relation, end in zip(relations, steps.ends.tolist(), strict=True)]

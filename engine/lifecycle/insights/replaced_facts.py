@@ -17,7 +17,6 @@ from engine.model.key_scopes import item_scope
 from engine.model.local_time import utc_offset
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.event_text import clean_content
 from engine.text.speaker_labels import label_speaker
 from engine.text.time_expressions import DAY
@@ -91,7 +90,7 @@ class ReplacedFact:
 def read_replaced_facts(view: ReadView, key: GroupKey, actor_of: ActorLookup) -> list[ReplacedFact]:
     """Return the facts of a group that were replaced, in the order in which the new ones were recorded."""
     versions = group_versions(view, key, "Fact", includes_ended=True)
-    steps = unwrap(view.expand(view.scope.columns.column("root")[versions], "out", ["SUPERSEDES"]))
+    steps = view.expand(view.scope.columns.column("root")[versions], "out", ["SUPERSEDES"])
     items = {item.root: item for item in view.last_known_items(np.union1d(steps.origins, steps.ends))}
     pairs: dict[tuple[int, int], tuple[ItemState, ItemState, bool]] = {}
     for origin, end in zip(steps.origins.tolist(), steps.ends.tolist(), strict=True):
@@ -151,7 +150,7 @@ def _find_next_fact(view: ReadView, old: ItemState) -> ItemState | None:
 
 def _read_quotes(view: ReadView, roots: Iterable[int]) -> Mapping[int, Quote]:
     """Return for each of these facts the sentence of the first event from which it was derived."""
-    steps = unwrap(view.expand(sorted(roots), "out", ["DERIVED_FROM"]))
+    steps = view.expand(sorted(roots), "out", ["DERIVED_FROM"])
     events = {item.root: item for item in view.last_known_items(np.unique(steps.ends)) if item.kind == "Event"}
     quotes: dict[int, Quote] = {}
     for relation in view.relations(steps.rows):

@@ -6,7 +6,7 @@ from engine.model.commands import Command, Relate
 from engine.model.documents import is_section
 from engine.model.key_scopes import item_scope
 from engine.read.read_options import ReadOptions
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import RefusedError
 from memql.errors import Refusal
 
 
@@ -20,7 +20,7 @@ def link_section_mentions(context: StepContext, batch: Batch) -> None:
         for plan in plans:
             owner = plan.event.owner
             for memory in view.last_known_items([view.index.root_by_key(item_scope("Memory", owner), plan.event.id)]):
-                if not len(unwrap(view.expand([memory.root], "out", ["MENTIONS"])).ends):
+                if not len(view.expand([memory.root], "out", ["MENTIONS"]).ends):
                     entities = {each.identity: each for each in plan.names.values()}.values()
                     targets = (
                         each.reference.model_copy(update={} if each.id else {"owner": each.named_by})

@@ -47,7 +47,7 @@ def find_similar_memories(context: StepContext, batch: Batch) -> InTurns[None]:
 def relate_memories(view: ReadView, embedder: Embedder, memories: Sequence[PendingEvent]) -> list[Relate]:
     """Return the relations to similar memories for some whose vectors are only now computed, except for those that have
     such relations. Each leads from the newer memory to the older one, as if it had been made with the newer one."""
-    steps = unwrap(view.expand([memory.event.root for memory in memories], "any", ["SIMILAR_TO"]))
+    steps = view.expand([memory.event.root for memory in memories], "any", ["SIMILAR_TO"])
     unrelated = [memory for memory in memories if memory.event.root not in set(steps.origins.tolist())]
     if not unrelated:
         return []

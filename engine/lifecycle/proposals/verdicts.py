@@ -18,7 +18,6 @@ from engine.model.key_scopes import item_scope
 from engine.model.local_time import known_until
 from engine.model.state import NEVER, ItemState
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from engine.text.speakers import is_unnamed_speaker
 from engine.write.decide.dependents import VERDICT_CATEGORY
 
@@ -94,7 +93,7 @@ def plan_merge(view: ReadView, old: ItemState, new: ItemState) -> tuple[Supersed
         are_alike = _describe_claim(old) == _describe_claim(new)
         return command, "" if are_alike else "joins facts that differ in subject, number, time or negation"
     columns = view.scope.columns
-    if (columns.column("owner")[unwrap(view.expand([new.root], "any")).ends] != columns.codes[new.owner]).any():
+    if (columns.column("owner")[view.expand([new.root], "any").ends] != columns.codes[new.owner]).any():
         return command, "would change items of other owners"
     if _is_speaker(view, new):
         return command, "joins two authors"
@@ -115,7 +114,7 @@ def is_open(view: ReadView, item: ItemState) -> bool:
 
 def is_told_after(view: ReadView, item: ItemState, event: ItemState) -> bool:
     """Return whether an item quotes a later event."""
-    links = view.relations(unwrap(view.expand([item.root], "out", ["DERIVED_FROM"])).rows)
+    links = view.relations(view.expand([item.root], "out", ["DERIVED_FROM"]).rows)
     sources = view.last_known_items(link.target for link in links if "start" in link.properties)
     return any(it.kind == "Event" and (it.valid_from, it.root) > (event.valid_from, event.root) for it in sources)
 

@@ -18,7 +18,6 @@ from engine.model.state import ItemState
 from engine.model.tracked_items import is_tracked
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
 from memql.types.values import iso, micros
 
@@ -99,7 +98,7 @@ def _revise_proposal(
     """Return the command that puts changes into an open proposal. An event that is its source already only fills in
     what it lacks, so that reading it again takes back no correction."""
     fields = read_input(proposal)
-    roots = unwrap(view.expand([proposal.root], "out", ["DERIVED_FROM"])).ends.tolist()
+    roots = view.expand([proposal.root], "out", ["DERIVED_FROM"]).ends.tolist()
     if event.root in roots or is_told_after(view, proposal, event):
         changes = {name: value for name, value in changes.items() if name not in fields}
     if not changes:
@@ -115,7 +114,7 @@ def _revise_proposal(
         *(Relate(source=proposal.id, kind=it.kind, target=it.target, properties=it.properties) for it in links),
         *(
             ReviseRelation(id=relation.id, set={"essential": True})
-            for relation in view.relations(unwrap(view.expand([proposal.root], "out", ["DERIVED_FROM"])).rows)
+            for relation in view.relations(view.expand([proposal.root], "out", ["DERIVED_FROM"]).rows)
         ),
     )
     return Curate(statement=_STATEMENT, read_at=view.position, read=(proposal.id, event.id), steps=steps)

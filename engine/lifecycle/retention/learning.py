@@ -15,7 +15,6 @@ from engine.model.state import ItemState
 from engine.read import activation
 from engine.read.answers import read_sources
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.catalog.catalog import ANSWER_KIND, CITED_WITH
 
 _MAX_PAIRED_ITEMS = 8
@@ -124,7 +123,7 @@ def strengthen_relations(
     view: ReadView, kind: str, pairs: Mapping[tuple[int, int], int], items: Mapping[int, ItemState]
 ) -> Iterator[Relate | ReviseRelation]:
     """Yield a change for each pair of roots. Its weight approaches 1: a half after one use, two thirds after two."""
-    steps = unwrap(view.expand(sorted({source for source, _ in pairs}), "out", [kind]))
+    steps = view.expand(sorted({source for source, _ in pairs}), "out", [kind])
     rows = dict(zip(zip(steps.origins.tolist(), steps.ends.tolist(), strict=True), steps.rows.tolist(), strict=True))
     for (source, target), added_count in pairs.items():
         old = view.relations([rows[source, target]])[0] if (source, target) in rows else None

@@ -52,8 +52,8 @@ class _Postings:
 
 KindProperty: TypeAlias = tuple[str, str]
 """A kind, and the name of one of its properties."""
-DeadlineCheck: TypeAlias = Callable[[], Refusal | None]
-"""Called between two steps. Returns the refusal to end with, or None to continue."""
+DeadlineCheck: TypeAlias = Callable[[], None]
+"""Called between two steps. Raises an exception to end the read."""
 
 
 class PropertyTextIndex:
@@ -110,8 +110,7 @@ class PropertyTextIndex:
             + 1
         )
         for start in range(0, len(new_dense_ids), VERSIONS_PER_READ):
-            if refusal := check_deadline():
-                return refusal
+            check_deadline()
             chunk = [
                 dense
                 for dense in new_dense_ids[start : start + VERSIONS_PER_READ].tolist()

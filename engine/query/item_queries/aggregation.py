@@ -19,7 +19,6 @@ from engine.query.lazy_values import LazyGraph
 from engine.query.plan_runner import run_operator
 from engine.query.run_result import run_or_refuse
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql import ir
 from memql.binder.binder import ItemExpressions, bind_item_expressions
 from memql.errors import Refusal
@@ -195,7 +194,7 @@ class _GroupBuilder:
 
     def _add_mention_column(self, batch: Batch, variable: Variable, dense_ids: Numbers) -> Batch:
         roots = self._view.scope.columns.column("root")[dense_ids]
-        steps = unwrap(self._view.expand(np.unique(roots), "out", ["MENTIONS"]))
+        steps = self._view.expand(np.unique(roots), "out", ["MENTIONS"])
         # Several relations to the same entity count as one mention.
         pairs = np.unique(np.stack([steps.origins, steps.ends]), axis=1)
         order = np.argsort(roots, kind="stable")

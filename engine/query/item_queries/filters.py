@@ -23,9 +23,8 @@ from engine.query.queries import matching_items
 from engine.read import lookup
 from engine.read.derived_items import find_derived
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import unwrap
 from memql.binder.binder import bind_item_condition, bind_relation_condition
-from memql.errors import Refusal
 from memql.syntax import ast
 from memql.types.graph_values import Datum
 
@@ -126,25 +125,19 @@ Filter: TypeAlias = (
 
 def filter_items(
     view: ReadView, kinds: Sequence[str], predicate: Filter, candidates: Mask | None = None, limit: int | None = None
-) -> Mask | Refusal:
+) -> Mask:
     """Return the mask of the visible items of these kinds (all if empty) that satisfy the filter.
 
     With `candidates`, only those are tested. With `limit`, the evaluation may stop after that many matches.
     """
     if candidates is None:
         candidates = view.scope.visible_of_kinds(*kinds) if kinds else view.scope.visible_mask
-    try:
-        return _ItemFilterEvaluator(view, kinds).where_true(predicate, candidates, limit)
-    except RefusedError as error:
-        return error.refusal
+    return _ItemFilterEvaluator(view, kinds).where_true(predicate, candidates, limit)
 
 
-def filter_steps(view: ReadView, predicate: Filter, steps: RelationSteps) -> Mask | Refusal:
+def filter_steps(view: ReadView, predicate: Filter, steps: RelationSteps) -> Mask:
     """Return which of these steps satisfy the filter: by the relation, or by the item at its other end."""
-    try:
-        return _StepFilterEvaluator(view, steps).where_true(predicate, np.ones(len(steps.rows), np.bool_))
-    except RefusedError as error:
-        return error.refusal
+    return _StepFilterEvaluator(view, steps).where_true(predicate, np.ones(len(steps.rows), np.bool_))
 
 
 class _FilterEvaluator(ABC):
@@ -274,7 +267,7 @@ class _ItemFilterEvaluator(_FilterEvaluator):
         """Return pairs of one of these items and the version of an event that it is derived from, and that the
         principal may see. Forgotten and ended events count only for an item without others."""
         scope = self._view.scope
-        steps = unwrap(self._view.expand(roots, "out", ["DERIVED_FROM"]))
+        steps = self._view.expand(roots, "out", ["DERIVED_FROM"])
         is_event = scope.columns.column("kind")[steps.ends] == scope.columns.codes.get("Event", -1)
         origins, ends = steps.origins[is_event], steps.ends[is_event]
         is_current = scope.visible_versions(ends) > 0
@@ -284,7 +277,7 @@ class _ItemFilterEvaluator(_FilterEvaluator):
     def _where_mentions(self, names: Iterable[str]) -> Mask:
         view = self._view
         roots = [state.root for name in names for state in lookup.find_entities(view, name)]
-        steps = unwrap(view.expand(roots, "in", ["MENTIONS"]))
+        steps = view.expand(roots, "in", ["MENTIONS"])
         mention_mask = np.zeros(view.scope.count, np.bool_)
         mention_mask[view.scope.visible_versions(steps.ends)] = True
         mention_mask[0] = False
@@ -294,9 +287,8 @@ class _ItemFilterEvaluator(_FilterEvaluator):
         """Evaluate the filter for the relations of all candidates at once."""
         view = self._view
         roots = view.scope.columns.column("root")[: view.scope.count]
-        steps = unwrap(view.expand(np.unique(roots[candidates]), quantifier.direction, quantifier.kinds))
-        if refusal := view.check_deadline():
-            raise RefusedError(refusal)
+        steps = view.expand(np.unique(roots[candidates]), quantifier.direction, quantifier.kinds)
+        view.check_deadline()
         is_match = _StepFilterEvaluator(view, steps).where_true(
             quantifier.relation_filter, np.ones(len(steps.rows), np.bool_)
         )

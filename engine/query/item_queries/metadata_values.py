@@ -15,7 +15,6 @@ from engine.projections.columns.visibility import Mask, Numbers
 from engine.query.columns.column_filters import TRUTH_CODES, evaluate_column
 from engine.query.lazy_values import READ_BATCH_SIZE
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError
 from memql.types.comparison import Truth, compare, is_equal, or_
 from memql.types.graph_values import Datum
 
@@ -68,18 +67,13 @@ def _apply(value: Datum, operator: Operator, operand: Datum) -> Truth:
 def _find_column(view: ReadView, name: str, rows: int) -> PropertyColumn | None:
     if not rows:
         return None
-    return view.properties.get_column(name, view.scope.count, rows, view.index, lambda: _check_deadline(view))
+    return view.properties.get_column(name, view.scope.count, rows, view.index, view.check_deadline)
 
 
 def _test_items(view: ReadView, dense_ids: Numbers, name: str, test: Callable[[Datum], int]) -> list[int]:
     """Read the items, and return the result of `test` for the property of each."""
     results: list[int] = []
     for start in range(0, len(dense_ids), READ_BATCH_SIZE):
-        _check_deadline(view)
+        view.check_deadline()
         results += (test(item.properties.get(name)) for item in view.items(dense_ids[start : start + READ_BATCH_SIZE]))
     return results
-
-
-def _check_deadline(view: ReadView) -> None:
-    if refusal := view.check_deadline():
-        raise RefusedError(refusal)

@@ -10,7 +10,6 @@ from engine.query.batch import Batch, Column, RelationChains, Values, concat_bat
 from engine.query.execution import PreparedExpression, QueryExecution, kind_mask
 from engine.query.operators.relation_scan import scan_relations
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql import ir
 from memql.catalog.catalog import LASTING
 from memql.planner.operators import Expand, PathConstruction, is_reversed
@@ -107,10 +106,8 @@ def follow_relations(
     `include_retired_sources`, lasting relations of retired items are included, too.
     """
     unique_roots = np.unique(roots[roots > 0])
-    steps = unwrap(
-        view.expand(
-            unique_roots, direction, kinds, include_retired_sources=include_retired_sources and not view.scope.history
-        )
+    steps = view.expand(
+        unique_roots, direction, kinds, include_retired_sources=include_retired_sources and not view.scope.history
     )
     order = np.argsort(steps.origins, kind="stable")
     origins = steps.origins[order]

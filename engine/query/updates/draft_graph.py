@@ -19,7 +19,7 @@ from engine.query.execution import limit_refusal
 from engine.query.lazy_values import LazyGraph, as_node, convert_state
 from engine.read.draft_view import create_draft_view
 from engine.read.read_view import ReadView
-from engine.refusals import RefusedError, unwrap
+from engine.refusals import RefusedError
 from memql.errors import Span
 from memql.types.graph_values import Change, Datum, Node, Path, Relation
 from memql.types.plain_nodes import PLAIN_KIND
@@ -179,7 +179,7 @@ class DraftGraph(LazyGraph):
     def relations_at(self, nodes: Sequence[Node]) -> list[Relation]:
         """Return the visible relations of these nodes that the statement has not deleted."""
         roots = np.array(sorted({node.state.root for node in nodes} - self.new_nodes.keys()), np.int64)
-        stored = self.relations(np.unique(unwrap(self.stored.expand(roots, "any")).rows))
+        stored = self.relations(np.unique(self.stored.expand(roots, "any").rows))
         new = (
             each for node in nodes for group in self.new_relations.get(node.state.root, {}).values() for each in group
         )

@@ -14,7 +14,6 @@ from engine.projections.columns.key_index import create_key
 from engine.query.execution import QueryExecution
 from engine.query.key_lookup import find_by_values
 from engine.query.updates.draft_graph import DraftGraph, Entity
-from engine.refusals import unwrap
 from memql.ir import Variable
 from memql.ir.updates import NodeTemplate, PathTemplate
 from memql.syntax.ast import OPPOSITE_DIRECTIONS, Direction
@@ -147,7 +146,7 @@ class PatternMatcher:
         view, missing = self._graph.stored, [root for root in roots if (root, kind, direction) not in self._neighbours]
         self._neighbours |= {(root, kind, direction): {} for root in missing}
         if stored_roots := sorted(root for root in missing if root not in self._graph.new_nodes):
-            steps = unwrap(view.expand(stored_roots, direction, [kind]))
+            steps = view.expand(stored_roots, direction, [kind])
             self._execution.count(len(steps.rows))
             for row, origin, end in zip(steps.rows.tolist(), steps.origins.tolist(), steps.ends.tolist(), strict=True):
                 self._neighbours[origin, kind, direction].setdefault(end, []).append(row)

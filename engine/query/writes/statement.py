@@ -29,6 +29,7 @@ from engine.query.write_summary import count_actions, format_preview, preview_ch
 from engine.query.writes.verbs import build_draft
 from engine.read.read_view import ReadView
 from engine.read.restatements import MAX_LISTED_ITEMS, describe_restatements, find_restatements, list_items
+from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision
 from memql.compiler import CompiledQuery
 from memql.errors import Problem, Reason, Refusal
@@ -133,8 +134,9 @@ def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> 
     ended_ids = {command.id for command in draft.commands if isinstance(command, RetireItem | SupersedeItem)}
     ended_ids |= {event.id for event in dependents}
     forgotten_ids = [command.id for command in draft.commands if isinstance(command, RetireItem) and command.id]
-    restatements = find_restatements(view, sorted(view.roots_of(forgotten_ids).values()))
-    if isinstance(restatements, Refusal):  # There are too many relations. The statement itself is valid.
+    try:
+        restatements = find_restatements(view, sorted(view.roots_of(forgotten_ids).values()))
+    except RefusedError:  # There are too many relations. The statement itself is valid.
         return
     remaining = {item.id: item for items in restatements.values() for item in items if item.id not in ended_ids}
     if remaining:

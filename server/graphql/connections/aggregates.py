@@ -17,7 +17,8 @@ from engine.query.item_queries.aggregation import (
     group_items,
 )
 from engine.query.item_queries.conditions import ITEM
-from memql.errors import Refusal, invalid, suggest_name
+from engine.refusals import RefusedError, unwrap
+from memql.errors import invalid, suggest_name
 from memql.syntax import ast
 from memql.types.graph_values import Datum, Node
 from server.graphql.connections.filter_compiler import Subject, request_limit_refusal
@@ -61,11 +62,9 @@ class _AggregateBuilder:
         self._builder, self._kinds, self._dense_ids = builder, kinds, dense_ids
         self._subject = Subject.of_items(kinds, builder.view.catalog)
 
-    def build(self, field: RequestedField) -> Aggregate | None:
+    def build(self, field: RequestedField) -> Aggregate:
         aggregated_fields = [subfield for subfield in field.inner if subfield.name in _AGGREGATED_FIELDS]
         groups = self._compute((), aggregated_fields) if aggregated_fields else []
-        if self._builder.refusal:
-            return None
         total = groups[0] if groups else GroupAggregates((), 0, ())
         values, loaded_fields = _aggregate_values(aggregated_fields, total)
         for subfield in field.inner:
@@ -73,27 +72,23 @@ class _AggregateBuilder:
                 loaded_fields[subfield.path] = self._build_groups(subfield)
         return Aggregate(count=len(self._dense_ids), loaded_fields=loaded_fields, **values)
 
-    def _build_groups(self, field: RequestedField) -> ItemGroups | None:
+    def _build_groups(self, field: RequestedField) -> ItemGroups:
         by, first = [GroupBy(each) for each in field.arguments["by"]], field.arguments.get("first", 50)
         limits = self._builder.limits
         if not by:
-            self._builder.unwrap(
-                invalid("MISSING", "there is no key to group by", "by", "give KIND, TAG and so on"), None
-            )
+            raise RefusedError(invalid("MISSING", "there is no key to group by", "by", "give KIND, TAG and so on"))
         for name, actual, maximum in (("group_keys", len(by), limits.group_keys), ("groups", first, limits.groups)):
             if actual > maximum:
                 argument = "by" if name == "group_keys" else "first"
-                self._builder.unwrap(request_limit_refusal(name, maximum, actual, argument), None)
+                raise RefusedError(request_limit_refusal(name, maximum, actual, argument))
         if first < 0:
             refusal = invalid("INVALID_VALUE", f"there can't be {first} groups", "first", "0 or more")
-            self._builder.unwrap(refusal, None)
+            raise RefusedError(refusal)
         nodes = [each for each in field.inner if each.name == "nodes"]
         aggregated_fields = [
             subfield for each in nodes for subfield in each.inner if subfield.name in _AGGREGATED_FIELDS
         ]
         groups = self._compute([self._group_key(each) for each in by], aggregated_fields)
-        if self._builder.refusal:
-            return None
         first_groups = groups[:first]
         keys_by_group = self._build_keys(
             by, first_groups, [subfield for each in nodes for subfield in each.inner if subfield.name == "keys"]
@@ -133,10 +128,7 @@ class _AggregateBuilder:
 
     def _compute(self, keys: Sequence[GroupingKey], fields: Sequence[RequestedField]) -> list[GroupAggregates]:
         measures = [self._measure(each) for each in fields]
-        if self._builder.refusal:
-            return []
-        groups = group_items(self._builder.view, self._kinds, self._dense_ids, keys, measures)
-        return self._builder.unwrap(groups, [])
+        return unwrap(group_items(self._builder.view, self._kinds, self._dense_ids, keys, measures))
 
     def _group_key(self, by: GroupBy) -> GroupingKey:
         match by:
@@ -162,11 +154,11 @@ class _AggregateBuilder:
         types = self._subject.declared_types(name)
         if not self._subject.has_property(name):
             hint = suggest_name(name, self._subject.property_names())
-            self._builder.unwrap(invalid("UNKNOWN_PROPERTY", f"no property `{name[:80]}`", "name", hint), None)
-        elif not types & _NUMERIC_TYPES and not self._subject.is_open:
+            raise RefusedError(invalid("UNKNOWN_PROPERTY", f"no property `{name[:80]}`", "name", hint))
+        if not types & _NUMERIC_TYPES and not self._subject.is_open:
             type_names = " or ".join(sorted(types)) or "of every item"
-            refusal: Refusal = invalid("INVALID_TYPE", f"`{name}` is {type_names}", "name", "use a numeric property")
-            self._builder.unwrap(refusal, None)
+            refusal = invalid("INVALID_TYPE", f"`{name}` is {type_names}", "name", "use a numeric property")
+            raise RefusedError(refusal)
         return Measure(ast.Property(ast.Name(ITEM), name))
 
 

@@ -7,6 +7,7 @@ import numpy as np
 
 from engine.model.state import ItemState
 from engine.read.answers import find_uses, read_sources
+from engine.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
@@ -74,8 +75,8 @@ def list_answers(
     builder: ResponseBuilder, groups: Sequence[Collection[int]], first: int, fields: Sequence[RequestedField]
 ) -> list[AnswerList]:
     """Return a list with the newest answers of each group, which has their roots. `fields` are those of the lists."""
-    builder.unwrap(Paging(first).validate(DEFAULT_ANSWERS, builder.view.limits.read_rows, 0), None)
-    newest = [[] if builder.refusal else sorted(roots, reverse=True)[:first] for roots in groups]
+    unwrap(Paging(first).validate(DEFAULT_ANSWERS, builder.view.limits.read_rows, 0))
+    newest = [sorted(roots, reverse=True)[:first] for roots in groups]
     answers: dict[int, Any] = builder.items_by_root(
         (root for roots in newest for root in roots), nested_fields(fields, "nodes")
     )

@@ -21,7 +21,6 @@ from server.graphql.connections import answers, grants, related
 from server.graphql.connections.doubts import load_doubts
 from server.graphql.connections.lineage import load_lineage
 from server.graphql.connections.profiles import load_profiles
-from server.graphql.connections.related import NO_STEPS
 from server.graphql.connections.response_builder import FieldLoader, ResponseBuilder, ValueLookup, change_fields
 from server.graphql.connections.tracked_items import load_periods, load_sentences
 from server.graphql.execution.selection import RequestedField
@@ -62,7 +61,7 @@ def _replied_events(builder: ResponseBuilder, parents: Sequence[ItemState], fiel
 
 def load_sources(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     """Load the events from which each parent is derived, directly or indirectly, in the order of recording."""
-    sources = builder.unwrap(builder.view.sources(state.root for state in parents), {})
+    sources = builder.view.sources(state.root for state in parents)
     events = {state.root: state for source_states in sources.values() for state in source_states}
     event_items = dict(zip(events, builder.items(list(events.values()), field.inner), strict=True))
     return lambda state: [event_items[event.root] for event in sources.get(state.root, ())]
@@ -72,9 +71,7 @@ def _provenance(builder: ResponseBuilder, parents: Sequence[ItemState], field: R
     changes = provenance.read_creations(builder.view.index.db, parents)
     derived_from: dict[int, list[Item]] = {}
     for derived_field in (each for each in field.inner if each.name == "derivedFrom"):
-        steps = builder.unwrap(
-            builder.view.expand([state.root for state in parents], "out", ["DERIVED_FROM"]), NO_STEPS
-        )
+        steps = builder.view.expand([state.root for state in parents], "out", ["DERIVED_FROM"])
         items = builder.items_by_root(steps.ends.tolist(), derived_field.inner)
         for origin, end in zip(steps.origins.tolist(), steps.ends.tolist(), strict=True):
             derived_from.setdefault(origin, []).append(items[end])
@@ -92,7 +89,7 @@ def _load_runs(
     """Return the run to which each change of consolidation belongs, by the position of the change: the last one that
     started before it."""
     scope = builder.view.scope
-    runs = np.flatnonzero(scope.of_kinds(scope.accessible_mask, RUN_KIND)) if fields else NO_STEPS.rows
+    runs = np.flatnonzero(scope.of_kinds(scope.accessible_mask, RUN_KIND)) if fields else np.empty(0, np.int64)
     runs = runs[scope.columns.column("version")[runs] == 1]
     starts = scope.columns.column("born")[runs]
     run_indexes = {
@@ -142,11 +139,9 @@ def load_told_facts(builder: ResponseBuilder, parents: Sequence[ItemState], fiel
 
 def find_told_facts(builder: ResponseBuilder, parents: Sequence[ItemState]) -> Mapping[int, Sequence[int]]:
     """Return the roots of the facts that `load_told_facts` loads, by the root of the parent."""
-    sources = builder.unwrap(builder.view.sources(state.root for state in parents), {})
+    sources = builder.view.sources(state.root for state in parents)
     event_roots = sorted({event.root for events in sources.values() for event in events})
     facts_by_event = find_derived_items(builder, event_roots, ["Fact"])
-    if builder.refusal:
-        return {}
     return {
         parent: sorted({root for event in events for root in facts_by_event.get(event.root, ())} - {parent})
         for parent, events in sources.items()
@@ -165,7 +160,7 @@ def find_derived_items(builder: ResponseBuilder, roots: Sequence[int], kinds: Se
     """Return the items of these kinds (all kinds, if empty) that were derived from each identity, also those that are
     no longer valid, but without forgotten ones."""
     view, columns = builder.view, builder.view.scope.columns
-    steps = builder.unwrap(view.expand(roots, "in", ["DERIVED_FROM"], include_retired_sources=True), NO_STEPS)
+    steps = view.expand(roots, "in", ["DERIVED_FROM"], include_retired_sources=True)
     versions = view.scope.last_known_versions(steps.ends)
     is_included = columns.column("died")[versions] > view.position
     if kinds:
@@ -177,14 +172,14 @@ def find_derived_items(builder: ResponseBuilder, roots: Sequence[int], kinds: Se
 
 
 def _restatements(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
-    restatements = builder.unwrap(find_restatements(builder.view, [state.root for state in parents]), {})
+    restatements = find_restatements(builder.view, [state.root for state in parents])
     states = {state.root: state for own in restatements.values() for state in own}
     items = dict(zip(states, builder.items(list(states.values()), field.inner), strict=True))
     return lambda state: [items[each.root] for each in restatements.get(state.root, ())]
 
 
 def _echoes(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
-    echoes = {state.root: builder.unwrap(find_item_echoes(builder.view, state), []) for state in parents}
+    echoes = {state.root: find_item_echoes(builder.view, state) for state in parents}
     states = {state.root: state for own in echoes.values() for state in own}
     items = dict(zip(states, builder.items(list(states.values()), field.inner), strict=True))
     return lambda state: [items[each.root] for each in echoes[state.root]]
@@ -196,7 +191,7 @@ def _retirement(builder: ResponseBuilder, parents: Sequence[ItemState], field: R
 
 
 def _progress(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
-    progress = builder.unwrap(compute_progress(builder.view, parents), {})
+    progress = compute_progress(builder.view, parents)
     return lambda state: progress.get(state.root)
 
 

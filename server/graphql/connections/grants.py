@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from engine.model.state import ItemState
 from engine.read.grants import awaits_acceptance, find_shared_items
+from engine.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
@@ -31,11 +32,11 @@ def load_shared_streams(builder: ResponseBuilder, parents: Sequence[ItemState], 
 
 def load_shared_items(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     view, first = builder.view, field.arguments.get("first", DEFAULT_SHARED_ITEMS)
-    builder.unwrap(Paging(first).validate(DEFAULT_SHARED_ITEMS, view.limits.read_rows, 0), None)
+    unwrap(Paging(first).validate(DEFAULT_SHARED_ITEMS, view.limits.read_rows, 0))
     lists: dict[int, SharedItemList] = {}
     for grant in parents:
-        builder.unwrap(view.check_deadline(), None)
-        versions = [] if builder.refusal else find_shared_items(view, grant).tolist()
+        view.check_deadline()
+        versions = find_shared_items(view, grant).tolist()
         nodes = builder.items(view.items(versions[::-1][:first]), nested_fields(field.inner, "nodes"))
         lists[grant.dense] = SharedItemList(nodes=nodes, total_count=len(versions))
     return lambda state: lists[state.dense]

@@ -6,6 +6,7 @@ from typing import Any
 from engine.model.state import ItemState, RelationState
 from engine.read.lineage import Lineage as TracedLineage
 from engine.read.lineage import find_source_spans, trace_lineage
+from engine.refusals import unwrap
 from server.graphql.connections.pages import Paging
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import Path, RequestedField, nested_fields
@@ -15,8 +16,8 @@ from server.graphql.types.nodes import DEFAULT_LINEAGE_NODES, Lineage, LineageNo
 def load_lineage(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
     """Load the lineages of all items of a level. Relations and sources that they have in common are read once."""
     view, paging = builder.view, Paging(field.arguments.get("first", DEFAULT_LINEAGE_NODES))
-    builder.unwrap(paging.validate(DEFAULT_LINEAGE_NODES, view.limits.read_rows, 0), None)
-    derivations = builder.unwrap(view.derivations(state.root for state in parents), {}) if not builder.refusal else {}
+    unwrap(paging.validate(DEFAULT_LINEAGE_NODES, view.limits.read_rows, 0))
+    derivations = view.derivations(state.root for state in parents)
     max_nodes = paging.size(DEFAULT_LINEAGE_NODES)
     lineages = {state.root: trace_lineage(derivations, state.root, max_nodes) for state in parents}
     states = view.relations(sorted({step.derivation.row for each in lineages.values() for step in each.steps}))
@@ -24,8 +25,6 @@ def load_lineage(builder: ResponseBuilder, parents: Sequence[ItemState], field: 
     relations, items = builder.relations_with_ends(
         states, nested_fields(nodes, "relation"), nested_fields(nodes, "item")
     )
-    if builder.refusal:
-        return lambda state: None
     relation_of = {state.row: relation for state, relation in zip(states, relations, strict=True)}
     loaded_by_row = _load_passages(builder, states, [each for each in nodes if each.name == "passage"])
 

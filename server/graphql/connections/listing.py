@@ -8,6 +8,7 @@ import numpy as np
 
 from engine.projections.columns.visibility import Mask, Numbers, Scope
 from engine.query.item_queries.conditions import sort_items
+from engine.refusals import unwrap
 from memql.compiler import Store
 from server.graphql.connections import pages
 from server.graphql.connections.aggregates import compute_aggregates
@@ -48,18 +49,16 @@ class Listing:
         """Return the page. `stream` restricts it to the events of one stream, given by its root."""
         scope, paging, default_size = builder.view.scope, self.paging, builder.limits.page
         query_checksum = pages.query_checksum(self.order) if self.order else 0
-        builder.unwrap(paging.validate(default_size, builder.view.limits.read_rows, query_checksum), None)
+        unwrap(paging.validate(default_size, builder.view.limits.read_rows, query_checksum))
         candidates = self._candidates(scope)
         if stream:
             candidates = scope.select(candidates, lambda rows: scope.columns.column("stream")[rows] == stream)
-        if builder.refusal:
-            return builder.page(pages.EMPTY_PAGE, query_checksum, (), {})
         if not self.order and not any(requested_field.name in _TOTAL_FIELDS for requested_field in self.fields):
             page = paging.select_between(np.flatnonzero(self._match_between_cursors(builder, candidates)), default_size)
-            return builder.page(_page_or_empty(builder, page), query_checksum, self.fields, {})
+            return builder.page(page, query_checksum, self.fields, {})
         matches = self._sort_items(builder, np.flatnonzero(apply_filter(builder, self.kinds, self.where, candidates)))
-        page = _page_or_empty(builder, paging.select(matches, default_size, scope.columns.erased_dense_ids))
-        aggregates = {} if builder.refusal else compute_aggregates(builder, self.kinds, matches, self.fields)
+        page = paging.select(matches, default_size, scope.columns.erased_dense_ids)
+        aggregates = compute_aggregates(builder, self.kinds, matches, self.fields)
         return builder.page(page, query_checksum, self.fields, aggregates)
 
     def _candidates(self, scope: Scope) -> Mask:
@@ -76,17 +75,12 @@ class Listing:
         return apply_filter(builder, self.kinds, self.where, self.paging.restrict(candidates), limit)
 
     def _sort_items(self, builder: ResponseBuilder, dense_ids: Numbers) -> Numbers:
-        if not self.order or builder.refusal:
+        if not self.order:
             return dense_ids
-        sort_keys = builder.unwrap(item_order(self.order, self.kinds, builder.view.catalog, builder.limits.orders), [])
+        sort_keys = unwrap(item_order(self.order, self.kinds, builder.view.catalog, builder.limits.orders))
         if not sort_keys:
             return dense_ids
-        return builder.unwrap(sort_items(builder.view, self.kinds, dense_ids, sort_keys), dense_ids)
-
-
-def _page_or_empty(builder: ResponseBuilder, page: pages.PageRows) -> pages.PageRows:
-    """Return the page, or an empty one if the request has been refused meanwhile."""
-    return pages.EMPTY_PAGE if builder.refusal else page
+        return unwrap(sort_items(builder.view, self.kinds, dense_ids, sort_keys))
 
 
 def vector_stores(fields: Sequence[RequestedField]) -> tuple[Store, ...]:

@@ -111,10 +111,6 @@ class PageRows:
     total: int = 0
 
 
-EMPTY_PAGE = PageRows(np.empty(0, np.int64), 0, False, False)
-"""A page without rows."""
-
-
 def parse_paging(first: int | None, last: int | None, after: str | None, before: str | None) -> Paging | Refusal:
     """Parse the arguments of a page; return a refusal for an invalid cursor."""
     after_cursor = parse_cursor(PageCursor, after) if after is not None else None

@@ -20,7 +20,7 @@ def load_profiles(builder: ResponseBuilder, parents: Sequence[ItemState], field:
     """Load the profile of each entity of a level."""
     profile_of: dict[int, Profile] = {}
     for entity in parents:
-        if not builder.refusal and entity.dense not in profile_of:
+        if entity.dense not in profile_of:
             profile = profiles.read_profile(builder.view, [entity])
             profile_of[entity.dense] = build_profile(builder, profile, field.inner)
     return lambda state: profile_of.get(state.dense)

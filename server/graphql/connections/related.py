@@ -14,6 +14,7 @@ from engine.projections.columns.adjacency import Direction as RelationDirection
 from engine.projections.columns.adjacency import RelationSteps
 from engine.projections.columns.visibility import Numbers
 from engine.query.item_queries.filters import filter_steps
+from engine.refusals import RefusedError, unwrap
 from engine.search.query_vectors import QueryVectors
 from memql.catalog.catalog import FINISHED_STATUSES, WORK_KINDS
 from memql.errors import invalid, over_limit
@@ -31,12 +32,6 @@ from server.graphql.types.nodes import DEFAULT_DISTANCE, RelationConnection, Rel
 from server.graphql.types.scalars import Direction
 
 _MIN_COSINE = -2.0
-_NO_ROWS = np.empty(0, np.int64)
-NO_STEPS = RelationSteps(_NO_ROWS, _NO_ROWS, _NO_ROWS, np.empty(0))
-
-
-def _no_value(state: ItemState) -> None:
-    """Return None for every parent: the response has ended with a refusal."""
 
 
 # Relations
@@ -49,12 +44,10 @@ def relations(builder: ResponseBuilder, parents: Sequence[ItemState], field: Req
     query_checksum = pages.query_checksum(order) if order else 0
     paging = builder.parse_paging(arguments, query_checksum)
     if kinds and not view.catalog.relations.keys() >= set(kinds):
-        builder.unwrap(check_names("relation kind", kinds, view.own_catalog.relation_names, view.catalog.open), None)
+        unwrap(check_names("relation kind", kinds, view.own_catalog.relation_names, view.catalog.open))
     direction = Direction(arguments.get("direction", Direction.ANY)).value
-    steps = builder.unwrap(view.expand([state.root for state in parents], direction, kinds), NO_STEPS)
+    steps = view.expand([state.root for state in parents], direction, kinds)
     steps = _filter_steps(builder, steps, arguments.get("where"))
-    if builder.refusal:
-        return _no_value
     step_order = relation_order(view, order, steps.rows)
     steps_by_root = {
         root: step_order[step_indexes] for root, step_indexes in _group_by_origin(steps.origins[step_order], parents)
@@ -90,7 +83,7 @@ def relations(builder: ResponseBuilder, parents: Sequence[ItemState], field: Req
             total_count=len(steps_by_root[state.root]),
         )
 
-    return page if builder.refusal is None else _no_value
+    return page
 
 
 def relation_counts(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
@@ -99,7 +92,7 @@ def relation_counts(builder: ResponseBuilder, parents: Sequence[ItemState], fiel
     roots, code_count = np.unique([state.root for state in parents]), max(columns.names, default=0) + 1
     counts_by_root: dict[int, list[RelationCount]] = {root: [] for root in roots.tolist()}
     for direction in (Direction.OUT, Direction.IN):
-        steps = builder.unwrap(builder.view.expand(roots, direction.value), NO_STEPS)
+        steps = builder.view.expand(roots, direction.value)
         groups = np.searchsorted(roots, steps.origins) * code_count + relation_kinds[steps.rows]
         groups, counts = np.unique(groups * code_count + columns.column("kind")[steps.ends], return_counts=True)
         for group, count in zip(groups.tolist(), counts.tolist(), strict=True):
@@ -128,12 +121,10 @@ def _group_by_origin(origins: Numbers, parents: Sequence[ItemState]) -> Iterable
 
 def _filter_steps(builder: ResponseBuilder, steps: RelationSteps, where: RelationFilter | None) -> RelationSteps:
     """Return the steps whose relations match the filter."""
-    if where is None or builder.refusal:
+    if where is None:
         return steps
-    filter_ = builder.unwrap(compile_filter(where, (), builder.view.own_catalog, builder.limits.conditions), None)
-    if filter_ is None:
-        return NO_STEPS
-    mask = builder.unwrap(filter_steps(builder.view, filter_, steps), np.zeros(len(steps.rows), np.bool_))
+    filter_ = unwrap(compile_filter(where, (), builder.view.own_catalog, builder.limits.conditions))
+    mask = filter_steps(builder.view, filter_, steps)
     return RelationSteps(steps.rows[mask], steps.origins[mask], steps.ends[mask], steps.weights[mask])
 
 
@@ -207,8 +198,6 @@ def _load_incoming_page(
 ) -> ValueLookup:
     paging, view, scope = builder.parse_paging(field.arguments, 0), builder.view, builder.view.scope
     roots_by_parent = _related_roots(builder, parents, kind, "in", item_kind)
-    if builder.refusal:
-        return _no_value
     rows_by_root = {
         root: np.sort(scope.visible_versions(np.array(roots, np.int64))) for root, roots in roots_by_parent.items()
     }
@@ -232,7 +221,7 @@ def _load_incoming_page(
         page_items = [items[dense] for dense in page_rows.rows.tolist()]
         return builder.connection(page_rows, page_items, 0, field.inner, loaded_by_root[state.root])
 
-    return page if builder.refusal is None else _no_value
+    return page
 
 
 def _related_roots(
@@ -244,7 +233,7 @@ def _related_roots(
 ) -> dict[int, list[int]]:
     """Return the roots to which relations of this kind lead from each parent, without duplicates, in the order of the
     relations."""
-    steps = builder.unwrap(builder.view.expand([state.root for state in parents], direction, [kind]), NO_STEPS)
+    steps = builder.view.expand([state.root for state in parents], direction, [kind])
     columns = builder.view.scope.columns
     kinds, code = columns.column("kind"), columns.codes.get(item_kind or "", -1)
     roots_by_parent: dict[int, dict[int, None]] = {state.root: {} for state in parents}
@@ -262,11 +251,9 @@ def stream_context(builder: ResponseBuilder, parents: Sequence[ItemState], field
     """Load the events before and after each event in its stream, with the event itself between them."""
     distance, scope = int(field.arguments.get("distance", DEFAULT_DISTANCE)), builder.view.scope
     if distance < 0:
-        builder.unwrap(invalid("INVALID_VALUE", "a distance can't be negative", "distance", "0 or more"), None)
+        raise RefusedError(invalid("INVALID_VALUE", "a distance can't be negative", "distance", "0 or more"))
     if distance > (max_distance := builder.view.limits.read_rows // 2):
-        builder.unwrap(over_limit("read_rows", max_distance, distance, "distance"), None)
-    if builder.refusal:
-        return _no_value
+        raise RefusedError(over_limit("read_rows", max_distance, distance, "distance"))
     events = np.flatnonzero(scope.visible_of_kinds("Event"))
     roots, streams = scope.columns.column("root")[events], scope.columns.column("stream")[events]
     roots_by_stream = {stream: np.sort(roots[streams == stream]) for stream in {state.stream for state in parents}}
@@ -288,10 +275,10 @@ def similar(builder: ResponseBuilder, parents: Sequence[ItemState], field: Reque
     """Load the items of the same kind whose embeddings are nearest to that of each item."""
     paging, view = Paging(field.arguments.get("first")), builder.view
     max_items = paging.size(builder.limits.page)
-    builder.unwrap(paging.validate(builder.limits.page, view.limits.read_rows, 0), None)
+    unwrap(paging.validate(builder.limits.page, view.limits.read_rows, 0))
     query_vectors = QueryVectors(view)
     hits_by_root: dict[int, list[tuple[int, float]]] = {}
-    for kind in sorted({state.kind for state in parents}) if query_vectors.width and builder.refusal is None else ():
+    for kind in sorted({state.kind for state in parents}) if query_vectors.width else ():
         same_kind = [state for state in parents if state.kind == kind]
         dense_ids = np.array([state.dense for state in same_kind], np.int64)
         vectors = view.stores.vectors.unit_vectors(query_vectors.model, query_vectors.width, dense_ids)

@@ -7,13 +7,14 @@ valid time are those of the read view.
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from functools import cached_property
-from typing import Any, TypeAlias, TypeVar
+from typing import Any, TypeAlias
 
 from engine.journal import provenance
 from engine.model.state import ItemState, RelationState
 from engine.read import lookup
 from engine.read.read_view import ReadView
 from engine.read.stream_activity import StreamActivity, measure_activity
+from engine.refusals import RefusedError, unwrap
 from memql.errors import Problem, Reason, Refusal, over_limit
 from server.config.request_limits import RequestLimits
 from server.graphql.connections import pages
@@ -25,8 +26,6 @@ from server.graphql.types.items import find_item_type
 from server.graphql.types.mutations import public_command_name
 from server.graphql.types.nodes import Change, Item, Node, Relation
 from server.graphql.types.scalars import Position, Timestamp
-
-T = TypeVar("T")
 
 ValueLookup: TypeAlias = Callable[[ItemState], Any]
 """Returns the loaded value of the field for one parent."""
@@ -41,23 +40,15 @@ _RELATION_CHANGES = {"provenance": provenance.read_creations, "retirement": prov
 class ResponseBuilder:
     """A response that is built from one read view, with `requests.rows` rows at most.
 
-    The first refusal ends it: `refusal` is then returned in place of the objects that were built. `field_loaders` load
-    the nested fields of items that need a read of their own, by name.
+    A refusal ends it with `RefusedError`. `field_loaders` load the nested fields of items that need a read of their
+    own, by name.
     """
 
     def __init__(self, view: ReadView, limits: RequestLimits, field_loaders: Mapping[str, FieldLoader]) -> None:
         self.view = view
         self.limits = limits
         self._field_loaders = field_loaders
-        self.refusal: Refusal | None = None
         self._remaining_rows = limits.rows
-
-    def unwrap(self, result: T | Refusal, default: T) -> T:
-        """Return `result`. If it is a refusal, end the response with it and return `default` instead."""
-        if isinstance(result, Refusal):
-            self.refusal = self.refusal or result
-            return default
-        return result
 
     @cached_property
     def stream_activity(self) -> StreamActivity:
@@ -76,7 +67,7 @@ class ResponseBuilder:
         for field in fields:
             indexes = [n for n, item in enumerate(items) if type(item).__name__ in field.type_names]
             load = self._field_loaders.get(field.name)
-            if load is None or not indexes or self.refusal:
+            if load is None or not indexes:
                 continue
             value_of = load(self, [states[n] for n in indexes], field)
             for n in indexes:
@@ -102,8 +93,7 @@ class ResponseBuilder:
         `end_fields` are the fields requested of these items in addition to those beneath `source` and `target`. Each
         item is read once, however many relations lead to it.
         """
-        if not self._consume_rows(len(states)):
-            return [], {}
+        self._consume_rows(len(states))
         roots = (root for state in states for root in (state.source, state.target))
         ends = self.items_by_root(
             roots, [*end_fields, *nested_fields(fields, "source"), *nested_fields(fields, "target")]
@@ -130,8 +120,6 @@ class ResponseBuilder:
         rows = self.view.relation_versions([state.root for state in states])
         versions: dict[int, list[Relation]] = {}
         relations = self.relations(self.view.relations(rows.tolist()), field.inner)
-        if self.refusal:
-            return {}
         for row, version in zip(rows.tolist(), relations, strict=True):
             versions.setdefault(int(roots[row]), []).append(version)
         return {state.row: versions[int(roots[state.row])] for state in states}
@@ -145,21 +133,21 @@ class ResponseBuilder:
         not visible. With `includes_ended`, retired and no longer valid ones are returned in their last versions."""
         max_ids = self.view.limits.read_rows
         if len(ids) > max_ids:
-            return self.unwrap(over_limit("read_rows", max_ids, len(ids), "ids"), [])
+            raise RefusedError(over_limit("read_rows", max_ids, len(ids), "ids"))
         states = lookup.find_last_items(self.view, ids) if includes_ended else lookup.find_items(self.view, ids)
         nodes_by_id: dict[str, Node] = dict(zip(states, self.items(list(states.values()), fields), strict=True))
         find_relations = lookup.find_last_relations if includes_ended else lookup.find_relations
-        relations = self.unwrap(find_relations(self.view, ids), {})
+        relations = find_relations(self.view, ids)
         nodes_by_id |= self.relations_by_id(list(relations.values()), fields)
         return [nodes_by_id.get(id_) for id_ in ids]
 
     def relations_by_id(self, relations: Sequence[RelationState], fields: Sequence[RequestedField]) -> dict[str, Node]:
         """Return these versions of relations by id. Both ends of each must be visible."""
-        if not relations or self.refusal:
+        if not relations:
             return {}
         relation_fields = [field for field in fields if Relation.__name__ in field.type_names]
         objects = self.relations(relations, relation_fields)
-        return {} if self.refusal else dict(zip((state.id for state in relations), objects, strict=True))
+        return dict(zip((state.id for state in relations), objects, strict=True))
 
     # Pages
 
@@ -194,27 +182,25 @@ class ResponseBuilder:
     def parse_paging(self, arguments: Mapping[str, Any], query_checksum: int) -> Paging:
         """Return the page that the arguments of a field select. Invalid arguments end the response."""
         values = (arguments.get(name) for name in ("first", "last", "after", "before"))
-        paging = self.unwrap(pages.parse_paging(*values), Paging())
-        self.unwrap(paging.validate(self.limits.page, self.view.limits.read_rows, query_checksum), None)
+        paging = unwrap(pages.parse_paging(*values))
+        unwrap(paging.validate(self.limits.page, self.view.limits.read_rows, query_checksum))
         return paging
 
     def check_kinds(self, kinds: Sequence[str] | None) -> Sequence[str]:
         """Return the requested kinds. An unknown kind ends the response, unless the catalog is open."""
         catalog = self.view.catalog
-        self.unwrap(check_names("kind", kinds, catalog.kind_names, catalog.open), None)
+        unwrap(check_names("kind", kinds, catalog.kind_names, catalog.open))
         return kinds or ()
 
-    def _consume_rows(self, rows: int) -> bool:
-        """Subtract `rows` from the rows that remain for this response; return whether it may continue."""
+    def _consume_rows(self, rows: int) -> None:
+        """Subtract `rows` from the rows that remain for this response, and end it if there are none."""
         self._remaining_rows -= rows
-        if self._remaining_rows < 0 and self.refusal is None:
+        if self._remaining_rows < 0:
             message = f"the response has more than the {self.limits.rows:,} rows that `requests.rows` allows"
             hint = "request fewer rows at each level, or raise `requests.rows`"
-            problem = Problem("LIMIT_EXCEEDED", message, "", hint)
-            self.refusal = Refusal(Reason.LIMIT, (problem,))
+            raise RefusedError(Refusal(Reason.LIMIT, (Problem("LIMIT_EXCEEDED", message, "", hint),)))
         # Called once for each level, so that no further level starts after the deadline.
-        self.refusal = self.refusal or self.view.check_deadline()
-        return self.refusal is None
+        self.view.check_deadline()
 
 
 def change_fields(change: provenance.VersionChange) -> dict[str, Any]:

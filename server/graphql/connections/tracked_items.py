@@ -6,6 +6,7 @@ from typing import cast
 from engine.model.state import ItemState
 from engine.read.derived_items import read_cited_sentences
 from engine.read.goal_periods import OwnerAmounts
+from engine.refusals import RefusedError
 from memql.errors import invalid
 from server.graphql.connections.response_builder import ResponseBuilder, ValueLookup
 from server.graphql.execution.selection import RequestedField, nested_fields
@@ -34,7 +35,7 @@ def load_sentences(builder: ResponseBuilder, parents: Sequence[ItemState], field
 
 def _load_events(builder: ResponseBuilder, memories: Sequence[int], field: RequestedField) -> dict[int, Event]:
     """Return the event that each memory quotes, by the root of the memory, unless that event is forgotten."""
-    sources = builder.unwrap(builder.view.sources(memories), {})
+    sources = builder.view.sources(memories)
     roots = {memory: own[0].root for memory, own in sources.items() if own and own[0].died > builder.view.position}
     events = builder.items_by_root(roots.values(), nested_fields(field.inner, "event"))
     return {memory: cast(Event, events[root]) for memory, root in roots.items()}
@@ -44,8 +45,7 @@ def load_periods(builder: ResponseBuilder, parents: Sequence[ItemState], field: 
     """Load the periods of all goals of a level. The amounts of each owner are read once."""
     limit = field.arguments.get("last", DEFAULT_PERIODS)
     if not 0 <= limit <= MAX_PERIODS:
-        builder.unwrap(invalid("INVALID_VALUE", f"`last` can't be {limit}", "last", f"0 to {MAX_PERIODS}"), None)
-        return lambda state: []
+        raise RefusedError(invalid("INVALID_VALUE", f"`last` can't be {limit}", "last", f"0 to {MAX_PERIODS}"))
     amounts = {owner: OwnerAmounts(builder.view, owner) for owner in {goal.owner for goal in parents}}
     return lambda goal: [
         GoalPeriod(

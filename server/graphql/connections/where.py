@@ -4,6 +4,7 @@ from collections.abc import Sequence
 
 from engine.projections.columns.visibility import Mask
 from engine.query.item_queries.filters import filter_items
+from engine.refusals import RefusedError, unwrap
 from memql.errors import Problem, Reason, Refusal
 from memql.types.plain_nodes import PLAIN_KIND
 from server.graphql.connections.filter_compiler import compile_filter
@@ -22,21 +23,15 @@ def apply_filter(
 
     With `limit`, the evaluation may stop after that many matches.
     """
-    if where is None or builder.refusal:
+    if where is None:
         return candidates
-    compiled_filter = builder.unwrap(
-        compile_filter(
-            where,
-            kinds,
-            builder.view.own_catalog if not kinds or PLAIN_KIND in kinds else builder.view.catalog,
-            builder.limits.conditions,
-        ),
-        None,
-    )
-    if compiled_filter is None:
-        return candidates
-    mask = filter_items(builder.view, kinds, compiled_filter, candidates, limit)
-    if isinstance(mask, Refusal) and mask.reason is Reason.INVALID:
+    catalog = builder.view.own_catalog if not kinds or PLAIN_KIND in kinds else builder.view.catalog
+    compiled_filter = unwrap(compile_filter(where, kinds, catalog, builder.limits.conditions))
+    try:
+        return filter_items(builder.view, kinds, compiled_filter, candidates, limit)
+    except RefusedError as error:
+        if error.refusal.reason is not Reason.INVALID:
+            raise
         # An open catalog allows values of another type than the one that the kind declares.
-        mask = Refusal(Reason.INVALID, tuple(Problem(each.code, each.message, "where") for each in mask.problems))
-    return builder.unwrap(mask, candidates)
+        problems = tuple(Problem(each.code, each.message, "where") for each in error.refusal.problems)
+        raise RefusedError(Refusal(Reason.INVALID, problems)) from None

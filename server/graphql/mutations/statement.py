@@ -48,7 +48,7 @@ async def _run_statement(info: ResolverInfo, input_: MemqlWriteInput) -> Any:
         budget=context.write_budget,
     )  # fmt: skip
 
-    def work(tenant: Tenant) -> MemqlResult | Refusal:
+    def work(tenant: Tenant) -> MemqlResult:
         with open_result(tenant, request) as (view, rows):
             return build_result(context.response_builder(view), rows, fields)
 

@@ -8,6 +8,7 @@ import strawberry
 from strawberry import Private
 
 from engine.read import audit_log
+from engine.refusals import unwrap
 from server.graphql.connections import pages
 from server.graphql.connections.pages import PageRows
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -119,22 +120,16 @@ async def audit(
 
     def read_page(builder: ResponseBuilder) -> AuditConnection:
         default_size, view = builder.limits.page, builder.view
-        builder.unwrap(paging.validate(default_size, view.limits.read_rows, 0), None)
-        if builder.refusal:
-            return _build_connection(builder, paging.select(_NO_ROWS, default_size), 0, fields)
+        unwrap(paging.validate(default_size, view.limits.read_rows, 0))
         command_name = journal_command_name(command) if command else command
         excluded = {journal_command_name(name) for name in except_commands or ()}
-        matches = audit_log.find_positions(
+        positions = audit_log.find_positions(
             view, target, actor, command_name, since, until, excluded, set(except_actors or ())
-        )
-        positions = builder.unwrap(matches, _NO_ROWS)[::-1]
+        )[::-1]
         return _build_connection(builder, paging.select(positions, default_size), len(positions), fields)
 
     # Valid time doesn't apply to the audit log.
     return await info.context.read(read_page, read_options(info.context, as_of, None, at_least, False, paging.cursor))
-
-
-_NO_ROWS = pages.EMPTY_PAGE.rows
 
 
 def _build_connection(
@@ -206,7 +201,7 @@ def _load_items(builder: ResponseBuilder, dense_ids: Sequence[int], requested_fi
 
 def _load_relations(builder: ResponseBuilder, rows: Sequence[int], requested_field: RequestedField) -> dict[int, Node]:
     distinct_rows = sorted({row for row in rows if row})
-    if not distinct_rows or builder.refusal:
+    if not distinct_rows:
         return {}
     relations = builder.relations(builder.view.relations(distinct_rows), requested_field.inner)
-    return {} if builder.refusal else dict(zip(distinct_rows, relations, strict=True))
+    return dict(zip(distinct_rows, relations, strict=True))

@@ -253,7 +253,7 @@ async def compare_items(
                 is_requested = np.isin(pairs.differences, [_DIFFERENCES.index(each) for each in differences])
                 pairs = _VersionPairs(*(column[is_requested] for column in pairs))
             edges, page_info = _build_page(builders, pairs, paging, fields)
-            connection = ItemDiffConnection(
+            return ItemDiffConnection(
                 from_=Position(scope.position),
                 to=Position(view.position),
                 counts=_count_differences(all_pairs, view.scope.columns),
@@ -262,7 +262,6 @@ async def compare_items(
                 page_info=page_info,
                 total_count=len(pairs.roots),
             )
-            return builders[0].refusal or builders[1].refusal or connection
 
     result = await context.run_on_tenant(work)
     if isinstance(result, Refusal):

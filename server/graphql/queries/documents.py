@@ -7,6 +7,7 @@ import strawberry
 from engine.model.documents import read_document_details
 from engine.model.state import ItemState
 from engine.read.documents import read_documents
+from engine.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.execution.selection import nested_fields, requested_fields
@@ -39,7 +40,7 @@ async def list_documents(
 
     def read_page(builder: ResponseBuilder) -> DocumentPage:
         view = builder.view
-        builder.unwrap(paging.validate(builder.limits.page, view.limits.read_rows, 0), None)
+        unwrap(paging.validate(builder.limits.page, view.limits.read_rows, 0))
         streams = {
             f"{stream.properties['external_key']} {stream.id}": stream
             for stream in read_documents(view, owner, removed=removed)
@@ -48,7 +49,7 @@ async def list_documents(
             if not search or any(search.casefold() in name.casefold() for name in _read_names(stream))
         }
         remaining = sorted(cursor for cursor in streams if cursor > (after or ""))
-        cursors = remaining[: builder.limits.page if first is None else first] if not builder.refusal else []
+        cursors = remaining[: builder.limits.page if first is None else first]
         page_info = PageInfo(
             has_next_page=len(cursors) < len(remaining), has_previous_page=len(remaining) < len(streams),
             start_cursor=min(cursors, default=None), end_cursor=max(cursors, default=None),

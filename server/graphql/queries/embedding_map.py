@@ -11,6 +11,7 @@ from engine.graph_view.embedding_layout import place_query, place_vectors
 from engine.graph_view.subgraph import GraphRequest, select_subgraph
 from engine.projections.columns.visibility import Numbers
 from engine.read.read_view import ReadView
+from engine.refusals import unwrap
 from server.graphql.connections.response_builder import ResponseBuilder
 from server.graphql.context import ResolverInfo
 from server.graphql.policy.cost import Cost
@@ -102,13 +103,13 @@ def _search_memories(
     builder: ResponseBuilder, input_: SearchInput
 ) -> tuple[Numbers, NDArray[np.float32] | None, list[str]]:
     """Return the versions of the hits, the vector of the question, and the notices of the search."""
-    search = run_search(builder, input_) if input_.text.strip() else None
-    if search is None:
+    if not input_.text.strip():
         return np.empty(0, np.int64), None, []
+    search = run_search(builder, input_)
     ranking = search.ranking
     hits = ranking.dense_ids[list(islice(visible_indexes(builder, ranking), _MAX_HITS))]
     query_vectors = search.session.query_vectors
-    builder.unwrap(query_vectors.prepare([input_.text]), None)
+    unwrap(query_vectors.prepare([input_.text]))
     return hits, query_vectors.vector_of(input_.text), list(ranking.notices)
 
 

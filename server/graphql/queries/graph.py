@@ -82,8 +82,6 @@ async def read_shortest_paths(
         relations, items_by_root = builder.relations_with_ends(
             states, nested_fields(fields, "relations"), nested_fields(fields, "items")
         )
-        if builder.refusal:
-            return []
         relation_of = {state.row: relation for state, relation in zip(states, relations, strict=True)}
         items_by_root = items_by_root or builder.items_by_root(ends, nested_fields(fields, "items"))
         return [

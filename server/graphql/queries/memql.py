@@ -132,11 +132,11 @@ async def run_query(
     options = read_options(context, as_of, valid_at, at_least, wait_for_memories)
     current_options = await context.wait_for_memories(options)
 
-    def work(tenant: Tenant) -> MemqlResult | Refusal:
+    def work(tenant: Tenant) -> MemqlResult:
         request = QueryRequest(text, parameters, context.principal, unwrap(current_options))
         with open_result(tenant, request) as (view, rows):
             result = build_result(context.response_builder(view), rows, fields, first)
-        if mask_secrets and isinstance(result, MemqlResult):
+        if mask_secrets:
             names = [column.name for column in result.columns]
             result.rows = [list(map(clean_value, row, names)) for row in result.rows]
         return result
@@ -160,12 +160,10 @@ def to_outcome(result: object, text: str) -> Any:
 
 def build_result(
     builder: ResponseBuilder, rows: QueryResult, fields: Sequence[RequestedField], first: int | None = None
-) -> MemqlResult | Refusal:
+) -> MemqlResult:
     returned_rows = rows.rows if first is None else rows.rows[:first]
     states = collect_items(returned_rows) if any(requested_field.name == "nodes" for requested_field in fields) else []
     nodes: list[Node] = [*builder.items(states, nested_fields(fields, "nodes"))]
-    if builder.refusal:
-        return builder.refusal
     return MemqlResult(
         columns=columns_of(rows.columns),
         rows=json_rows(builder.view, returned_rows),

@@ -45,13 +45,12 @@ class OutdatedAnswerFeed:
             return consequences if isinstance(consequences, Refusal) else ()
         changes_by_root = {event.root: event for event in changes}
 
-        def read(view: ReadView) -> Sequence[tuple[int, Any]] | Refusal:
-            builder = stream.response_builder(view)
+        def read(view: ReadView) -> Sequence[tuple[int, Any]]:
             # The same record may forget or erase an answer, and then nobody has to look at it.
             states = [state for state in view.last_known_items(sorted(consequences)) if not state.retired]
-            answers: list[Any] = load_message_items(stream, builder, states, nested_fields(self.fields, "answer"))
+            answers: list[Any] = load_message_items(stream, view, states, nested_fields(self.fields, "answer"))
             messages = []
-            for index, (state, answer) in enumerate(zip(states, answers, strict=False)):
+            for index, (state, answer) in enumerate(zip(states, answers, strict=True)):
                 causes = [changes_by_root[root] for root in consequences[state.root]]
                 message = AnswerOutdated(
                     cursor=format_cursor(ChangeCursor(record.position, index)),
@@ -64,7 +63,7 @@ class OutdatedAnswerFeed:
                     reason=causes[0].reason or None,
                 )
                 messages.append((index, message))
-            return builder.refusal or messages
+            return messages
 
         options = replace(options, as_of=record.position, stores=vector_stores(self.fields))
         return tenant.read_sync(read, stream.principal, options)

@@ -17,6 +17,7 @@ from engine.model.record_format import Record
 from engine.model.state import ItemState
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
+from engine.refusals import RefusedError
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
 from server.graphql.connections.cursors import ChangeCursor, format_cursor
@@ -160,15 +161,13 @@ class ItemFeed:
         states = self._visible_states(view, [each for each in changes if not each.is_new])
         existing_states = {root: state for root, state in states.items() if not state.retired}
         matching_roots = self._matching_roots(builder, list(existing_states.values()))
-        items = load_message_items(
-            stream, builder, list(existing_states.values()), nested_fields(self.fields, "before")
-        )
-        return _PreviousItems(dict(zip(existing_states, items, strict=False)), matching_roots, builder.refusal)
+        items = load_message_items(stream, view, list(existing_states.values()), nested_fields(self.fields, "before"))
+        return _PreviousItems(dict(zip(existing_states, items, strict=True)), matching_roots)
 
     def _build_messages(
         self, stream: StreamContext, view: ReadView, record: Record, changes: Sequence[RecordedChange],
         states: dict[int, ItemState], previous_items: "_PreviousItems",
-    ) -> Sequence[tuple[int, Any]] | Refusal:  # fmt: skip
+    ) -> Sequence[tuple[int, Any]]:  # fmt: skip
         builder = stream.response_builder(view)
         # An item that was erased later existed then: the messages must not depend on when they are read.
         ended_actions = (ChangeAction.ERASED, ChangeAction.FORGOTTEN, ChangeAction.SUPERSEDED)
@@ -184,12 +183,10 @@ class ItemFeed:
         ]
         items = load_message_items(
             stream,
-            builder,
+            view,
             [states[each.root] for each in relevant_changes],
             nested_fields(self.fields, self.field_name),
         )
-        if refusal := builder.refusal or previous_items.refusal:
-            return refusal
         return [
             (
                 each.index,
@@ -215,25 +212,20 @@ class ItemFeed:
 
 
 def load_message_items(
-    stream: StreamContext, builder: ResponseBuilder, states: Sequence[ItemState], fields: Sequence[RequestedField]
+    stream: StreamContext, view: ReadView, states: Sequence[ItemState], fields: Sequence[RequestedField]
 ) -> list[Item]:
     """Return the items, read in batches.
 
     `requests.rows` limits each message, not the number of items that one record changes. If a single item exceeds it,
-    `builder` gets the refusal.
+    `RefusedError` is raised.
     """
     items: list[Item] = []
     for start in range(0, len(states), _BATCH_ITEMS):
         batch = states[start : start + _BATCH_ITEMS]
-        batch_builder = stream.response_builder(builder.view)
-        batch_items = batch_builder.items(batch, fields)
-        if batch_builder.refusal:
-            batch_items = []
-            for state in batch:
-                item_builder = stream.response_builder(builder.view)
-                batch_items += item_builder.items([state], fields)
-                builder.unwrap(item_builder.refusal, None)
-        items += batch_items
+        try:
+            items += stream.response_builder(view).items(batch, fields)
+        except RefusedError:
+            items += (stream.response_builder(view).items([state], fields)[0] for state in batch)
     return items
 
 
@@ -243,4 +235,3 @@ class _PreviousItems:
 
     items: dict[int, Item]
     matching_roots: frozenset[int]
-    refusal: Refusal | None

@@ -65,7 +65,7 @@ class RelationFeed:
 
     def _build_messages(
         self, stream: StreamContext, view: ReadView, record: Record, changes: Sequence["_RelationChange"]
-    ) -> Sequence[tuple[int, Any]] | Refusal:
+    ) -> Sequence[tuple[int, Any]]:
         rows = sorted(
             {row for relation_change in changes for row in (relation_change.row, relation_change.previous_row) if row}
         )
@@ -96,7 +96,7 @@ class RelationFeed:
                 before=self._relation(builder, previous_state, "before") if previous_state else None,
             )
             messages.append((change.index, message))
-        return builder.refusal or messages
+        return messages
 
     def _relation(self, builder: ResponseBuilder, state: RelationState, field: str) -> Any:
         return builder.relations_by_id([state], nested_fields(self.fields, field))[state.id]

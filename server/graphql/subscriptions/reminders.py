@@ -111,11 +111,11 @@ class ReminderSubscription:
         """Return the message with the items as they are at the cursor."""
         fields = nested_fields(requested_fields(self.info), "reminders", "item")
 
-        def build(view: ReadView) -> list[ItemReminder] | Refusal:
+        def build(view: ReadView) -> list[ItemReminder]:
             states = find_items(view, {reminder.id for reminder in reminders})
             builder = stream.response_builder(view)
             items = dict(zip(states, builder.items(list(states.values()), fields), strict=True))
-            return builder.refusal or [
+            return [
                 ItemReminder(item=items[each.id], time=Timestamp(each.time), is_due=each.is_due)
                 for each in reminders
                 if each.id in items

@@ -90,7 +90,6 @@ class World:
             items = view.page(limit=1_000)
             assert isinstance(items, list)
             steps = view.expand([item.root for item in items], "out", [kind])
-            assert not isinstance(steps, Refusal)
             names = {item.root: _display_text(item) for item in items}
             return [(names[a], names[b]) for a, b in zip(steps.origins.tolist(), steps.ends.tolist(), strict=True)]
 

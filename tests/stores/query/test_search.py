@@ -344,7 +344,6 @@ def test_sources_are_found_through_a_retired_memory(world: World) -> None:
         item = view.item(insight.ids[0])
         assert item
         sources = view.sources([item.root])
-        assert not isinstance(sources, Refusal)
         return [str(event.properties["content"]) for event in sources[item.root]]
 
     assert world.tenant.read_sync(read_sources, ADA) == ["the fence is red"]

@@ -228,7 +228,6 @@ def read_changes(tenant: Tenant, kind: str) -> list[tuple[str, str, str]]:
 
     def query(view: ReadView) -> list[tuple[str, str, str]]:
         page = view.page([kind], limit=100)
-        assert not isinstance(page, Refusal)
         version_changes = provenance.read_creations(view.index.db, page).values()
         return [(change.actor, change.command, change.reason) for change in version_changes if change.reason]
 

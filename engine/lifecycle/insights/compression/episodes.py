@@ -12,7 +12,6 @@ from engine.projections.columns.visibility import Numbers
 from engine.read.doubts import read_doubts
 from engine.read.erased_facts import tell_erased_facts
 from engine.read.read_view import ReadView
-from engine.refusals import unwrap
 from memql.types.values import FOREVER
 
 MAX_MESSAGES = 60
@@ -85,8 +84,8 @@ def _divide(view: ReadView, roots: Numbers) -> Iterator[list[int]]:
 def _find_outdated(view: ReadView, memories: Numbers) -> Mapping[int, Sequence[int]]:
     """Return `Episode.outdated` by the roots of these memories."""
     columns = view.scope.columns
-    events = unwrap(view.expand(memories, "out", ["DERIVED_FROM"]))
-    derived = unwrap(view.expand(np.unique(events.ends), "in", ["DERIVED_FROM"], include_retired_sources=True))
+    events = view.expand(memories, "out", ["DERIVED_FROM"])
+    derived = view.expand(np.unique(events.ends), "in", ["DERIVED_FROM"], include_retired_sources=True)
     facts = np.unique(derived.ends[columns.column("kind")[derived.ends] == columns.codes.get("Fact", -1)])
     versions = view.scope.visible_versions(facts)
     is_revised = (versions > 0) & (versions != facts)

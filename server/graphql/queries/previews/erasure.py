@@ -197,9 +197,7 @@ async def preview(
         assert isinstance(command, EraseItem)
         plan = tenant.plan_erasure(command, context.principal)
         with tenant.read_view(context.principal, ReadOptions(valid_at=None)) as view:
-            builder = context.response_builder(view)
-            result = build_preview(builder, plan, fields, first)
-            return builder.refusal or result
+            return build_preview(context.response_builder(view), plan, fields, first)
 
     return await context.run_on_tenant(work)
 

@@ -103,7 +103,7 @@ async def _read_preview(
         preview = preview_rule(tenant, query, context.principal, all_owners=rule.all_owners)
         with tenant.read_view(context.principal, ReadOptions(stores=vector_stores(fields))) as view:
             builder = context.response_builder(view)
-            result = RetentionPreview(
+            return RetentionPreview(
                 query=query,
                 item_count=len(preview.roots),
                 derived_count=preview.derived_count,
@@ -111,7 +111,6 @@ async def _read_preview(
                 items=builder.items(view.last_known_items(preview.roots[:first]), fields),
                 position=Position(view.position),
             )
-            return builder.refusal or result
 
     result = await context.run_on_tenant(work)
     if isinstance(result, Refusal):

@@ -80,8 +80,7 @@ async def read_undo_preview(
                 for event, node, change in zip(events, nodes, describe_changes(view, events), strict=False)
                 if node is not None
             ]
-            result = UndoPreview(position=Position(view.position), total_count=len(decision.ids), effects=effects)
-            return builder.refusal or result
+            return UndoPreview(position=Position(view.position), total_count=len(decision.ids), effects=effects)
 
     result = await context.run_on_tenant(preview)
     if isinstance(result, Refusal):

@@ -82,7 +82,7 @@ async def read_write_preview(
             consequences = find_consequences(view, events) if answer_fields else {}
             builder = context.response_builder(view)
             nodes = builder.nodes([change.id or "" for change in changes[:first]], fields, includes_ended=True)
-            result = WritePreview(
+            return WritePreview(
                 position=Position(view.position),
                 counts=_count_changes(changes),
                 effects=[
@@ -91,7 +91,6 @@ async def read_write_preview(
                 ],
                 outdated_answers=list_answers(builder, [consequences], first, answer_fields)[0],
             )
-            return builder.refusal or result
 
     result = await context.run_on_tenant(preview)
     if isinstance(result, Refusal):

@@ -18,6 +18,7 @@ from engine.model.reference_resolution import ReferenceContext
 from engine.model.state import ItemState
 from engine.projections.columns.visibility import Mask
 from engine.read.lookup import find_item
+from engine.refusals import RefusedError
 from engine.search.ranking import Ranking
 from memql.errors import over_limit
 from server.graphql.connections.field_loaders import find_derived_items
@@ -93,8 +94,7 @@ async def read_expected_hits(info: ResolverInfo, input_: Search, items: Items) -
 
     def read(builder: ResponseBuilder) -> list[ExpectedHit]:
         if len(items) > (max_items := builder.view.limits.read_rows):
-            builder.unwrap(over_limit("read_rows", max_items, len(items), "items"), None)
-            return []
+            raise RefusedError(over_limit("read_rows", max_items, len(items), "items"))
         states = [find_expected_item(builder, item, f"items[{index}]", input_) for index, item in enumerate(items)]
         objects = iter(builder.items([state for state in states if state], item_fields))
         lookup = SearchLookup(builder, info.context, input_)
@@ -113,7 +113,7 @@ def find_expected_item(
         return state
     if builder.view.is_granted(state) and find_searched_items(builder.view, input_, DEFAULT_KINDS)[state.dense]:
         return state
-    events = builder.unwrap(builder.view.sources([state.root]), {}).get(state.root, ())
+    events = builder.view.sources([state.root]).get(state.root, ())
     memories = find_derived_items(builder, [event.root for event in events], ["Memory"])
     roots = sorted(root for derived in memories.values() for root in derived)
     return next(iter(builder.view.last_known_items(roots[:1])), state)
@@ -144,7 +144,7 @@ class SearchLookup:
         """Return all candidates by root."""
         ranking, default = self._ranking, self._ranking.default_min_relevance
         min_relevance = default if self._input.min_relevance is None else self._input.min_relevance
-        indexes = [] if self._builder.refusal else list(visible_indexes(self._builder, ranking))
+        indexes = list(visible_indexes(self._builder, ranking))
         roots = self._builder.view.scope.columns.column("root")[ranking.dense_ids[np.array(indexes, np.int64)]]
         candidates: dict[int, _Candidate] = {}
         hit_count = 0

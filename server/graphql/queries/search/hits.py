@@ -22,8 +22,9 @@ from engine.read import lookup
 from engine.read.grants import find_facts_without_memory
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
+from engine.refusals import RefusedError, unwrap
 from engine.search.passages import find_passages
-from engine.search.ranking import EMPTY_RANKING, MIN_BEST_RELEVANCE, ZSUM, Fusion, Ranking
+from engine.search.ranking import MIN_BEST_RELEVANCE, ZSUM, Fusion, Ranking
 from engine.search.search import SearchSession, SearchSignal
 from engine.search.signals import SIGNAL_NAMES
 from memql.errors import Refusal, invalid, over_limit
@@ -218,9 +219,9 @@ def search_page(
 ) -> SearchConnection:
     """Return a page of search results."""
     query_key = query_key_of(builder, input_)
-    builder.unwrap(Paging(first).validate(first, builder.view.limits.read_rows, 0), None)
+    unwrap(Paging(first).validate(first, builder.view.limits.read_rows, 0))
     ranking, start = rank_items(builder, context, input_, query_key, after)
-    visible = [] if builder.refusal else list(islice(visible_indexes(builder, ranking, start), first + 1))
+    visible = list(islice(visible_indexes(builder, ranking, start), first + 1))
     page = PageRows(np.array(visible[:first], np.int64), start, after is not None, len(visible) > first)
     return _build_connection(builder, ranking, page, query_checksum(query_key), fields)
 
@@ -246,15 +247,11 @@ def rank_items(
     view = builder.view
     _check_search(builder, input_)
     if after and after.query_checksum != query_checksum(query_key):
-        builder.unwrap(invalid_cursor(), None)
-    if builder.refusal:
-        return EMPTY_RANKING, 0
+        raise RefusedError(invalid_cursor())
     cache_key = (*context.read_scope, view.position, view.scope.shared, query_key)
     ranking = context.rankings.get(cache_key) if after else None
     if ranking is None:
-        if (search := run_search(builder, input_)) is None:
-            return EMPTY_RANKING, 0
-        ranking = search.ranking
+        ranking = run_search(builder, input_).ranking
         context.rankings.put(cache_key, ranking)
     if after is None:
         return ranking, 0
@@ -272,12 +269,10 @@ class FinishedSearch(NamedTuple):
 
 def run_search(
     builder: ResponseBuilder, input_: SearchInput, now: datetime | None = None, excluded: Collection[int] = ()
-) -> FinishedSearch | None:
-    """Search the view of the builder, without the `excluded` versions. Return None if that has a refusal afterwards."""
+) -> FinishedSearch:
+    """Search the view of the builder, without the `excluded` versions."""
     view, kinds = builder.view, _check_search(builder, input_)
-    given_vector = builder.unwrap(read_query_embedding(view, input_.embedding), None) if input_.embedding else None
-    if builder.refusal:
-        return None
+    given_vector = unwrap(read_query_embedding(view, input_.embedding)) if input_.embedding else None
     session = SearchSession(view, given_vector, now)
     items = find_searched_items(view, input_, kinds, session)
     if not input_.kinds and view.scope.shared.owners:
@@ -286,17 +281,15 @@ def run_search(
     if excluded:
         mask = mask & ~np.isin(np.arange(len(mask)), list(excluded))
     signals, fusion = _read_signals(builder, input_)
-    if builder.refusal:
-        return None
-    ranking = builder.unwrap(session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance), None)
-    return None if ranking is None else FinishedSearch(session, mask, ranking)
+    ranking = unwrap(session.search(signals, mask, fusion=fusion, min_relevance=input_.min_relevance))
+    return FinishedSearch(session, mask, ranking)
 
 
 def _check_search(builder: ResponseBuilder, input_: SearchInput) -> Sequence[str]:
     """Refuse a search with unknown kinds or too long a text. Return its kinds."""
     kinds = builder.check_kinds(input_.kinds) or DEFAULT_KINDS
     if len(input_.text) > (max_characters := builder.view.limits.search_characters):
-        builder.unwrap(over_limit("search_characters", max_characters, len(input_.text), "text"), None)
+        raise RefusedError(over_limit("search_characters", max_characters, len(input_.text), "text"))
     return kinds
 
 
@@ -325,15 +318,15 @@ def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[S
     for name in ("text", "vector", "graph", "importance", "recency", "use"):
         if not 0 <= getattr(weights, name) < math.inf:
             refusal = invalid("INVALID_VALUE", "a weight is finite and not negative", f"weights.{name}", "0 or more")
-            builder.unwrap(refusal, None)
+            raise RefusedError(refusal)
     if weights.use and input_.as_of is not None:
         message = "activation is not versioned, so it can't rank a search of the past"
-        builder.unwrap(invalid("INVALID_VALUE", message, "weights.use", "leave out `asOf`, or this weight"), None)
+        raise RefusedError(invalid("INVALID_VALUE", message, "weights.use", "leave out `asOf`, or this weight"))
     check_min_relevance(builder, input_)
     max_hops = builder.view.limits.near_hops
     if not 1 <= input_.near_hops <= max_hops:
         refusal = invalid("INVALID_VALUE", f"`nearHops` is from 1 to {max_hops}", "nearHops", "see `limits.near_hops`")
-        builder.unwrap(refusal, None)
+        raise RefusedError(refusal)
     signals = [
         SearchSignal("words", input_.text, weights.text if input_.text.strip() or not input_.embedding else 0),
         SearchSignal("meaning", input_.text, weights.vector),
@@ -345,7 +338,7 @@ def _read_signals(builder: ResponseBuilder, input_: SearchInput) -> tuple[list[S
     fusion = ZSUM if fuse is None else Fusion(fuse.method.value, fuse.k, fuse.normalize.value)
     fusion = replace(fusion, importance=weights.importance, recency=weights.recency, use=weights.use)
     if not math.isfinite(fusion.k) or fusion.k < 0:
-        builder.unwrap(invalid("INVALID_VALUE", "`k` is finite and not negative", "fuse.k", "60"), None)
+        raise RefusedError(invalid("INVALID_VALUE", "`k` is finite and not negative", "fuse.k", "60"))
     return [signal for signal in signals if signal.weight > 0], fusion
 
 
@@ -353,7 +346,7 @@ def check_min_relevance(builder: ResponseBuilder, input_: SearchInput) -> None:
     """Refuse the search if its minimum relevance is out of range."""
     if input_.min_relevance is not None and not 0 <= input_.min_relevance <= 1:
         refusal = invalid("INVALID_VALUE", "a relevance is from 0 to 1", "minRelevance", str(MIN_BEST_RELEVANCE))
-        builder.unwrap(refusal, None)
+        raise RefusedError(refusal)
 
 
 _EDGE_LOADERS = {"sources": load_sources, "facts": load_told_facts}
@@ -371,7 +364,7 @@ def _build_connection(
         edges=edges,
         nodes=[edge.node for edge in edges],
         page_info=page_info([edge.cursor for edge in edges], page),
-        total_count=0 if builder.refusal else sum(1 for _ in visible_indexes(builder, ranking)),
+        total_count=sum(1 for _ in visible_indexes(builder, ranking)),
         position=Position(builder.view.position),
         embedder=ranking.embedder,
         notices=[

@@ -129,16 +129,13 @@ async def create_prompt_context(
     def read(builder: ResponseBuilder, excluded: Collection[int] = ()) -> tuple[PromptContext, WrittenContext]:
         view = builder.view
         if options.max_tokens < 1:
-            builder.unwrap(invalid("INVALID_VALUE", "`maxTokens` is at least 1", "maxTokens", "2000"), None)
+            raise RefusedError(invalid("INVALID_VALUE", "`maxTokens` is at least 1", "maxTokens", "2000"))
         if len(options.expected) > view.limits.read_rows:
-            builder.unwrap(over_limit("read_rows", view.limits.read_rows, len(options.expected), "expected"), None)
+            raise RefusedError(over_limit("read_rows", view.limits.read_rows, len(options.expected), "expected"))
         check_min_relevance(builder, input_)
         completed = replace(input_, text=complete_request(input_.text, options.recent_turns))
         # A sentence may be relevant although its message isn't.
         search = run_search(builder, replace(completed, min_relevance=0.0), now, excluded)
-        if search is None:
-            assert builder.refusal
-            raise RefusedError(builder.refusal)
         zone = search.session.zone
         remarks = [] if options.now is None else [f"Today is {to_zone(options.now, zone):%A, %Y-%m-%d}."]
         remarks += [_PENDING_REMARK] if context.lacks_recent_memories else []
