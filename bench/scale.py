@@ -5,14 +5,13 @@
 Each user has 200 private memories. To save time, their records are appended to the journal directly, and the stores are
 built from it. At each size the tenant is then opened by a new process, which measures the restart, its memory,
 searches, queries and writes. With `--data`, a copy of each size is kept for later runs; a million memories take about
-an hour and 20 GB of disk.
+an hour and 20 GB of disk. Linux only.
 """
 
 import argparse
 import gc
 import itertools
 import multiprocessing
-import resource
 import shutil
 import time
 from concurrent.futures import ProcessPoolExecutor
@@ -145,7 +144,8 @@ def measure_tenant(path: Path, count: int) -> dict[str, float]:
         assert all(isinstance(receipt, Receipt) for receipt in receipts)
     assert tenant.wait_for_stores(3_600)
     costs["load of 2,000 more, with the stores, s"] = time.process_time() - start
-    costs["peak memory, MB"] = resource.getrusage(resource.RUSAGE_SELF).ru_maxrss / 1e3
+    # `getrusage` would include the peak of the parent, which may have built the tenant.
+    costs["peak memory, MB"] = int(Path("/proc/self/status").read_text().partition("VmHWM:")[2].split()[0]) / 1e3
     tenant.close()
     return costs
 
