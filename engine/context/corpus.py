@@ -45,9 +45,6 @@ class Corpus:
         memories: Numbers = dense_ids[is_memory & (columns.column("owner")[dense_ids] == columns.codes.get(owner, -1))]
         return memories
 
-    def check_deadline(self) -> None:
-        self.view.check_deadline()
-
     def read_vector(self, sentence: Sentence) -> Vector:
         if sentence not in self._vectors:
             self.read_vectors([sentence])

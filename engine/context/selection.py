@@ -113,7 +113,7 @@ class Selection:
         heapq.heapify(queue)
         min_score = -math.inf
         while queue and failures < _MAX_FAILURES and draft.size + _MIN_LINE_BYTES < share * self._max_bytes:
-            self._corpus.check_deadline()
+            self._corpus.view.check_deadline()
             priority, _, candidate, cause = heapq.heappop(queue)
             sentence, score = candidate.sentence, candidate.score
             if score < min_score:

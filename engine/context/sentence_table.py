@@ -81,7 +81,7 @@ def _read_sentences(corpus: Corpus, dense_ids: Sequence[int]) -> Iterator[Senten
     items = list(filter(is_from_person, corpus.view.items(dense_ids)))
     for first in range(0, len(items), _BATCH_MEMORIES):
         for message in corpus.messages.analyze([(item, 0) for item in items[first : first + _BATCH_MEMORIES]]):
-            corpus.check_deadline()
+            corpus.view.check_deadline()
             sentences = message.sentences if message.is_by_person else []
             if message.is_cut and sentences:
                 (end,) = corpus.messages.analyze([(message.item, len(str(message.item.properties["text"])))])
