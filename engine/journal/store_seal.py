@@ -35,12 +35,13 @@ class StoreSeal:
 
     `base` and `pattern` select the files of the store. `copied_files` names small files that the store changes in
     place; the seal keeps a copy of them. `file_format` is the format of the files; a seal with another format is not
-    restored. `optional_files` names files that the store can compute again: one that differs is deleted alone.
+    restored, unless that is one of `earlier_formats`, which the store still reads. `optional_files` names files that
+    the store can compute again: one that differs is deleted alone.
     """
 
     def __init__(
         self, path: Path, *, tenant: str, file_format: str, base: Path, pattern: str, copied_files: Iterable[str] = (),
-        optional_files: Iterable[str] = (),
+        optional_files: Iterable[str] = (), earlier_formats: Iterable[str] = (),
     ) -> None:  # fmt: skip
         self.path = path
         self.tenant = tenant
@@ -49,6 +50,7 @@ class StoreSeal:
         self.pattern = pattern
         self.copied_files = frozenset(copied_files)
         self.optional_files = frozenset(optional_files)
+        self._readable_formats = frozenset({file_format, *earlier_formats})
         self._digest_cache: dict[str, tuple[tuple[int, int, int], str]] = {}
 
     def files(self) -> dict[str, Path]:
@@ -80,7 +82,11 @@ class StoreSeal:
         Call this before the store is opened. After None, the store's files cannot be trusted and must be deleted.
         """
         seal_state = read_seal(self.path)
-        if seal_state is None or (seal_state.tenant, seal_state.file_format) != (self.tenant, self.file_format):
+        if (
+            seal_state is None
+            or seal_state.tenant != self.tenant
+            or seal_state.file_format not in self._readable_formats
+        ):
             return None
         present = self.files()
         for name, (size, digest) in seal_state.files.items():

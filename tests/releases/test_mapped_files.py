@@ -1,7 +1,8 @@
-"""The first formats of the checkpoint and of the vector files are read. A change of either needs a new number, so that
-older files are rebuilt instead of misread.
+"""The checkpoint, the vector files and the columns of properties are read in their numbered formats. A change of one
+needs a new number, so that older files are rebuilt instead of misread.
 
-`mapped-files-1.tar.xz` is never written anew. It has four memories, of which the second is erased.
+The archives are never written anew. `mapped-files-1.tar.xz` has four memories, of which the second is erased.
+`mapped-files-2.tar.xz` has three messages, with packed vectors (format 2) and columns of properties (format 3).
 """
 
 from contextlib import closing
@@ -9,8 +10,12 @@ from contextlib import closing
 import numpy as np
 import pytest
 
+from engine.clock import SystemClock
+from engine.journal.recovery import open_journal
 from engine.journal.salvage import JOURNAL_FILE, connect_read_only, read_uid, walk_records
 from engine.model.record_format import GENESIS
+from engine.projections.columns.column_file import ColumnFile
+from engine.projections.columns.visibility import Columns
 from tests.laws.test_checkpoint_laws import check_opening
 from tests.releases.release_files import FOLDER, unpack
 from tests.stores.projections.test_vectors import open_index
@@ -30,11 +35,27 @@ def test_vectors_are_read(directory):
     assert store.dump() == [(dense, "toy", np.eye(4, dtype="<f4")[dense - 1].tobytes()) for dense in (1, 3, 4)]
 
 
+def test_unknown_format_of_vectors_is_not_read(directory):
+    store = open_index(directory, tenant=read_uid(directory).hex())
+    store._seal.file_format = "mapped vectors 3"
+    store._seal.write(store.position)
+    assert open_index(directory, tenant=read_uid(directory).hex()).dump() == []
+
+
 def test_packed_vectors_are_read_and_equal_those_of_the_journal(tmp_path):
-    directory = unpack(FOLDER / "earlier_formats" / "record-5-journal-6" / "tenant.tar.xz", tmp_path) / "default"
+    directory = unpack(FOLDER / "mapped-files-2.tar.xz", tmp_path / "stored")
     stored_rows = open_index(directory, tenant=read_uid(directory).hex()).dump()
     rebuilt = open_index(tmp_path / "rebuilt")
     with closing(connect_read_only(directory / JOURNAL_FILE)) as db:
         rebuilt.apply([record for _, record in walk_records(db, 0, GENESIS)])
     assert len(stored_rows) == 5
     assert stored_rows == rebuilt.dump()
+
+
+def test_columns_of_properties_are_read(tmp_path):
+    directory = unpack(FOLDER / "mapped-files-2.tar.xz", tmp_path)
+    journal, index = open_journal(directory, SystemClock())
+    with closing(journal):
+        file = ColumnFile(directory, journal.uid.hex(), Columns(index, journal.position))
+        assert file.read("object").texts == ["new strings", "Porto"]
+        assert file.read("confidence").numbers[[8, 14]].tolist() == [0.8, 0.9]

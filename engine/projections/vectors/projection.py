@@ -58,7 +58,7 @@ from engine.projections.vectors.snapshot import (
     search_snapshot,
 )
 from engine.projections.vectors.space import Space
-from engine.projections.vectors.vector_file import FORMAT, FileState
+from engine.projections.vectors.vector_file import EARLIER_FORMATS, FORMAT, FileState
 from memql.errors import Refusal, invalid
 
 
@@ -102,7 +102,7 @@ class VectorIndex:
         # The seal has the state of the spaces, by which each checks its own files.
         self._seal = StoreSeal(
             folder / "vectors.seal", tenant=tenant, file_format=FORMAT, base=self._folder, pattern=_STATE_FILE,
-            copied_files=(_STATE_FILE,),
+            copied_files=(_STATE_FILE,), earlier_formats=EARLIER_FORMATS,
         )  # fmt: skip
         # Replaced instead of changed when a space is added, since reads run concurrently.
         self._spaces: Mapping[tuple[str, int], Space] = {}

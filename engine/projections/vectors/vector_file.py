@@ -21,7 +21,9 @@ from engine.model.rounded_vectors import pack_vectors, packed_type
 from engine.projections.contract import StoreDamagedError
 from engine.projections.vectors.nearest import DenseIds, Mask, Offsets, PackedRows, Passages, UnitVectors, VectorRows
 
-FORMAT = "mapped vectors 1"
+FORMAT = "mapped vectors 2"
+EARLIER_FORMATS = ("mapped vectors 1",)
+"""Format 2 only adds packed files, so an upgrade needn't rebuild the others."""
 _ENTRY = np.dtype([("dense", "<i8"), ("root", "<i8"), ("passage", "<i4", 2)])
 _FAULT_BYTES = 65_536
 """What Linux maps when a page is first read."""
