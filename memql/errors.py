@@ -77,9 +77,8 @@ def invalid(code: str, message: str, place: str = "", hint: str = "") -> Refusal
     return Refusal(Reason.INVALID, (Problem(code, message, place, hint),))
 
 
-def not_found(subject: str, name: str, place: str) -> Refusal:
+def not_found(subject: str, name: str, place: str, hint: str = "check the id, and whether you may read it") -> Refusal:
     """Create the refusal for an unknown id. It is the same if the item exists but the principal may not read it."""
-    hint = "check the id, and whether you may read it"
     return Refusal(Reason.NOT_FOUND, (Problem("NOT_FOUND", f"no {subject} `{name}`", place, hint),))
 
 

@@ -124,4 +124,5 @@ def find_owner(owner: str | None, principal: Principal, place: str) -> str:
     """Return the owner of a new item: the requested one, for whom the principal must act, or the principal."""
     if owner is None or principal.admin or principal.owns(owner):
         return owner or principal.id
-    raise RefusedError(not_found("owner", owner, place))
+    hint = "only an administrator may name any owner; use such a key, or make the request as this owner"
+    raise RefusedError(not_found("owner", owner, place, hint))
