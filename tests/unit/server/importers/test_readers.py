@@ -194,6 +194,17 @@ def test_message_of_the_wrong_type_is_refused_alone():
     assert isinstance(good, EventLine)
 
 
+@pytest.mark.parametrize("scope", ["user_id", "agent_id"])
+def test_record_of_mem0_needs_no_id(scope):
+    (line,) = read_lines("a.jsonl", ({"memory": "Likes tea", scope: "ann"},))
+    assert (line.item["text"], line.item["metadata"]) == ("Likes tea", {scope: "ann"})
+
+
+def test_settings_with_a_memory_are_no_record_of_mem0():
+    inputs, _ = read("a.json", {"memory": "8GB", "cpus": 2})
+    assert "mem0" not in [each.format for each in inputs]
+
+
 def test_owner_of_the_import_replaces_the_users_of_mem0():
     assert "owner" not in read_lines("mem0.json", SAMPLES["mem0.json"], owner="ben")[0].item
 
