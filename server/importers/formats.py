@@ -16,7 +16,7 @@ from server.importers.readers.chatgpt import read_chatgpt
 from server.importers.readers.coding_agents import read_claude_code, read_codex
 from server.importers.readers.documents import read_sections
 from server.importers.readers.mail import read_mail
-from server.importers.readers.memory_stores import MEM0_SCOPES, read_mcp_memory, read_mem0
+from server.importers.readers.memory_stores import read_mcp_memory, read_mem0
 from server.importers.readers.messages import LIST_FIELDS, MESSAGE_FIELDS, read_messages
 from server.importers.readers.notes import read_note
 from server.importers.readers.subtitles import is_subtitles, read_subtitles
@@ -189,8 +189,8 @@ def _recognize_object(fields: Mapping[str, str], head: str) -> str | None:
         return "openai"
     if "content" in names and 2 * len(names & EVENT_FIELDS.keys()) >= len(names):
         return "events"
-    # Without an `id`, it takes a scope to tell a record of mem0 from other files with a `memory`, such as settings.
-    return "mem0" if fields.get("memory", "{") != "{" and not names.isdisjoint(MEM0_SCOPES) else None
+    # Without an `id`, it takes a user to tell a record of mem0 from other files with a `memory`, such as settings.
+    return "mem0" if fields.get("memory", "{") != "{" and "user_id" in names else None
 
 
 def _outline_objects(head: str) -> list[dict[str, str]]:

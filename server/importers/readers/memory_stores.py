@@ -19,7 +19,7 @@ from server.importers.lines import Location, Record, Skipped
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import format_timestamp
 
-MEM0_SCOPES = ("user_id", "agent_id", "app_id", "run_id")
+_MEM0_SCOPES = ("user_id", "agent_id", "app_id", "run_id")
 _MCP_FIELDS = {"entities", "relations", "name", "entityType", "observations", "from", "to", "relationType"}
 
 
@@ -27,7 +27,7 @@ def read_mem0(source: Source, options: ReadOptions) -> Iterator[Record]:
     """Yield a memory for each record of `get_all`. It belongs to its `user_id`, unless the import names an owner."""
 
     def read_record(record: Data, location: Location) -> Iterator[Record]:
-        scopes = {name: value for name in MEM0_SCOPES if (value := get_text(record, name))}
+        scopes = {name: value for name in _MEM0_SCOPES if (value := get_text(record, name))}
         memory = {
             "text": require_text(record, "memory"),
             "externalKey": get_text(record, "id"),

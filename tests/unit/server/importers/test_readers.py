@@ -194,14 +194,13 @@ def test_message_of_the_wrong_type_is_refused_alone():
     assert isinstance(good, EventLine)
 
 
-@pytest.mark.parametrize("scope", ["user_id", "agent_id"])
-def test_record_of_mem0_needs_no_id(scope):
-    (line,) = read_lines("a.jsonl", ({"memory": "Likes tea", scope: "ann"},))
-    assert (line.item["text"], line.item["metadata"]) == ("Likes tea", {scope: "ann"})
+def test_record_of_mem0_needs_no_id():
+    (line,) = read_lines("a.jsonl", ({"memory": "Likes tea", "user_id": "ann"},))
+    assert (line.item["text"], line.item["owner"]) == ("Likes tea", "ann")
 
 
 def test_settings_with_a_memory_are_no_record_of_mem0():
-    inputs, _ = read("a.json", {"memory": "8GB", "cpus": 2})
+    inputs, _ = read("a.json", {"memory": "8GB", "cpus": 2, "run_id": "nightly"})
     assert "mem0" not in [each.format for each in inputs]
 
 
