@@ -28,7 +28,7 @@ from bench.stores import benchmark_import, benchmark_vector_search
 from engine.limits import Limits
 from engine.model.commands import Embedding, EventInput, Link, RecordEvents, Remember
 from engine.model.record_format import Receipt
-from engine.projections.graph.database import return_free_memory
+from engine.projections.graph.allocator import return_free_memory
 from engine.tenant.tenant import Tenant
 from server.http.app import limit_malloc_arenas
 

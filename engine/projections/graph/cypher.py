@@ -12,7 +12,7 @@ from datetime import date, datetime
 from memql.catalog.catalog import Property
 from memql.types.values import INT64, Value, check_text, micros
 
-SCHEMA = 5
+SCHEMA = 6
 """Schema version of the store. Increase it when stores written by earlier code must not be read any more."""
 
 NODE_COLUMNS = {

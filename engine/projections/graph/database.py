@@ -9,7 +9,7 @@ import importlib.util  # Kùzu reads Arrow tables through `importlib.util`, whic
 import os
 import sys
 from collections.abc import Callable, Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field
 from importlib import metadata
 from pathlib import Path
@@ -20,6 +20,7 @@ from engine.cancellation import current_cancellation
 from engine.environment import GraphEngine
 from engine.limits import Limits
 from engine.projections.graph import cypher
+from engine.projections.graph.allocator import zero_new_memory
 
 T = TypeVar("T")
 
@@ -65,13 +66,6 @@ def _import_engine(engine: GraphEngine) -> Any:
             f"this process already uses the graph engine {other_engine}, and cannot use {engine} beside it"
         )
     return importlib.import_module(engine)
-
-
-def return_free_memory() -> None:
-    """Return what a closed database has freed to the operating system. glibc would keep it for this process, since
-    other data lies behind it; other allocators have no such function."""
-    if hasattr(libc := ctypes.CDLL(None), "malloc_trim"):
-        libc.malloc_trim(0)
 
 
 @dataclass(frozen=True, slots=True)
@@ -123,7 +117,8 @@ class GraphFile:
             self._library = _import_engine(self._engine)
             is_new = not self.path.exists()
             try:
-                self._open_database(is_new=is_new)
+                with zero_new_memory():
+                    self._open_database(is_new=is_new)
             except RuntimeError as error:
                 self.release(is_broken=is_new)
                 raise GraphError("GRAPH_UNOPENED", "the graph's file could not be opened") from error
@@ -223,7 +218,17 @@ class GraphFile:
 
     def load_rows(self, text: str, rows: object) -> None:
         """Run a statement that reads the Arrow table `$rows`."""
-        self._write_connection.execute(text, {"rows": rows}).close()
+        with zero_new_memory() if text.startswith("COPY") else nullcontext():  # COPY ends with a checkpoint.
+            self._write_connection.execute(text, {"rows": rows}).close()
+
+    def commit(self) -> None:
+        with zero_new_memory():  # The checkpoint of a COPY within the transaction happens now.
+            self.execute(cypher.COMMIT)
+
+    def checkpoint(self) -> None:
+        """Move what was written from the write-ahead log to the file."""
+        with zero_new_memory():
+            self.execute(cypher.CHECKPOINT)
 
     def clear_statements(self) -> None:
         """Discard all prepared statements. Call it after a change of the schema, for which they are no longer valid."""

@@ -44,7 +44,7 @@ def copy_graph(source: GraphFile, target: GraphFile, columns: Sequence[str], max
         raise LookupError("nodes are missing in the copy of the graph")
     if identities:
         _copy_relations(source, target, pa.concat_tables(identities).combine_chunks(), end_root, max_rows)
-    target.execute(cypher.CHECKPOINT)
+    target.checkpoint()
 
 
 def _copy_relations(source: GraphFile, target: GraphFile, nodes: pa.Table, end_root: int, max_rows: int) -> None:
@@ -79,4 +79,4 @@ def _read_rows(
 
 def _write_rows(file: GraphFile, statement: str, rows: pa.Table) -> None:
     file.load_rows(statement, rows)
-    file.execute(cypher.CHECKPOINT)  # Ladybug keeps what was written in its page cache until then.
+    file.checkpoint()  # Ladybug keeps what was written in its page cache until then.

@@ -27,12 +27,12 @@ from engine.model.events import EVENTS, RelationRecorded
 from engine.model.record_format import Record
 from engine.projections.contract import ProjectionError
 from engine.projections.graph import cypher
+from engine.projections.graph.allocator import return_free_memory
 from engine.projections.graph.database import (
     EngineUnavailableError,
     GraphError,
     GraphFile,
     installed_version,
-    return_free_memory,
 )
 from engine.projections.graph.file_copy import copy_graph, create_schema
 from engine.projections.graph.write_buffer import (
@@ -466,7 +466,7 @@ class GraphStore:
         if self._has_unsealed_writes:
             try:
                 with self._file.exclusive(interrupt_reads=self._is_closed):
-                    self._file.execute(cypher.CHECKPOINT)
+                    self._file.checkpoint()
             except RuntimeError as error:
                 raise self._invalidate("the graph's file could not be checkpointed") from error
         self._write_seal()
@@ -496,7 +496,7 @@ class GraphStore:
         if buffer.declarations:
             self._declarations += [(event.tag, event) for event in buffer.declarations]
             self._file.execute(cypher.WRITE_META, {"declarations": orjson.dumps(self._declarations).decode()})
-        self._file.execute(cypher.COMMIT)
+        self._file.commit()
 
     def _erase_nodes(self, buffer: WriteBuffer) -> None:
         """Remove erased content from the rows, and note whether its bytes stay in the file."""
