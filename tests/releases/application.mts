@@ -82,6 +82,14 @@ for (const condition of ["s.at = $at", "s.at <= $at", "s.at IN [$at]", "datetime
   equal([...(await ann.query(`MATCH (s:Sale) WHERE ${condition} RETURN s.sum AS sum`, { at }))], [{ sum: 5 }]);
 }
 
+const dora = db.user("dora", { timeZone: "Europe/Lisbon" });
+await dora.add(["I need to renew my passport.", "I spent £12 on lunch."]);
+const [task] = await dora.tasks();
+equal((await dora.finishTask(task.id)).status, "done");
+equal((await dora.reopenTask(task.id)).status, "open");
+equal((await dora.amounts())[0].value, 12);
+equal([await dora.goals(), await dora.threads()], [[], []]);
+
 await ann.erase();
 equal(await ann.memories(), []);
 equal(warnings.filter((message) => message.includes("option")), []);

@@ -108,6 +108,19 @@ def use_cypher(db, ann):
         ] == [5]
 
 
+def use_tracked_items(dora):
+    for text in ("I need to renew my pasport.", "I need to renew my passport."):
+        dora.add({"role": "user", "content": text, "id": "m1"})
+    (task,) = dora.tasks()
+    assert ("passport" in task.title, task.is_derived, len(task.sentences)) == (True, True, 1)
+    assert (dora.finish_task(task.id).status, dora.tasks()) == ("done", [])
+    assert dora.reopen_task(task.id).status == "open"
+    dora.add(["I spent £12 on lunch.", "My budget for coffee is £20 a week."])
+    assert [(each.value, each.unit) for each in dora.amounts()] == [(12, "GBP")]
+    assert [(each.target, each.period) for each in dora.goals()] == [(20, "week")]
+    assert dora.threads() == []
+
+
 async def use_coroutines(url):
     async with memql.connect_async(url) as db:
         cleo = db.user("cleo")
@@ -125,5 +138,6 @@ with memql.connect(sys.argv[1], timeout=120, retries=Retries(max_retries=2)) as 
     use_statements(database)
     use_documents(database, user)
     use_cypher(database, user)
+    use_tracked_items(database.user("dora", time_zone="Europe/Lisbon"))
 asyncio.run(use_coroutines(sys.argv[1]))
 sys.stdout.write("done\n")

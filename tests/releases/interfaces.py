@@ -30,6 +30,7 @@ from server.cli.main import app as command_line
 from server.cli.options import ExitCode
 from server.config.settings import OTHER_VARIABLES, setting_fields, variable_name
 from server.graphql.schema import schema_text
+from server.http.rest.paths import DESCRIPTION, MEM0_DESCRIPTION
 from tests.harness.repository import ROOT
 
 REQUIRED = " (required)"
@@ -175,6 +176,31 @@ async def list_routes(caller) -> list[str]:
             if response.status_code not in (404, 405) or (method == "GET" and "GET_NOT_ALLOWED" in response.text):
                 lines.append(f"{method} {route.path}")
     return lines
+
+
+async def list_rest_fields(caller) -> list[str]:
+    """Return the routes of the REST API and of mem0, with the fields of their requests and responses."""
+    lines = []
+    for address in (DESCRIPTION, MEM0_DESCRIPTION):
+        description = (await caller.http.get(address)).json()
+        for path, operations in description["paths"].items():
+            for method, operation in operations.items():
+                lines += _list_operation(f"{method.upper()} {path}", operation, description["components"]["schemas"])
+    return list(dict.fromkeys(lines))
+
+
+def _list_operation(route, operation, definitions) -> Iterator[str]:
+    def list_body(name, body):
+        return _list_json_schema(name, body["content"]["application/json"]["schema"], definitions)
+
+    yield route
+    for parameter in operation["parameters"]:
+        yield _line(name := f"{route}: {parameter['name']}", parameter["required"])
+        yield from _list_json_schema(name, parameter["schema"], definitions)
+    if "requestBody" in operation:
+        yield from list_body(route, operation["requestBody"])
+    # A response may get new fields that are always there.
+    yield from (line.removesuffix(REQUIRED) for line in list_body(f"{route} returns", operation["responses"]["200"]))
 
 
 async def list_mcp_tools() -> list[str]:

@@ -1,7 +1,7 @@
 """Record the interfaces and the stored files of this tree as a release: `python -m tests.releases.record`.
 
-It creates the folder of `server.__version__` beside this file, and needs `etcd` and Node.js. A recorded release is
-never rewritten.
+It creates the folder of `server.__version__` beside this file, and needs `etcd`, Node.js, the embedding model and the
+parser. A recorded release is never rewritten.
 """
 
 import asyncio
@@ -17,14 +17,16 @@ from pathlib import Path
 
 import httpx
 
+import memql
 from server import __version__
 from server.cluster.etcd import Get, prefix_end
 from server.cluster.etcd_client import EtcdClient
+from tests.harness.embedding_api import serve_api
 from tests.harness.hash_embedder import HashEmbedder
 from tests.harness.repository import ROOT
 from tests.harness.servers.etcd_process import create_node_directory, run_etcd
 from tests.harness.servers.webhook_receiver import CREATE_WEBHOOK, WebhookReceiver
-from tests.releases import client_packages, interfaces, sample_data
+from tests.releases import client_packages, interfaces, sample_chats, sample_data
 from tests.releases.release_files import FOLDER, KEY_PREFIX, SECRET_PREFIX, ask
 from tests.server.conftest import Caller, run_server
 
@@ -48,6 +50,7 @@ def main() -> None:
         record_client(draft)
         record_applications(draft, work / "clients")
         asyncio.run(record_data(draft, work))
+        record_chats(draft, work / "chats")
         asyncio.run(record_cluster(draft, work))
         shutil.copytree(draft, release)
     sys.stdout.write(f"recorded {release}\n")
@@ -58,6 +61,7 @@ async def record_interfaces(release: Path, work: Path) -> None:
     lists["mcp_tools"] = await interfaces.list_mcp_tools()
     async with run_server(work / "empty") as caller:
         lists["routes"] = await interfaces.list_routes(caller)
+        lists["rest"] = await interfaces.list_rest_fields(caller)
     for name, lines in lists.items():
         (release / f"{name}.txt").write_text("".join(f"{line}\n" for line in lines), "utf-8")
     (release / "schema.graphql").write_text(interfaces.print_bare_schema(), "utf-8")
@@ -69,12 +73,12 @@ def record_client(release: Path) -> None:
 
 
 def record_applications(release: Path, clients: Path) -> None:
-    """Keep the programs that use the Python and TypeScript clients, and the clients themselves."""
+    """Keep the programs that use REST and the Python and TypeScript clients, and the clients themselves."""
     client_packages.install_python_client(clients)
     client_packages.install_typescript_client(clients)
     client_packages.compile_application(FOLDER / "application.mts", clients)
     pack(clients, release / "clients.tar.xz")
-    for name in ("application.py", "application.mts"):
+    for name in ("application.py", "application.mts", "rest_program.py"):
         shutil.copy(FOLDER / name, release)
 
 
@@ -111,6 +115,23 @@ async def record_data(release: Path, work: Path) -> None:
     pack(work / "backup", release / "backup.tar.xz")
     run_memql("export", work / "export.jsonl", "--vectors", "--data", data, "--set", "embedder=none")
     (release / "export.jsonl.xz").write_bytes(lzma.compress((work / "export.jsonl").read_bytes()))
+
+
+def record_chats(release: Path, data: Path) -> None:
+    """Write a data directory with tracked items, pending pleas and a model's replies, and the state of each user."""
+    with serve_api(sample_chats.respond_as_model) as api:
+        settings = {"fact_extractor": "openai", "llm.base_url": api.url, "limits.model_gather_ms": 0}
+        with memql.open(data, settings=settings) as db:
+            sample_chats.add_model_readings(db.user("dora"))
+    with memql.open(data) as db:
+        sample_chats.add_tracked_items(db.user("ann"))
+        positions = {name: sample_chats.add_plea(db, name) for name in sample_chats.PLEAS}
+        users = {name: sample_chats.read_state(db.user(name)) for name in sample_chats.USERS}
+    write_json(release / "chats.json", {"users": users, "plea_positions": positions})
+    for path in data.iterdir():
+        if path.name != "tenants":  # The server's log and address name this machine.
+            path.unlink()
+    pack(data, release / "chats.tar.xz")
 
 
 async def record_cluster(release: Path, work: Path) -> None:

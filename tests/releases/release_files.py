@@ -10,6 +10,8 @@ RELEASES = sorted(path for path in FOLDER.glob("[0-9]*") if path.is_dir())
 RELEASES_WITH_CLIENTS = [path for path in RELEASES if path.name != "0.1.0"]
 RELEASES_WITH_DOCUMENTS = [path for path in RELEASES_WITH_CLIENTS if path.name != "0.2.0"]
 """These also have responses to grants, plain nodes, constraints, a webhook and the receipt of an erasure."""
+RELEASES_WITH_CHATS = [path for path in RELEASES_WITH_DOCUMENTS if path.name != "0.3.0"]
+"""These also have the REST API and mem0's routes."""
 KEY_PREFIX, SECRET_PREFIX = "mk_", "whsec_"
 """Keys and secrets of webhooks are recorded without these, since scanners for leaked credentials look for them."""
 

@@ -11,7 +11,7 @@ import pytest
 from server.graphql.schema import schema_text
 from server.graphql.schema_compatibility import find_breaks
 from tests.releases import client_packages, interfaces, record
-from tests.releases.release_files import RELEASES, RELEASES_WITH_CLIENTS, unpack
+from tests.releases.release_files import RELEASES, RELEASES_WITH_CHATS, RELEASES_WITH_CLIENTS, unpack
 
 
 def check_no_breaks(release, subject, breaks):
@@ -31,7 +31,7 @@ def check_list(release, subject, current_lines):
 
 def test_releases_are_recorded():
     """Without any, the other tests would be skipped."""
-    assert {"0.1.0", "0.2.0", "0.3.0"} <= {release.name for release in RELEASES}
+    assert {"0.1.0", "0.2.0", "0.3.0", "0.4.0"} <= {release.name for release in RELEASES}
 
 
 def test_schema_has_what_was_released(release):
@@ -59,6 +59,12 @@ async def test_released_routes_respond(release, open_server):
         check_list(release, "routes", await interfaces.list_routes(caller))
 
 
+@pytest.mark.parametrize("release", RELEASES_WITH_CHATS, ids=lambda path: path.name)
+async def test_released_rest_fields_exist(release, open_server):
+    async with open_server() as caller:
+        check_list(release, "rest", await interfaces.list_rest_fields(caller))
+
+
 async def run_program(server, *command):
     """Run a program with the URL of a server. Return its warnings."""
     async with server as caller, caller.listening() as url:
@@ -84,6 +90,12 @@ async def test_python_application_runs(release, client, tmp_path, open_server):
     else:
         client_packages.install_python_client(tmp_path)
     await run_program(open_server(consolidate=True), sys.executable, shutil.copy(release / "application.py", tmp_path))
+
+
+@pytest.mark.parametrize("release", RELEASES_WITH_CHATS, ids=lambda path: path.name)
+@pytest.mark.slow
+async def test_rest_program_runs(release, open_server):
+    await run_program(open_server(consolidate=True), sys.executable, "-B", release / "rest_program.py")
 
 
 @pytest.mark.needs_program("node", "apt-get install nodejs")
