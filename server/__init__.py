@@ -1,3 +1,3 @@
 """The network side of MemQL: settings, logging, GraphQL and the command line. Only the engine accesses the stores."""
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
