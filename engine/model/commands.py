@@ -113,7 +113,7 @@ class EventInput(FrozenModel):
     metadata: Values | None = None
     reply_to: Reference | None = Field(None, strict=False)
     payload: str | None = None
-    consolidate: bool = True
+    consolidate: bool | None = None
     valid_to: Time | None = None
     message_id: str | None = None
 
@@ -121,13 +121,15 @@ class EventInput(FrozenModel):
 class RecordEvents(Command):
     """Append events to a stream. A key that names none creates it, in `domain` unless the reference has one.
 
-    If an event has an error, nothing is recorded; with `on_error` skip, the others are.
+    If an event has an error, nothing is recorded; with `on_error` skip, the others are. `consolidate_stream` sets the
+    stream's `consolidate` first, and needs no events.
     """
 
     stream: Reference = Field(strict=False)
     events: tuple[EventInput, ...]
     domain: Domain = "user"
     on_error: Literal["fail", "skip"] = "fail"
+    consolidate_stream: bool | None = None
 
 
 # Items

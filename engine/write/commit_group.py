@@ -150,9 +150,9 @@ class CommitGroup:
         )
         return list(items.values()), list(relations.values())
 
-    def stream_items(self, stream: int) -> list[int]:
+    def stream_items(self, stream: int, last: int = 0) -> list[int]:
         columns = self.columns
-        versions = columns.by_stream.find([stream], columns.count)
+        versions = columns.by_stream.find([stream], columns.count)[-last:]
         is_part = isin_codes(columns.column("kind")[versions], [columns.codes.get(kind, -1) for kind in STREAM_KINDS])
         uncommitted = (
             event.root

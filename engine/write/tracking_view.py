@@ -52,14 +52,14 @@ class TrackingView(CommitGroup):
         self.reads.names.add(normalize_name(query.name))
         return list(map(self._note, super().items_named(query)))
 
-    def stream_items(self, stream: int) -> list[int]:
+    def stream_items(self, stream: int, last: int = 0) -> list[int]:
         self.reads.streams.add(stream)
         # Its items are read next, and one query for all takes a fraction of the time.
         versions = self.columns.by_stream.find([stream], self.columns.count)
         newest = self.columns.newest_versions(self.columns.column("root")[versions], self.reads.position)
         for item in self.index.items(newest).values():
             self._note(item)
-        return super().stream_items(stream)
+        return super().stream_items(stream, last)
 
     def relation(self, id_: str) -> RelationState | None:
         if relation := super().relation(id_):

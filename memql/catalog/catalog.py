@@ -42,7 +42,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Insight", "summary"): "string", ("Task", "category"): "string",
     ("Goal", "target"): "float", ("Goal", "unit"): "string", ("Goal", "period"): "string",
     ("Goal", "is_maximum"): "boolean", ("Goal", "tags"): "string[]", ("Goal", "method"): "string",
-    ("Event", "message_id"): "string",
+    ("Event", "message_id"): "string", ("Stream", "consolidate"): "boolean",
     ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
@@ -167,7 +167,7 @@ KINDS = (
         "str",
         None,
         "",
-        _create_properties(name="string", **_SOURCE_PROPERTIES),
+        _create_properties(name="string", consolidate="boolean", **_SOURCE_PROPERTIES),
         "the events of one session, in order",
     ),
     Kind(

@@ -59,8 +59,9 @@ class DecisionView(Protocol):
 
     def record(self, position: int) -> Record: ...
 
-    def stream_items(self, stream: int) -> list[int]:
-        """Return the roots of the events and answers of the stream with that root, also of retired ones."""
+    def stream_items(self, stream: int, last: int = 0) -> list[int]:
+        """Return the roots of the events and answers of the stream with that root, also of retired ones. With
+        `last`, those before that many versions may be left out."""
         ...
 
     def current_neighbours(

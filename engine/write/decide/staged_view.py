@@ -145,9 +145,9 @@ class StagedView:
     def count_grants(self, owner: str) -> int:
         return self._view.count_grants(owner)
 
-    def stream_items(self, stream: int) -> list[int]:
+    def stream_items(self, stream: int, last: int = 0) -> list[int]:
         staged = (root for root, item in self._items.items() if item.kind in STREAM_KINDS and item.stream == stream)
-        return sorted({*self._view.stream_items(stream), *staged})
+        return sorted({*self._view.stream_items(stream, last), *staged})
 
     def current_neighbours(
         self, kind: str, root: int, direction: Literal["out", "in"] = "out"

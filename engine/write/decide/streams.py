@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
-from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents
+from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents, ReviseItem
 from engine.model.events import ItemRecorded
 from engine.model.inherited_metadata import inherit_metadata
 from engine.model.key_scopes import event_scope
@@ -15,7 +15,9 @@ from engine.refusals import RefusedError
 from engine.write.decide.decision import Decision, DecisionView, find_owner
 from engine.write.decide.event_offsets import find_local_offset
 from engine.write.decide.external_keys import find_key_holder
+from engine.write.decide.items import revise_item
 from engine.write.decide.message_versions import find_earlier_version, is_withdrawn, replace_versions
+from engine.write.decide.transcript_only import inherits_transcript_only
 from engine.write.decide.validation import MAX_PROBLEMS, Validator
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
 from memql.text.cleaning import clean_json, clean_message, clean_text
@@ -61,6 +63,7 @@ class TargetStream:
     creation: ItemRecorded | None
     metadata: Mapping[str, Value] = field(default_factory=dict)
     """What its new events inherit."""
+    consolidate: bool = True
 
 
 def record_events(view: DecisionView, command: RecordEvents, principal: Principal) -> Decision:
@@ -68,12 +71,14 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
     already exist in the stream is not repeated; its existing id is returned. One with the `message_id` of an earlier
     event replaces that."""
     validator = Validator(view.catalog, view.limits)
-    if not command.events:
+    if not command.events and command.consolidate_stream is None:
         raise RefusedError(invalid("EMPTY", "there are no events here", "events", "send at least one"))
     validator.check_limit("events_per_command", len(command.events), "events")
     target = find_stream(view, command.stream, command.domain, principal, validator)
     refusals = {-1: refusal} if (refusal := validator.refusal()) else {}
-    batch = _EventBatch(view, target, principal, [target.creation] if target.creation else [])
+    is_switched = command.consolidate_stream not in (None, target.consolidate)
+    stream_version = _switch_consolidation(view, target, principal) if is_switched else target.creation
+    batch = _EventBatch(view, target, principal, [stream_version] if stream_version else [])
     for index, entry in enumerate(command.events):
         try:
             batch.add(entry)
@@ -86,7 +91,22 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
         SkippedEvent(index, command.events[index].external_key, refusal.problems) for index, refusal in refusals.items()
     )
     replacements = replace_versions(view, batch.new_events, [*batch.edits.values()], principal) if batch.edits else []
-    return Decision((*batch.new_events, *replacements) if batch.ids else (), tuple(batch.ids), skipped_events)
+    events = (*batch.new_events, *replacements) if batch.ids or is_switched else ()
+    return Decision(events, tuple(batch.ids), skipped_events)
+
+
+def _switch_consolidation(view: DecisionView, target: TargetStream, principal: Principal) -> ItemRecorded:
+    """Invert `consolidate` of the target, and return the version of its stream that records this."""
+    if view.catalog.is_redeclared("Stream", "consolidate"):
+        message = "the tenant has declared `consolidate` of streams with another type"
+        raise RefusedError(invalid("INVALID_TYPE", message, "consolidate_stream", "set `consolidate` of each event"))
+    target.consolidate = not target.consolidate
+    change: dict[str, Value] = {"consolidate": target.consolidate}
+    if target.creation:
+        return replace(target.creation, properties={**target.creation.properties, **change})
+    (version,) = revise_item(view, ReviseItem(id=view.item_by_root(target.root).id, set=change), principal).events
+    assert isinstance(version, ItemRecorded)
+    return version
 
 
 def _merge_refusals(refusals: Mapping[int, Refusal], events: Sequence[EventInput]) -> Refusal:
@@ -102,7 +122,7 @@ def _merge_refusals(refusals: Mapping[int, Refusal], events: Sequence[EventInput
 
 @dataclass(slots=True)
 class _EventBatch:
-    """The events of one command that are appended to a stream. `new_events` may begin with the stream's creation."""
+    """The events of one command that are appended to a stream. `new_events` may begin with a version of it."""
 
     view: DecisionView
     target: TargetStream
@@ -154,6 +174,8 @@ class _EventBatch:
                 **(own_metadata if isinstance(own_metadata, dict) else {}),
             }
         earlier = find_earlier_version(view, stream, self.target.owner, properties)
+        if not self.target.consolidate or inherits_transcript_only(view, stream, self.new_events, entry, earlier):
+            properties["consolidate"] = False
         if earlier and entry.occurred_at is None and earlier.valid_from < valid_to:
             # A mended typo is no news: what was said after the message still comes after it.
             occurred_at = earlier.valid_from
@@ -185,20 +207,23 @@ def find_stream(
 ) -> TargetStream:
     """Return the stream to record into. A key that names none creates it."""
     stream = resolve_reference(view, reference, principal, ReferenceContext("stream", ("Stream",)))
+    # The mark outlasts a forgotten stream: frameworks shorten a session by clearing it and adding its messages again.
+    consolidate = stream is None or stream.properties.get("consolidate") is not False
     if stream and reference.key is not None and (stream.retired or stream.valid_to <= view.recorded_at):
         stream = None  # Its key is free for a new stream.
     if stream is not None:
         if stream.retired:
             raise RefusedError(conflict("RETIRED", "this stream was retired", "stream", "record into another one"))
         metadata = inherit_metadata(stream.properties.get("metadata"), view.limits.inherited_metadata_bytes)
-        return TargetStream(stream.root, stream.owner, stream.domain, None, metadata)
+        return TargetStream(stream.root, stream.owner, stream.domain, None, metadata, consolidate)
     if reference.key is None:
         raise RefusedError(not_found("stream", reference.text, "stream"))
     validator.check_key(reference.key, "stream.key")
     owner, domain = find_owner(reference.owner, principal, "stream.owner"), reference.domain or default_domain
-    properties = {"external_key": reference.key, "name": reference.key[: view.limits.name_characters]}
+    properties: dict[str, Value] = {"external_key": reference.key, "name": reference.key[: view.limits.name_characters]}
+    properties |= {} if consolidate else {"consolidate": False}
     creation = _create_stream(view, owner, domain, properties, "stream", principal)
-    return TargetStream(creation.root, owner, domain, creation)
+    return TargetStream(creation.root, owner, domain, creation, consolidate=consolidate)
 
 
 def _check_event(view: DecisionView, validator: Validator, entry: EventInput) -> dict[str, Value]:
@@ -218,7 +243,7 @@ def _check_event(view: DecisionView, validator: Validator, entry: EventInput) ->
             properties[name] = value
     if entry.occurred_at and (offset := entry.occurred_at.utcoffset()):
         properties["utc_offset"] = int(offset.total_seconds())
-    if not entry.consolidate:
+    if entry.consolidate is False:
         properties["consolidate"] = False
     if entry.metadata or entry.payload is not None:
         values = {"metadata": entry.metadata or None, "payload": entry.payload}

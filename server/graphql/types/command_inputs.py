@@ -71,7 +71,10 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "by": "The item that replaces it.",
     "category": "Category, as free text.",
     "confidence": "Confidence that it is true, from 0 to 1.",
-    "consolidate": "Whether it may become a memory, facts and tasks. If false, it is only part of the transcript.",
+    "consolidate": "Whether it may become a memory, facts and tasks. If false, it is only part of the transcript. "
+    "Default: true, except for an edit of such an event, and for an assistant's reply to such a message of a person.",
+    "consolidate_stream": "If false, these and all later events of the stream are only part of the transcript, "
+    "whatever their `consolidate`; true ends that. With it, `events` may be empty. Default: the stream stays as it is.",
     "content": "What was said or done. It may be empty if there is a `payload`; nothing is derived from it then.",
     "depends_on": "The tasks and goals that have to be finished first.",
     "description": "A longer description.",

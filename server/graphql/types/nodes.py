@@ -328,6 +328,9 @@ class Provenance(Change):
 @strawberry.type(description="The events of one session, in order.")
 class Stream(Item):
     name: str | None = property_field("Name of the stream for people; by default its external key. Null if erased.")
+    consolidate: bool = property_field(
+        "False if its new events are only part of the transcript.", lambda value: value is not False
+    )
     event_count: int = strawberry.field(resolver=resolve_loaded, description="Number of its events.")
     first_event_at: Timestamp | None = strawberry.field(
         resolver=resolve_loaded, description="When its first event happened; null if it has none."

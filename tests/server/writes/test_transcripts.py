@@ -79,6 +79,40 @@ async def test_nothing_is_derived_from_an_event_of_the_transcript_only(ann):
     assert (await ann.ask(follows))["memories"]["totalCount"] == 2
 
 
+@pytest.mark.parametrize("is_one_call", [True, False])
+async def test_the_replies_to_a_message_of_the_transcript_only_stay_out_with_it(ann, is_one_call):
+    turns = [
+        ("user", False, False), ("user", None, True), ("assistant", None, False), ("tool", False, False),
+        ("assistant", None, False), ("user", None, True), ("assistant", False, False), ("assistant", None, True),
+        ("user", False, False), ("assistant", True, True),
+    ]  # fmt: skip
+    events = [{"role": role, "content": "The kiln is hot.", "consolidate": flag} for role, flag, _ in turns]
+    for part in [events] if is_one_call else [[event] for event in events]:
+        await record(ann, *part)
+    assert [event["consolidate"] for event in await read_events(ann)] == [expected for *_, expected in turns]
+
+
+async def test_an_edit_of_an_event_of_the_transcript_only_stays_out(ann):
+    await record(ann, {"content": "I have gotu.", "messageId": "1", "consolidate": False})
+    await record(ann, {"content": "I have gout.", "messageId": "1"})
+    assert [event["consolidate"] for event in await read_events(ann)] == [False]
+
+
+@pytest.mark.parametrize("exists", [True, False])
+async def test_a_stream_is_only_a_transcript_until_that_is_ended(ann, exists):
+    if exists:
+        await record(ann, {"content": "Hello."})
+    await ann.do("recordEvents", stream={"key": "chat"}, events=[], consolidateStream=False)
+    for _ in range(2):
+        await record(ann, {"content": "I have gout.", "consolidate": True})
+        assert await count_hits(ann, "gout") == 0
+        await ann.do("forgetItem", key="chat", kind="Stream")
+    await record(ann, {"content": "I have gout."})
+    await ann.do("recordEvents", stream={"key": "chat"}, events=[{"content": "I weave."}], consolidateStream=True)
+    await record(ann, {"content": "The loom is new."})
+    assert [event["consolidate"] for event in await read_events(ann)] == [False, True, True]
+
+
 @pytest.mark.parametrize("is_consolidated", [True, False])
 async def test_last_event_and_whole_stream_are_taken_back(ann, is_consolidated):
     ids = await record(ann, {"content": "The kiln is hot."}, {"author": "Rook", "content": "I live in Tartu."})
