@@ -24,6 +24,7 @@ from engine.read import lookup
 from engine.read.derived_items import find_derived
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
+from engine.search.duplicates import is_quotation
 from memql.binder.binder import bind_item_condition, bind_relation_condition
 from memql.syntax import ast
 from memql.types.graph_values import Datum
@@ -68,6 +69,7 @@ class MetadataValueFilter:
     path: tuple[str, ...]
     operator: Operator
     operand: Datum
+    by_element: bool = False
 
 
 @dataclass(frozen=True, slots=True)
@@ -75,7 +77,7 @@ class InheritedFilter:
     """A filter on the property `name`. A memory or fact without that property satisfies it if one of its events does.
 
     A fact may be told in several projects, so it has no copy of their metadata. It would also keep that copy when one
-    of the events is erased.
+    of the events is erased. Events can't be corrected, so a corrected memory stands for its event.
     """
 
     name: str
@@ -222,7 +224,9 @@ class _ItemFilterEvaluator(_FilterEvaluator):
                 return scope.select(candidates, lambda rows: (streams[rows] > 0) & (streams[rows] != stream))
             case MetadataValueFilter(path=path, operator=operator, operand=operand):
                 dense_ids = np.flatnonzero(candidates)
-                results = evaluate_metadata(self._view, dense_ids, path, operator, operand)
+                results = evaluate_metadata(
+                    self._view, dense_ids, path, operator, operand, by_element=predicate.by_element
+                )
                 return self._to_mask(dense_ids[results == TRUTH_CODES[expected_value]])
             case DerivedFilter():
                 derived = find_derived(self._view, candidates)
@@ -253,6 +257,7 @@ class _ItemFilterEvaluator(_FilterEvaluator):
         matches = items.where(predicate.item_filter, expected_value, candidates & ~self._to_mask(heirs))
         if not len(heirs):
             return matches
+        events = self._replace_corrected(events, predicate.name)
 
         def has_event(value: bool) -> Mask:
             is_match = items.where(predicate.item_filter, value, self._to_mask(events))[events]
@@ -273,6 +278,18 @@ class _ItemFilterEvaluator(_FilterEvaluator):
         is_current = scope.visible_versions(ends) > 0
         counts = is_current | ~self._to_mask(origins[is_current])[origins]
         return origins[counts], scope.last_known_versions(ends[counts])
+
+    def _replace_corrected(self, events: Numbers, name: str) -> Numbers:
+        """Return these versions of events, each replaced by its memory if that was corrected and has the property."""
+        scope, column = self._view.scope, self._view.scope.columns.column
+        roots, places = np.unique(column("root")[events], return_inverse=True)
+        steps = self._view.expand(roots, "in", ["DERIVED_FROM"])
+        versions = scope.visible_versions(steps.ends)
+        corrected = np.flatnonzero((versions > steps.ends) & is_quotation(self._view, versions))
+        corrected = corrected[~lacks_property(self._view, versions[corrected], name)]
+        memories = np.zeros_like(roots)
+        memories[np.searchsorted(roots, steps.origins[corrected])] = versions[corrected]
+        return np.where(memories[places] > 0, memories[places], events)
 
     def _where_mentions(self, names: Iterable[str]) -> Mask:
         view = self._view

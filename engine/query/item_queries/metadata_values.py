@@ -18,17 +18,24 @@ from engine.read.read_view import ReadView
 from memql.types.comparison import Truth, compare, is_equal, or_
 from memql.types.graph_values import Datum
 
-Operator: TypeAlias = Literal["=", "<>", "<", "<=", ">", ">=", "IN", "STARTS WITH", "IS NULL"]
-"""Operators of MemQL. The operand of IS NULL says whether the value has to be null, or must not be."""
+Operator: TypeAlias = Literal[
+    "=", "<>", "<", "<=", ">", ">=", "IN", "STARTS WITH", "CONTAINS", "CONTAINS IGNORING CASE", "IS NULL"
+]
+"""The operand of IS NULL says whether the value has to be null, or must not be."""
+_ON_WHOLE_VALUES = ("<>", "CONTAINS", "CONTAINS IGNORING CASE", "IS NULL")
 
 
 def evaluate_metadata(
-    view: ReadView, dense_ids: Numbers, path: Sequence[str], operator: Operator, operand: Datum
+    view: ReadView, dense_ids: Numbers, path: Sequence[str], operator: Operator, operand: Datum, *, by_element: bool
 ) -> NDArray[np.int8]:
-    """Return for each version whether the value at `path` in its metadata meets the condition, as `TRUTH_CODES`."""
+    """Return for each version whether the value at `path` in its metadata meets the condition, as `TRUTH_CODES`.
+    With `by_element`, it is enough that an element of a list does, and the result is never null."""
 
     def predicate(value: Datum) -> Truth:
-        return _apply(value, operator, operand)
+        if not by_element:
+            return _apply(value, operator, operand)
+        has_elements = isinstance(value, list) and operator not in _ON_WHOLE_VALUES
+        return any(_apply(each, operator, operand) for each in (value, *(value if has_elements else ())))
 
     results, is_stored = np.empty(len(dense_ids), np.int8), np.zeros(len(dense_ids), np.bool_)
     if column := _find_column(view, metadata_column_name(path), len(dense_ids)):
@@ -59,9 +66,21 @@ def _apply(value: Datum, operator: Operator, operand: Datum) -> Truth:
             return or_([is_equal(value, member) for member in operand])
         case "STARTS WITH":
             return value.startswith(str(operand)) if isinstance(value, str) else None
+        case "CONTAINS":
+            if isinstance(value, list):
+                return _apply(operand, "IN", value)
+            return operand in value if isinstance(value, str) and isinstance(operand, str) else None
+        case "CONTAINS IGNORING CASE":
+            return _apply(_to_lower(value), "CONTAINS", _to_lower(operand))
         case "IS NULL":
             return (value is None) == bool(operand)
     return compare(value, operator, operand)
+
+
+def _to_lower(value: Datum) -> Datum:
+    if isinstance(value, list):
+        return [_to_lower(each) for each in value]
+    return value.lower() if isinstance(value, str) else value
 
 
 def _find_column(view: ReadView, name: str, rows: int) -> PropertyColumn | None:

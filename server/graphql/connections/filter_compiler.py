@@ -88,7 +88,7 @@ _COMPARISON_OPERATORS = {"eq": "=", "ne": "<>", "gt": ">", "gte": ">=", "lt": "<
 _STRING_OPERATORS = {"starts_with": "STARTS WITH", "contains": "CONTAINS"}
 _METADATA_OPERATORS: Mapping[str, Operator] = {
     "eq": "=", "ne": "<>", "gt": ">", "gte": ">=", "lt": "<", "lte": "<=", "in_": "IN", "starts_with": "STARTS WITH",
-    "is_null": "IS NULL",
+    "contains": "CONTAINS", "contains_ignore_case": "CONTAINS IGNORING CASE", "is_null": "IS NULL",
 }  # fmt: skip
 
 
@@ -238,7 +238,7 @@ class _FilterCompiler:
         if all(getattr(filter_input, name) is UNSET for name in _METADATA_OPERATORS):
             self._add_problem("MISSING", "the filter has no condition", place, "give one, such as `eq` or `isNull`")
         for name, value, path in self._given_fields(filter_input, place):
-            if name == "path":
+            if name not in _METADATA_OPERATORS:
                 continue
             self.conditions += len(value) if name == "in_" else 1
             operand = convert_value(value, "any")
@@ -247,7 +247,7 @@ class _FilterCompiler:
             elif name in ("gt", "gte", "lt", "lte") and type(operand) not in (int, float, str):
                 self._add_problem("INVALID_TYPE", "only numbers and texts have an order", path, "use `eq` or `in`")
             else:
-                yield MetadataValueFilter(keys, _METADATA_OPERATORS[name], operand)
+                yield MetadataValueFilter(keys, _METADATA_OPERATORS[name], operand, filter_input.by_element is True)
 
     def _compile_relation_field(self, name: str, value: Any, path: str, depth: int) -> Iterator[Filter]:
         match name:

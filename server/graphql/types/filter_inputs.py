@@ -132,6 +132,12 @@ class MetadataFilter:
     lt: JSON | None = _optional("Less than this number or text.")
     lte: JSON | None = _optional("Less than or equal to this number or text.")
     starts_with: str | None = _optional("Starts with this text.")
+    contains: JSON | None = _optional("Is a text with this part, or a list with this element.")
+    contains_ignore_case: str | None = _optional("Like `contains`, ignoring case.")
+    by_element: bool | None = _optional(
+        "If true, a list also meets `eq`, `in`, `startsWith` or a comparison if one of its elements does. A value that "
+        "is missing or can't be compared then fails the condition, and so meets its negation."
+    )
     is_null: bool | None = _optional(_NULL)
 
 
