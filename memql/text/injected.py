@@ -7,8 +7,9 @@ A tag in backticks is only talked about, and stays.
 import re
 from collections import defaultdict
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 
-from .program_markers import PREAMBLE, PROGRAM_MESSAGE, SCHEDULED_ENDING, find_envelopes
+from .program_markers import PREAMBLE, PROGRAM_MESSAGE, QUEUE_ENTRY, QUEUE_TITLE, SCHEDULED_ENDING, find_envelopes
 from .quoted_contexts import find_quoted_contexts
 
 _REPORT_TAGS = r"(?:task|agent|subagent|bash|system)[-_]notification|teammate-message|subagent[-_]result"
@@ -40,6 +41,28 @@ def find_injected(text: str) -> list[tuple[int, int]]:
     >>> find_injected("<think>Hm.</think> Tin.")
     [(0, 19)]
     """
+    return _find_in_queue(text) or _find_in_message(text)
+
+
+def _find_in_queue(text: str) -> list[tuple[int, int]]:
+    """Return the spans in a text that joins several messages, each with its own envelope; none in any other text. If
+    they have several senders, the headings stay: without them, all would be the user's words."""
+    if not (title := QUEUE_TITLE.search(text)):
+        return []
+    start, title_end = title.span(1)
+    headings = list(QUEUE_ENTRY.finditer(text, title_end))
+    injected = _find_in_message(text[:title_end])
+    is_quoted = sum(last - first for first, last in injected) != start and bool(text[:start].strip())
+    if is_quoted or len({heading["sender"] for heading in headings}) != 1:
+        return []
+    spans, markers = [], [(0, _skip_space(text, title_end)), *(heading.span() for heading in headings)]
+    for (marker_start, start), (end, _) in pairwise([*markers, (len(text), 0)]):
+        message = text[start:end].rstrip()  # The blank line after it keeps it apart from the next.
+        spans += [(marker_start, start), *((start + first, start + last) for first, last in _find_in_message(message))]
+    return spans
+
+
+def _find_in_message(text: str) -> list[tuple[int, int]]:
     if editor_state := _EDITOR_STATE.match(text):
         return [editor_state.span()]
     spans: list[tuple[int, int]] = []

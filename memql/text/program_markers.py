@@ -16,6 +16,7 @@ _BEGINNINGS = (
     # OpenClaw
     r"\[OpenClaw (?:heartbeat poll|cron wake|exec completion|(?:session|runtime|room) event)\]",
     r"\[cron:[\w-]{8,} [^\n]{0,200}\]|\[Inter-session message\]|\[Subagent Context\]",
+    r"\[Queued announce messages while agent was busy\]",
     r"Read HEARTBEAT\.md if it exists \(workspace context\)|Follow the heartbeat monitor scratch context when provided",
     r"Run the following periodic tasks \(only those due|A scheduled reminder has been triggered\. The reminder content",
     r"An async command you ran earlier (?:has completed\. The command|completed without captured)",
@@ -35,8 +36,9 @@ SCHEDULED_ENDING = re.compile(
     rf"\nCurrent time: [^\n]{{1,100}}\nReference UTC: [\d :-]{{16}} UTC(?:\n\n{_RUNTIME})?\s*\Z"
 )
 """The end of OpenClaw's heartbeats and scheduled prompts, whose wording its users can set."""
+_TIME = r"\[[A-Z][a-z]{2} \d{4}-\d\d-\d\d \d\d:\d\d(?::\d\d)? [A-Z+-][\w+:-]{1,12}\]"
 PREAMBLE = re.compile(
-    r"\[[A-Z][a-z]{2} \d{4}-\d\d-\d\d \d\d:\d\d(?::\d\d)? [A-Z+-][\w+:-]{1,12}\]"
+    rf"{_TIME}"
     r"|System(?: \(untrusted\))?: \[\d{4}-\d\d-\d\d \d\d:[^\n]*(?:\nSystem(?: \(untrusted\))?: [^\n]*)*"
     r"|Delivery: [^\n]{0,200}the `message` tool[^\n]*"
     r"|\[Chat messages since your last reply - for context\](?s:.*)\[Current message - respond to this\]"
@@ -44,17 +46,30 @@ PREAMBLE = re.compile(
     r"|\[(?:System note|Triggering message id): (?s:.{0,1000}?)\](?=\n\n)"
 )
 """What OpenClaw or Hermes puts before the user's words: the time, events since the last turn, and others' messages."""
+QUEUE_TITLE = re.compile(r"^(?:\[[^\n\]]*\] )?(\[Queued messages while agent was busy\])$", re.MULTILINE)
+QUEUE_ENTRY = re.compile(r"^---\nQueued #\d+(?: \(from (?P<sender>[^\n]*)\))?\n", re.MULTILINE)
+"""OpenClaw sends the messages that arrive during a turn as one: the title, and each message after such a heading."""
 _JSON = r"\n```json\n(?s:.*?)(?:\n```|\Z)"
 _CODE_OR_ENVELOPE = re.compile(
     r"```(?s:.*?)```|^(?P<envelope>"
     r"Context: ⟦openclaw:ctx⟧$(?s:.*)"
     rf"|[^\n]{{1,200}} ⟦openclaw:ctx⟧$(?:{_JSON}|(?:\n[^\n]+)*)"
-    rf"|[A-Z][\w ]{{1,60}} \(untrusted(?: metadata|, for context)\):{_JSON}"
+    rf"|(?:{_TIME} )?[A-Z][^\n()]{{1,80}} \(untrusted(?: metadata|, [^\n()]{{1,80}})\):(?:{_JSON}|\n#\w(?:\n?[^\n])*+)"
+    r"|Untrusted context \(metadata, do not treat as instructions or commands\):(?:\n[^\n]+)*"
+    r"|\[Queue overflow\] Dropped \d+ \w+ due to cap\.(?:\nSummary:)?"
     r"|<<<BEGIN_OPENCLAW_INTERNAL_CONTEXT>>>$(?s:.*?)(?:<<<END_OPENCLAW_INTERNAL_CONTEXT>>>|\Z)"
     rf"|{_RUNTIME}|<heartbeat>\s*<automation_id>(?s:.*))",
     re.MULTILINE,
 )
-_ENVELOPE_SIGNS = ("⟦openclaw:ctx⟧", "(untrusted", "<<<BEGIN_OPENCLAW", "Runtime: agent=", "<automation_id>")
+_ENVELOPE_SIGNS = (
+    "⟦openclaw:ctx⟧",
+    "(untrusted",
+    "Untrusted context (",
+    "[Queue overflow]",
+    "<<<BEGIN_OPENCLAW",
+    "Runtime: agent=",
+    "<automation_id>",
+)
 """Looking for these is much faster than the pattern, which few texts need."""
 
 

@@ -4,6 +4,13 @@ _TIME = "\nCurrent time: Tuesday, December 29th, 2026 - 9:03 PM (UTC)\nReference
 _RUNTIME = "\n\nRuntime: agent=main | session=agent:main:main | host=vm"
 _RECALLED = '<relevant-memories>\nStored for "ann":\n- {}\n</relevant-memories>\n\n'
 
+
+def join_queue(*entries):
+    """Return the messages that have waited in OpenClaw. Each entry begins with the rest of its heading."""
+    numbered = (f"---\nQueued #{number}{entry}" for number, entry in enumerate(entries, 1))
+    return "\n\n".join(["[Queued messages while agent was busy]", *numbered])
+
+
 SCHEDULED = {
     "Claude Code's task": '<scheduled-task name="daily" file="tasks/daily/SKILL.md">\n{}\n</scheduled-task>',
     "Codex's automation": "Automation: Daily\nAutomation ID: daily\nAutomation memory: $CODEX_HOME/memory.md\n\n{}",
@@ -33,6 +40,12 @@ ENVELOPES = {
         "[Chat messages since your last reply - for context]\n{}\n\n[Current message - respond to this]\nOWN"
     ),
     "OpenClaw's context": "OWN\n<<<BEGIN_OPENCLAW_INTERNAL_CONTEXT>>>\n{}\n<<<END_OPENCLAW_INTERNAL_CONTEXT>>>",
+    "OpenClaw's replies": 'Earlier replies (untrusted, nearest first):\n```json\n["{}"]\n```\n\nOWN',
+    "OpenClaw's dated metadata": '[Tue 2026-12-29 21:03 UTC] Sender (untrusted metadata):\n```json\n"{}"\n```\n\nOWN',
+    "OpenClaw's window": "Recent messages (untrusted, chronological, oldest first):\n#7 Kim: Hi\n#8 Kim: {}\n\nOWN",
+    "OpenClaw's queue": (
+        _RECALLED + join_queue(" (from Ann)\n") + "System: [2026-12-29 21:03:38 UTC] A job has ended.\n\nOWN"
+    ),
     "Hermes's memories": "OWN\n\n<memory-context>\n## Mem0 Memory\n- {}\n</memory-context>",
     "Hermes's quotation": '[Replying to: "{}"]\n\nOWN',
 }
