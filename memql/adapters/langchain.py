@@ -19,6 +19,7 @@ from langgraph.runtime import Runtime, get_runtime
 
 from memql.client.tool_definitions import ToolOptions, select_tools
 from memql.client.user_sync import DEFAULT_CONVERSATION
+from memql.client.variables import without_none
 
 from .prompts import (
     ContextOptions,
@@ -70,6 +71,7 @@ class MemQLMiddleware(AgentMiddleware[AgentState[Any], Any]):
     def after_agent(self, state: AgentState[Any], runtime: Runtime[Any]) -> None:
         messages = [
             {"role": message.type, "content": str(message.text), "id": message.id, "name": message.name}
+            | without_none(consolidate=message.additional_kwargs.get("consolidate"))
             for message in _find_last_turn(state["messages"])
             if message.text and (_is_from_user(message) or isinstance(message, AIMessage))
         ]

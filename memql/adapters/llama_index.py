@@ -19,6 +19,7 @@ from llama_index.core.tools import FunctionTool, ToolMetadata
 
 from memql.client import User
 from memql.client.tool_definitions import Tool, ToolOptions
+from memql.client.variables import without_none
 
 from .prompts import ContextOptions, Recall, recall_context, split_at_question
 
@@ -75,12 +76,17 @@ class MemQLMemory(Memory):
         await super().aput_messages(messages)
 
     async def _record(self, messages: Sequence[ChatMessage]) -> None:
-        spoken = [(message.role.value, text) for message in messages if (text := _read_spoken(message))]
+        spoken = [
+            {"role": message.role.value, "content": text}
+            | without_none(consolidate=message.additional_kwargs.get("consolidate"))
+            for message in messages
+            if (text := _read_spoken(message))
+        ]
         await asyncio.to_thread(self.user.conversation(self.session_id).append, spoken, metadata=self.metadata)
         self._question = None if spoken else self._question
-        if spoken and spoken[-1][0] != MessageRole.USER.value:
+        if spoken and spoken[-1]["role"] != MessageRole.USER.value:
             recall, self._recall = self._recall, Recall()
-            await asyncio.to_thread(recall.record_answer, spoken[-1][1], self.session_id, self.metadata)
+            await asyncio.to_thread(recall.record_answer, spoken[-1]["content"], self.session_id, self.metadata)
 
 
 def create_tools(user: User, **options: Unpack[ToolOptions]) -> list[FunctionTool]:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from typing import Any
 
 from . import operations
@@ -10,10 +11,18 @@ from .connection import AsyncConnection
 from .core.errors import ConflictError, NotFoundError, OperationError
 from .earlier_keys import apply_earlier_keys, may_have_earlier_keys
 from .event_batches import split_batches, without_large_data, without_recorded
-from .event_keys import assign_keys, create_own_key, find_discarded, find_message_ids, is_one_turn
+from .event_keys import (
+    assign_keys,
+    create_own_key,
+    find_discarded,
+    find_message_ids,
+    has_other_metadata,
+    is_one_turn,
+    shares_answer,
+)
 from .messages import Message, Messages, read_messages
 from .results import Added, Item
-from .variables import Lifetime, to_expiry, without_none
+from .variables import Lifetime, check_boolean, to_expiry, to_variable, without_none
 
 PAGE_SIZE = 200
 COMPARED_EVENTS = 999
@@ -22,6 +31,9 @@ TURN_EVENTS = 20
 """Further events that are read to see whether a conversation is still in its first turn, or has another answer."""
 WITHDRAWN = "withdrawn by the application"
 """With this reason, the server records a forgotten message again when it is added again."""
+_ALREADY_CONSOLIDATED = (
+    "`consolidate` has no effect on a message that was recorded without it; forget its memory instead"
+)
 
 
 class AsyncConversation:
@@ -36,15 +48,20 @@ class AsyncConversation:
         return f"<conversation {self.key!r} of {self._connection.principal!r}>"
 
     async def add(
-        self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
+        self,
+        messages: Messages,
+        *,
+        metadata: Mapping[str, Any] | None = None,
+        expires: Lifetime | None = None,
+        consolidate: bool = True,
     ) -> Added:
-        """Record those of the `messages` that are new, without the system's. `metadata` and `expires` are those of
-        `User.add`."""
-        given = self._read_messages(messages)
+        """Record those of the `messages` that are new, without the system's. `metadata`, `expires` and `consolidate`
+        are those of `User.add`."""
+        given = self._read_messages(messages, consolidate)
         spoken = [message for message in given if message.role != "system"]
         if not spoken:
             return Added((), 0, len(given))
-        first_key, last_events = await self._read_keys(spoken)
+        first_key, last_events = await self._read_keys(spoken, metadata)
         last_keys = [event["externalKey"] for event in last_events[-len(spoken) :]]
         if may_have_earlier_keys(spoken, [first_key, *last_keys]):
             spoken = apply_earlier_keys(spoken, await self.events(len(spoken) + TURN_EVENTS))
@@ -55,23 +72,40 @@ class AsyncConversation:
             for message, key, message_id in zip(spoken, keys, find_message_ids(spoken), strict=True)
             if key not in recorded
         ]
+        kept_out = {key for message, key in zip(spoken, keys, strict=True) if message.consolidate is False}
+        if any(event["consolidate"] and event["externalKey"] in kept_out for event in last_events):
+            self._connection.state.warn_once(_ALREADY_CONSOLIDATED)
         ids = await self._record(events)
         for id_ in find_discarded(spoken, keys, last_events):
             await self._withdraw(id_)
         return Added(ids, len(spoken) - len(ids), len(given) - len(spoken))
 
     async def append(
-        self, messages: Messages, *, metadata: Mapping[str, Any] | None = None, expires: Lifetime | None = None
+        self,
+        messages: Messages,
+        *,
+        metadata: Mapping[str, Any] | None = None,
+        expires: Lifetime | None = None,
+        consolidate: bool = True,
     ) -> tuple[str, ...]:
         """Record all of the `messages`, even if they repeat earlier ones, for an exact transcript. Return their IDs.
-        `metadata` and `expires` are those of `User.add`."""
+        `metadata`, `expires` and `consolidate` are those of `User.add`."""
         common = without_none(metadata=metadata, validTo=to_expiry(expires))
         events = []
-        for message in self._read_messages(messages):
+        for message in self._read_messages(messages, consolidate):
             event = message.to_event(self._user_name) | common
             has_user_name = "author" in event and not message.author
             events.append(event | {"externalKey": create_own_key()} if has_user_name else event)
         return await self._record(events)
+
+    async def set_consolidation(self, enabled: bool) -> None:
+        """Say whether later messages of this conversation become memories. Unless that is `enabled`, they are only kept
+        in the transcript, through whichever interface they come. The server keeps this, also after `clear`.
+
+        >>> ann.conversation("incognito").set_consolidation(False)
+        """
+        fields = {"stream": {"key": self.key}, "events": [], "consolidateStream": check_boolean(enabled, "`enabled`")}
+        await self._connection.execute(operations.RECORD_EVENTS, {"input": fields})
 
     async def events(self, last: int | None = None) -> list[Item]:
         """Return all events, or as many as `last` from the end, the oldest first. A conversation that does not exist
@@ -111,8 +145,13 @@ class AsyncConversation:
             if error.code not in ("NOT_FOUND", "RETIRED"):
                 raise
 
-    def _read_messages(self, messages: Messages) -> list[Message]:
-        return read_messages(messages, self._connection.state.warn_once)
+    def _read_messages(self, messages: Messages, consolidate: bool) -> list[Message]:
+        given = read_messages(messages, self._connection.state.warn_once)
+        return (
+            given
+            if check_boolean(consolidate, "`consolidate`")
+            else [replace(each, consolidate=False) for each in given]
+        )
 
     async def _withdraw(self, id_: str) -> bool:
         """Forget an event, and return whether nobody has been faster."""
@@ -124,9 +163,12 @@ class AsyncConversation:
             return False
         return True
 
-    async def _read_keys(self, messages: Sequence[Message]) -> tuple[str | None, list[Mapping[str, Any]]]:
+    async def _read_keys(
+        self, messages: Sequence[Message], metadata: Mapping[str, Any] | None
+    ) -> tuple[str | None, list[Mapping[str, Any]]]:
         """Return the external key of the first event, and the last events with their keys. There is no first key for
-        one turn after several: if that equals the first turn, it is said again."""
+        one turn after several: if that equals the first turn, it is said again. Nor is there one for another chat
+        that begins alike, as its `metadata` shows."""
         is_turn = len(messages) > 1 and is_one_turn(messages)
         count = min(len(messages) + (TURN_EVENTS if len(messages) > 1 else 0), COMPARED_EVENTS)
         try:
@@ -135,7 +177,11 @@ class AsyncConversation:
             return None, []
         first, last = ([node["externalKey"] for node in data[name]["nodes"]] for name in ("first", "last"))
         has_later_turn = first != last[:1] or sum(node["role"] == "user" for node in data["last"]["nodes"]) > 1
-        return None if is_turn and has_later_turn else next(iter(first), None), data["last"]["nodes"]
+        has_changed = any(
+            has_other_metadata(node["metadata"], to_variable(metadata)) for node in data["first"]["nodes"]
+        )
+        is_other_chat = has_changed and first == last[:1] and not shares_answer(messages, data["last"]["nodes"])
+        return None if (is_turn and has_later_turn) or is_other_chat else next(iter(first), None), data["last"]["nodes"]
 
     async def _record(self, events: Sequence[Mapping[str, Any]]) -> tuple[str, ...]:
         """Record events, and return the IDs of those that are new."""

@@ -28,7 +28,7 @@ _PLACEHOLDER_ID = re.compile(r"__\w+__")
 def assign_keys(messages: Sequence[Message], first_key: str | None, last_keys: Sequence[str | None]) -> list[str]:
     """Return the external key of each message, for a conversation with this first event and these last ones."""
     from_start = _chain(messages, None)
-    overlap = _count_overlap(messages, last_keys)
+    overlap = count_overlap(messages, last_keys)
     if overlap < len(last_keys):
         # Or an answer was generated again, or a message edited. A single message that equals the first is said again.
         is_branch = not overlap and len(messages) > 1 and from_start[0] == first_key
@@ -76,6 +76,17 @@ def is_one_turn(messages: Sequence[Message]) -> bool:
     return sum(message.role == "user" for message in messages) == 1 and bool(messages[-1].text)
 
 
+def has_other_metadata(stored: Mapping[str, Any] | None, metadata: Mapping[str, Any] | None) -> bool:
+    """Return whether an event lacks an entry of this metadata. It may have further ones, from its stream."""
+    return any((stored or {}).get(name) != value for name, value in (metadata or {}).items())
+
+
+def shares_answer(messages: Sequence[Message], events: Sequence[Mapping[str, Any]]) -> bool:
+    """Return whether one of the assistant's messages is among the events."""
+    digests = tuple(message.digest for message in messages if message.role == "assistant")
+    return any((event["externalKey"] or "").startswith(digests) for event in events)
+
+
 def create_own_key() -> str:
     """Return a key for a message of the user that is never compared with others."""
     return f"own-{uuid.uuid4().hex}"
@@ -93,13 +104,15 @@ def _to_own_key(message: Message) -> str | None:
     return f"{message.digest}={hash_values(message.id, message.time)}" if message.id or message.time else None
 
 
-def _count_overlap(messages: Sequence[Message], last_keys: Sequence[str | None]) -> int:
+def count_overlap(messages: Sequence[Message], last_keys: Sequence[str | None]) -> int:
     """Return the largest number of first messages that equal the last events. A response may have an ID, and its copy
     in the next prompt none."""
-    given = [(message.digest, _to_own_key(message)) for message in messages[: len(last_keys)]]
+    given = [(message.digest, _to_own_key(message), message.is_distinct) for message in messages[: len(last_keys)]]
 
-    def is_same(message: tuple[str, str | None], key: str | None) -> bool:
-        digest, own_key = message
+    def is_same(message: tuple[str, str | None, bool], key: str | None) -> bool:
+        digest, own_key, is_distinct = message
+        if is_distinct:
+            return key == own_key
         return key is not None and key.startswith(digest) and (not own_key or "=" not in key or key == own_key)
 
     return next((count for count in range(len(given), 0, -1) if all(map(is_same, given, last_keys[-count:]))), 0)

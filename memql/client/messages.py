@@ -24,7 +24,8 @@ from memql.text.attachments import (
     read_spoken_reply,
 )
 
-from .variables import to_variable
+from .unread_parts import OTHER_TIMES, describe_unread_parts
+from .variables import check_boolean, to_variable
 
 Messages: TypeAlias = str | Mapping[str, Any] | Iterable[Any] | object
 """A text, a message, or a list of them. A message is a dict, a pair of role and text, or an object of an SDK."""
@@ -35,7 +36,6 @@ _ROLES = {
 }  # fmt: skip
 _TEXT_PARTS = (None, "text", "input_text", "output_text", "refusal")
 _CALL_IDS = ("id", "call_id", "tool_call_id", "tool_use_id")
-_OTHER_TIMES = ("created_at", "createdAt", "create_time", "created", "timestamp", "occurred_at", "occurredAt")
 _MIN_SECONDS, _MIN_MILLISECONDS = 1e8, 1e11
 """The year 1973 as a Unix time. A smaller number is something else, such as a place in a recording."""
 IS_USER_FIELD = "memql_is_user"
@@ -74,6 +74,10 @@ class Message:
     ID, or a mark such as `[image]` for a message without words."""
     earlier: Message | None = None
     """The message as 0.3.0 read it, without transcripts and attachments, if it had another key then."""
+    consolidate: bool | None = None
+    """Whether it may become a memory, if it says so."""
+    is_distinct: bool = False
+    """Whether its ID or time also tells it from an equal message that was recorded without these."""
 
     @property
     def digest(self) -> str:
@@ -87,9 +91,11 @@ class Message:
             event["author"] = author
         if occurred_at := self.time or self.other_time:
             event["occurredAt"] = occurred_at
-        is_skipped_tool = self.role == "tool" and self.original.get("consolidate") is not True
+        is_skipped_tool = self.role == "tool" and not self.consolidate
         if not event["content"] or self.role == "system" or is_skipped_tool:
             event["consolidate"] = False
+        elif self.consolidate is not None:
+            event["consolidate"] = self.consolidate
         if not self.text or self.original != {"role": self.role, "content": self.text}:
             is_named = self.role == "user" and self.author and user_name
             mark = {IS_USER_FIELD: _is_same_name(str(self.author), str(user_name))} if is_named else {}
@@ -102,7 +108,10 @@ def read_messages(messages: Messages, warn: Callable[[str], None] | None = None)
     ignored."""
     is_single = isinstance(messages, str | bytes | Mapping) or hasattr(messages, "model_dump") or _is_pair(messages)
     entries = messages if isinstance(messages, Iterable) and not is_single else [messages]
-    return [_read_message(_to_fields(entry, index), index, warn) for index, entry in enumerate(entries)]
+    return [
+        entry if isinstance(entry, Message) else _read_message(_to_fields(entry, index), index, warn)
+        for index, entry in enumerate(entries)
+    ]
 
 
 def read_recent_turns(messages: Messages, question: str) -> list[str]:
@@ -190,7 +199,11 @@ def _read_message(original: Mapping[str, Any], index: int, warn: Callable[[str],
         tuple(sorted(call_ids)),
         original,
         None if fields.get("time") else _read_other_time(fields, warn or warnings.warn),
+        consolidate=_read_consolidate(fields, index),
     )
+    if warn and role not in ("tool", "system"):
+        for notice in describe_unread_parts(fields, [part for part in parts if not _read_text(part)], role):
+            warn(notice)
     attachments = [] if role in ("tool", "system") else find_attachments(fields)
     for attachment in attachments:
         if warn and (problem := _describe_unread(attachment)):
@@ -261,6 +274,12 @@ def _read_text(part: Any) -> str:
     return "" if is_placeholder else _read_text(part.get("text") or part.get("refusal"))
 
 
+def _read_consolidate(fields: Mapping[str, Any], index: int) -> bool | None:
+    extra = fields.get("additional_kwargs")  # LangChain and LlamaIndex move unknown fields there.
+    value = fields.get("consolidate", extra.get("consolidate") if isinstance(extra, dict) else None)
+    return None if value is None else check_boolean(value, f"messages[{index}].consolidate")
+
+
 def _read_time(value: Any, index: int) -> str | None:
     if value is None:
         return None
@@ -274,7 +293,7 @@ def _read_time(value: Any, index: int) -> str | None:
 def _read_other_time(fields: Mapping[str, Any], warn: Callable[[str], None]) -> str | None:
     """Return the time that a message has under another name. An application may mean anything by these names, so what
     is no time in the past gives a warning, not an error."""
-    for name in (name for name in _OTHER_TIMES if fields.get(name) is not None):
+    for name in (name for name in OTHER_TIMES if fields.get(name) is not None):
         value = fields[name]
         with suppress(TypeError, ValueError, OverflowError, OSError):
             if isinstance(value, int | float) and value >= _MIN_SECONDS:

@@ -62,8 +62,8 @@ EVENTS = _query(
 EVENT_KEYS = Document(
     "EventKeys",
     """query EventKeys($stream: ItemReference!, $last: Int!) {
-    first: events(stream: $stream, first: 1) { nodes { externalKey } }
-    last: events(stream: $stream, last: $last) { nodes { id externalKey role author } }
+    first: events(stream: $stream, first: 1) { nodes { externalKey metadata } }
+    last: events(stream: $stream, last: $last) { nodes { id externalKey role author consolidate } }
 }""",
 )
 ITEM = _query(

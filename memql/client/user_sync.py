@@ -67,6 +67,7 @@ class User(Queries):
         conversation: str = DEFAULT_CONVERSATION,
         metadata: Mapping[str, Any] | None = None,
         expires: Lifetime | None = None,
+        consolidate: bool = True,
     ) -> Added:
         """Record what was said. The server derives memories and facts from it, and the next read includes them.
 
@@ -77,8 +78,13 @@ class User(Queries):
         it, or its last messages: only what is new is recorded. Tool calls and their results are kept, but become no
         memories. System messages are left out. `where` finds them by their `metadata`. After `expires`, a time or a
         duration, the messages and what was derived from them are hidden.
+
+        If `consolidate` is false, they are only kept in the transcript. So is a single message that has
+        `"consolidate": False`, with the assistant's reply to it.
         """
-        return self.conversation(conversation).add(messages, metadata=metadata, expires=expires)
+        return self.conversation(conversation).add(
+            messages, metadata=metadata, expires=expires, consolidate=consolidate
+        )
 
     def conversation(self, key: str = DEFAULT_CONVERSATION) -> Conversation:
         """Return the conversation with this `key`. Its first message creates it."""
@@ -161,7 +167,7 @@ class User(Queries):
         line is there. `context.expected` says why the `expected` items have none: pass IDs, or references such as
         `{"key": "tea/1"}`.
         """
-        question = read_question(question)
+        question = read_question(question, self._connection.state.warn_once)
         fields = without_none(
             text=question, where=to_filter(where) if where else None, weights=weights, arbitrate=arbitrate or None
         )
@@ -313,7 +319,7 @@ class User(Queries):
         """Let the server's language model answer a `question` from the user's context, and record the answer under the
         key `conversation`. `max_tokens`, `where` and `recent_turns` are those of `context`. Raise `InvalidInputError`
         if the server has no model."""
-        question = read_question(question)
+        question = read_question(question, self._connection.state.warn_once)
         stream, item_filter = None if conversation is None else {"key": conversation}, where and to_filter(where)
         turns = read_recent_turns(recent_turns or (), question) or None
         fields = without_none(

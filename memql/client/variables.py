@@ -68,6 +68,13 @@ def to_variable(value: Any) -> Any:
     return to_variable(value.tolist()) if hasattr(value, "tolist") else value  # arrays and numbers of NumPy
 
 
+def check_boolean(value: object, place: str) -> bool:
+    """Raise `ValueError` for a value such as the text "false", which would count as true."""
+    if not isinstance(value, bool):
+        raise ValueError(f"{place} is {value!r:.100}; pass true or false")
+    return value
+
+
 def to_expiry(lifetime: Lifetime | None) -> Any:
     return to_variable(datetime.now(UTC) + lifetime if isinstance(lifetime, timedelta) else lifetime)
 

@@ -148,3 +148,9 @@ def test_model_uses_the_tools_of_its_user(memql_db, tool_run, is_async):
     )
     (search,) = create_tools(tool_run.user, names=["search"], prefix="memory_")
     assert (search.name, "1240" in search.invoke({"text": "kiln"})) == ("memory_search", True)
+
+
+def test_a_message_is_kept_out_of_memory_with_its_reply(ann):
+    agent = create_agent(script("Gout can be treated."), middleware=[MemQLMiddleware(ann)])
+    agent.invoke({"messages": [{"role": "user", "content": "I have gout.", "consolidate": False}]})
+    assert (ann.memories(), len(ann.conversation().messages())) == ([], 2)

@@ -175,3 +175,8 @@ def test_model_uses_the_tools_of_its_user(tool_run):
         [(f["name"], f["description"], f["parameters"] | {"additionalProperties": False}) for f in functions],
         [message.content for message in memory.get_all() if message.role == "tool"],
     )
+
+
+def test_a_message_is_kept_out_of_memory(ann):
+    MemQLMemory.from_user(ann, "c1").put(ChatMessage("I have gout.", additional_kwargs={"consolidate": False}))
+    assert (ann.memories(), len(ann.conversation("c1").messages())) == ([], 1)

@@ -4,16 +4,24 @@ import type { Connection } from "./connection.js";
 import { ConflictError, OperationError } from "./core/errors.js";
 import type { Json } from "./core/values.js";
 import { applyEarlierKeys } from "./earlier_keys.js";
-import { assignKeys, createOwnKey, findDiscarded, findMessageIds, isOneTurn } from "./event_keys.js";
+import {
+  assignKeys,
+  createOwnKey,
+  findDiscarded,
+  findMessageIds,
+  hasOtherMetadata,
+  isOneTurn,
+  sharesAnswer,
+} from "./event_keys.js";
 import type { RecordedEvent } from "./event_keys.js";
 import { withoutLargeData } from "./large_data.js";
 import { readMessages, toEvent } from "./messages.js";
 import type { Message, Messages } from "./messages.js";
 import { operations } from "./operations.js";
-import { ADD_OPTIONS } from "./options.js";
+import { ADD_OPTIONS, refuseArguments } from "./options.js";
 import { parseItem } from "./results.js";
 import type { Added, Item, PageJson } from "./results.js";
-import { isObject, toExpiry, toPayload } from "./variables.js";
+import { checkBoolean, isObject, toExpiry, toPayload } from "./variables.js";
 import type { Lifetime } from "./variables.js";
 
 export const PAGE_SIZE = 200;
@@ -25,12 +33,16 @@ const COMPARED_EVENTS = 999;
 const TURN_EVENTS = 20;
 /** With this reason, the server records a forgotten message again when it is added again. */
 const WITHDRAWN = "withdrawn by the application";
+const ALREADY_CONSOLIDATED =
+  "`consolidate` has no effect on a message that was recorded without it; forget its memory instead";
 
 export interface AddOptions {
   /** Values by which `where` finds the messages, and their memories and facts. */
   readonly metadata?: Readonly<Record<string, Json>> | undefined;
   /** When the messages, and what was derived from them, are hidden. */
   readonly expires?: Lifetime | undefined;
+  /** If false, the messages are only kept in the transcript. A single message can say so too, for itself and its reply. */
+  readonly consolidate?: boolean | undefined;
 }
 
 type KeysJson = Record<"first" | "last", { readonly nodes: readonly RecordedEvent[] }>;
@@ -47,10 +59,10 @@ export class Conversation {
   /** Records those of the `messages` that are new, without the system's. `User.add` has the details. */
   async add(messages: Messages, options: AddOptions = {}): Promise<Added> {
     this.connection.checkOptions("add", options, ADD_OPTIONS);
-    const given = this.readMessages(messages);
+    const given = this.readMessages(messages, options);
     let spoken = given.filter(({ role }) => role !== "system");
     if (spoken.length === 0) return { ids: [], knownCount: 0, systemCount: given.length };
-    const [firstKey, lastEvents] = await this.readKeys(spoken);
+    const [firstKey, lastEvents] = await this.readKeys(spoken, options);
     const lastKeys = lastEvents.slice(-spoken.length).map(({ externalKey }) => externalKey);
     const count = spoken.length + TURN_EVENTS;
     spoken = await applyEarlierKeys(spoken, [firstKey, ...lastKeys], () => this.events(count));
@@ -61,6 +73,9 @@ export class Conversation {
       externalKey: keys[index],
       messageId: messageIds[index],
     }));
+    const keptOut = keys.filter((_, index) => spoken[index]?.consolidate === false);
+    if (lastEvents.some(({ consolidate, externalKey }) => consolidate && keptOut.includes(externalKey ?? "")))
+      this.connection.warnOnce(ALREADY_CONSOLIDATED);
     const ids = await this.record(events.filter(({ externalKey = "" }) => !lastKeys.includes(externalKey)));
     for (const id of await findDiscarded(spoken, keys, lastEvents)) await this.withdraw(id);
     return { ids, knownCount: spoken.length - ids.length, systemCount: given.length - spoken.length };
@@ -69,13 +84,26 @@ export class Conversation {
   /** Records all of the `messages`, even if they repeat earlier ones, for an exact transcript. Returns their IDs. */
   async append(messages: Messages, options: AddOptions = {}): Promise<string[]> {
     this.connection.checkOptions("append", options, ADD_OPTIONS);
-    const given = this.readMessages(messages);
+    const given = this.readMessages(messages, options);
     const hasUserName = given.map(({ role, author }) => role === "user" && !author && Boolean(this.userName));
     return this.record(
       this.toEvents(given, options).map((event, index) =>
         hasUserName[index] ? { ...event, externalKey: createOwnKey() } : event,
       ),
     );
+  }
+
+  /**
+   * Says whether later messages of this conversation become memories. Unless that is `enabled`, they are only kept in the
+   * transcript, through whichever interface they come. The server keeps this, also after `clear`.
+   */
+  async setConsolidation(enabled: boolean): Promise<void> {
+    const input = {
+      stream: { key: this.key },
+      events: [],
+      consolidateStream: checkBoolean(enabled, "`enabled`"),
+    };
+    await this.connection.execute(operations.recordEvents, { input });
   }
 
   /**
@@ -111,6 +139,7 @@ export class Conversation {
    * as in a retry.
    */
   async pop(): Promise<Record<string, unknown> | null> {
+    refuseArguments("pop", arguments.length);
     for (;;) {
       const [event] = await this.events(1);
       if (!event) return null;
@@ -120,18 +149,26 @@ export class Conversation {
 
   /** Forgets all messages, with what was derived from them. The key can then be used again. */
   async clear(): Promise<void> {
+    refuseArguments("clear", arguments.length);
     await unless(["NOT_FOUND", "RETIRED"], this.forget({ kind: "Stream", key: this.key }));
   }
 
-  private readMessages(messages: Messages): Message[] {
-    return readMessages(messages, (problem) => this.connection.warnOnce(problem));
+  private readMessages(messages: Messages, { consolidate = true }: AddOptions): Message[] {
+    const given = readMessages(messages, (problem) => this.connection.warnOnce(problem));
+    return checkBoolean(consolidate, "`consolidate`")
+      ? given
+      : given.map((each) => ({ ...each, consolidate }));
   }
 
   /**
    * Returns the external key of the first event, and the last events with their keys. There is no first key for one turn
-   * after several: if that equals the first turn, it is said again.
+   * after several: if that equals the first turn, it is said again. Nor is there one for another chat that begins alike,
+   * as its `metadata` shows.
    */
-  private async readKeys(messages: readonly Message[]): Promise<[string | null, readonly RecordedEvent[]]> {
+  private async readKeys(
+    messages: readonly Message[],
+    { metadata }: AddOptions,
+  ): Promise<[string | null, readonly RecordedEvent[]]> {
     const isTurn = messages.length > 1 && isOneTurn(messages);
     const count = Math.min(messages.length + (messages.length > 1 ? TURN_EVENTS : 0), COMPARED_EVENTS);
     const variables = { stream: { key: this.key }, last: count };
@@ -142,7 +179,11 @@ export class Conversation {
     const [firstKey, last] = [data?.first.nodes[0]?.externalKey ?? null, data?.last.nodes ?? []];
     const hasLaterTurn =
       firstKey !== last[0]?.externalKey || last.filter(({ role }) => role === "user").length > 1;
-    return [isTurn && hasLaterTurn ? null : firstKey, last];
+    const isOtherChat =
+      data?.first.nodes.some((event) => hasOtherMetadata(event, metadata)) &&
+      firstKey === last[0]?.externalKey &&
+      !(await sharesAnswer(messages, last));
+    return [(isTurn && hasLaterTurn) || isOtherChat ? null : firstKey, last];
   }
 
   /** Forgets an event, and returns whether nobody has been faster. */

@@ -4,7 +4,7 @@
  */
 
 import type { Message } from "./messages.js";
-import { toPayload } from "./variables.js";
+import { isObject, toPayload } from "./variables.js";
 
 type Key = string | null;
 
@@ -14,6 +14,8 @@ export interface RecordedEvent {
   readonly externalKey: Key;
   readonly role: string | null;
   readonly author: string | null;
+  readonly consolidate?: boolean;
+  readonly metadata?: Readonly<Record<string, unknown>> | null;
 }
 
 /** What an SDK gives to all messages of a provider that has no IDs. */
@@ -89,6 +91,26 @@ function takeAnswer<T extends { readonly role: string | null }>(messages: readon
 /** Returns whether the user speaks once in these messages, and they don't end in a call of a tool. */
 export function isOneTurn(messages: readonly Message[]): boolean {
   return messages.filter(({ role }) => role === "user").length === 1 && Boolean(messages.at(-1)?.text);
+}
+
+/** Returns whether an event lacks an entry of this metadata. It may have further ones, from its stream. */
+export function hasOtherMetadata(event: RecordedEvent, metadata: object | undefined): boolean {
+  const toJson = (value: unknown) =>
+    JSON.stringify(value ?? null, (_, each: unknown) =>
+      isObject(each) ? Object.fromEntries(Object.entries(each).sort()) : each,
+    );
+  return Object.entries(metadata ?? {}).some(
+    ([name, value]) => toJson(event.metadata?.[name]) !== toJson(value),
+  );
+}
+
+/** Returns whether one of the assistant's messages is among the events. */
+export async function sharesAnswer(
+  messages: readonly Message[],
+  events: readonly RecordedEvent[],
+): Promise<boolean> {
+  const answers = await Promise.all(messages.filter(({ role }) => role === "assistant").map(identify));
+  return events.some(({ externalKey }) => answers.some(([digest]) => externalKey?.startsWith(digest)));
 }
 
 /** Returns a key for a message of the user that is never compared with others. */

@@ -2,7 +2,8 @@
 
 import { findAttachments, readAttachment, toChecksum } from "./attachments.js";
 import type { Attachment } from "./attachments.js";
-import { isObject, toPayload } from "./variables.js";
+import { OTHER_TIMES, describeUnreadParts } from "./unread_parts.js";
+import { checkBoolean, isObject, toPayload } from "./variables.js";
 
 /** A text, a message such as `{ role: "user", content: "Hello" }`, or a list of them. */
 export type Messages = string | object | readonly (string | object)[];
@@ -39,6 +40,8 @@ export interface Message {
   readonly content?: string;
   /** The message as 0.3.0 read it, without transcripts and attachments, if it had another key then. */
   readonly earlier?: Message;
+  /** Whether it may become a memory, if it says so. */
+  readonly consolidate: boolean | undefined;
 }
 
 const ROLES = new Map(
@@ -52,7 +55,6 @@ const ROLES = new Map(
 );
 const TEXT_PARTS: unknown[] = [undefined, "text", "input_text", "output_text", "refusal"];
 const CALL_IDS = ["id", "call_id", "tool_call_id", "tool_use_id", "toolCallId"];
-const OTHER_TIMES = "created_at createdAt create_time created timestamp occurred_at occurredAt".split(" ");
 const ZONED_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
 /** The year 1973 as a Unix time. A smaller number has seconds, or is something else, such as a place in a recording. */
 const MIN_MILLISECONDS = 1e11;
@@ -71,7 +73,7 @@ export function readMessages(messages: Messages, warn: Warn): Message[] {
 
 /** Returns an `EventInput`. The result of a tool becomes a memory only on request. */
 export function toEvent(
-  { role, text, author, time, otherTime, original, content = text }: Message,
+  { role, text, author, time, otherTime, original, consolidate, content = text }: Message,
   userName: string | undefined,
 ): Fields {
   const mark = role === "user" && author && userName ? { [IS_USER_FIELD]: isSameName(author, userName) } : {};
@@ -81,7 +83,8 @@ export function toEvent(
     role,
     author: author ?? (role === "user" ? userName : undefined),
     occurredAt: time ?? otherTime ?? undefined,
-    consolidate: content !== "" && role !== "system" && (role !== "tool" || original["consolidate"] === true),
+    consolidate:
+      content !== "" && role !== "system" && (role === "tool" ? consolidate === true : consolidate),
     payload: text && payload === toPayload({ role, content: text }) ? undefined : payload,
   };
 }
@@ -135,7 +138,12 @@ function readMessage(original: Fields, index: number, warn: Warn): Message {
     otherTime: fields["time"] ? null : readOtherTime(fields, warn),
     callIds: [...callIds].sort(),
     original,
+    consolidate: readConsolidate(fields, index),
   };
+  if (role !== "tool" && role !== "system") {
+    const wordlessParts = parts.filter((part) => !readText(part));
+    for (const notice of describeUnreadParts(fields, wordlessParts, role)) warn(notice);
+  }
   const attachments = role === "tool" || role === "system" ? [] : findAttachments(fields, parts);
   for (const { kind, data, transcript, removedChecksum } of attachments) {
     const isLink = (kind === "image" || kind === "audio") && !data;
@@ -183,6 +191,12 @@ function readOtherTime(fields: Fields, warn: Warn): string | null {
     );
   }
   return null;
+}
+
+function readConsolidate(fields: Fields, index: number): boolean | undefined {
+  const extra = fields["additional_kwargs"]; // LangChain keeps further fields there.
+  const value = fields["consolidate"] ?? (isObject(extra) ? extra["consolidate"] : null) ?? null;
+  return value === null ? undefined : checkBoolean(value, `messages[${index}].consolidate`);
 }
 
 function readRole(fields: Fields, parts: readonly unknown[], index: number): string {

@@ -69,8 +69,8 @@ export const operations = {
   eventKeys: query(
     "EventKeys",
     "$stream: ItemReference!, $last: Int!",
-    `first: events(stream: $stream, first: 1) { nodes { externalKey } }
-    last: events(stream: $stream, last: $last) { nodes { id externalKey role author } }`,
+    `first: events(stream: $stream, first: 1) { nodes { externalKey metadata } }
+    last: events(stream: $stream, last: $last) { nodes { id externalKey role author consolidate } }`,
   ),
   item: query(
     "Item",

@@ -2,7 +2,7 @@
 
 import { isObject } from "./variables.js";
 
-export const ADD_OPTIONS = ["metadata", "expires"];
+export const ADD_OPTIONS = ["metadata", "expires", "consolidate"];
 export const ASK_OPTIONS = ["maxTokens", "where", "profile", "weights", "recentTurns"];
 const CONTEXT_OPTIONS = [...ASK_OPTIONS, "now", "explain", "expected", "arbitrate"];
 /** One object may have the options of both `context` and `add`, as that of the middleware does. */
@@ -21,4 +21,12 @@ export function findUnknownOptions(call: string, options: unknown, names: readon
       const meant = names.find((name) => fold(name) === fold(given));
       return `\`${call}\` ignores the option \`${given}\`; ${meant ? `did you mean \`${meant}\`?` : hint}`;
     });
+}
+
+/** Throws if a call that deletes has arguments that it would ignore. */
+export function refuseArguments(call: string, count: number): void {
+  if (count > 0)
+    throw new TypeError(
+      `\`${call}\` takes no arguments, so nothing was deleted; to select messages, use \`forget\``,
+    );
 }

@@ -12,7 +12,7 @@ import type { Grant, GrantJson, ShareOptions } from "./grants.js";
 import { readRecentTurns, readText, replaceSurrogates } from "./messages.js";
 import type { Messages } from "./messages.js";
 import { operations } from "./operations.js";
-import { ADD_OPTIONS, ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS } from "./options.js";
+import { ANSWER_OPTIONS, ASK_OPTIONS, TURN_OPTIONS, findUnknownOptions } from "./options.js";
 import { Queries, withNotices } from "./queries.js";
 import type { Embedding } from "./queries.js";
 import { parseContext, parseHit, parseItem, parseProfile } from "./results.js";
@@ -161,12 +161,17 @@ export class User extends Queries {
     options: AddOptions & { readonly conversation?: string | undefined } = {},
   ): Promise<Added> {
     this.connection.checkOptions("add", options, TURN_OPTIONS);
-    const { conversation, metadata, expires } = options;
-    return this.conversation(conversation).add(messages, { metadata, expires });
+    const { conversation, metadata, expires, consolidate } = options;
+    return this.conversation(conversation).add(messages, { metadata, expires, consolidate });
   }
 
   /** Returns the conversation with this `key`. Its first message creates it. */
   conversation(key = "default"): Conversation {
+    // eslint-disable-next-line prefer-rest-params -- JavaScript can pass what the signature lacks.
+    if (isObject(arguments[1]))
+      this.connection.warnOnce(
+        "`conversation` ignores options; pass them to `add`, or call `setConsolidation`",
+      );
     return new Conversation(this.connection, key, this.name);
   }
 
@@ -177,9 +182,9 @@ export class User extends Queries {
   async update(
     id: string,
     text?: string,
-    options: AddOptions & { readonly reason?: string } = {},
+    options: Omit<AddOptions, "consolidate"> & { readonly reason?: string } = {},
   ): Promise<Item> {
-    this.connection.checkOptions("update", options, [...ADD_OPTIONS, "reason"]);
+    this.connection.checkOptions("update", options, ["metadata", "expires", "reason"]);
     const { metadata, expires, reason } = options;
     return this.write(operations.correct, {
       id,
@@ -198,7 +203,8 @@ export class User extends Queries {
     item: Reference,
     options: { readonly reason?: string; readonly echoes?: boolean } = {},
   ): Promise<void> {
-    this.connection.checkOptions("forget", options, ["reason", "echoes"]);
+    const [problem] = findUnknownOptions("forget", options, ["reason", "echoes"]);
+    if (problem) throw new TypeError(`nothing was forgotten, since ${problem}`);
     const input = { ...toReference(item), reason: options.reason };
     if (!options.echoes) {
       await this.connection.execute(operations.forget, { input });
@@ -251,7 +257,7 @@ export class User extends Queries {
    */
   async context(question: Question, options: ContextOptions = {}): Promise<Context> {
     this.connection.checkOptions("context", options, TURN_OPTIONS);
-    question = readQuestion(question);
+    question = readQuestion(question, this.connection);
     const { maxTokens = 1000, where, profile = true, weights, arbitrate } = options;
     const input = { text: question, where: where && toFilter(where), weights, arbitrate };
     const result = await this.readContext(question, { input, maxTokens, profile }, options);
@@ -397,7 +403,7 @@ export class User extends Queries {
     } = {},
   ): Promise<Answer> {
     this.connection.checkOptions("ask", options, [...ASK_OPTIONS, "conversation"]);
-    question = readQuestion(question);
+    question = readQuestion(question, this.connection);
     const { conversation, where, maxTokens = 1000, profile, weights } = options;
     const stream = conversation === undefined ? undefined : { key: conversation };
     const input = {
@@ -493,7 +499,9 @@ export class User extends Queries {
   }
 
   /** Ends the grant `id` of this user, or declines one to them. With `block`, it also blocks its owner. */
-  async revoke(id: string, { block }: { readonly block?: boolean } = {}): Promise<void> {
+  async revoke(id: string, options: { readonly block?: boolean } = {}): Promise<void> {
+    this.connection.checkOptions("revoke", options, ["block"]);
+    const { block } = options;
     await this.connection.execute(operations.revokeGrant, { input: { id, block } });
   }
 
@@ -503,7 +511,9 @@ export class User extends Queries {
   }
 
   /** Returns the grants in force or pending: those that the user has `received`, or else made, by default both. */
-  async grants({ received }: { readonly received?: boolean } = {}): Promise<Grant[]> {
+  async grants(options: { readonly received?: boolean } = {}): Promise<Grant[]> {
+    this.connection.checkOptions("grants", options, ["received"]);
+    const { received } = options;
     return (await this.readPages<GrantJson>(operations.grants, { received })).map(parseGrant);
   }
 
@@ -602,13 +612,17 @@ export class User extends Queries {
   }
 }
 
-function readQuestion(question: Question): string {
+function readQuestion(question: Question, connection: Connection): string {
   if (typeof question === "string") return question;
   const parts = [question].flat();
   const isPart = (part: unknown) =>
     typeof part === "string" ||
     (isObject(part) && !["role", "content", "parts"].some((name) => name in part));
-  if (parts.every(isPart)) return replaceSurrogates(readText(parts));
+  if (parts.every(isPart)) {
+    if (!parts.every(readText))
+      connection.warnOnce("only the words of a question are searched for, not its other parts");
+    return replaceSurrogates(readText(parts));
+  }
   const example = '[{ type: "text", text: "Who is this?" }]';
   throw new TypeError(
     `\`question\` is a text, or content parts such as ${example}; of a message, pass its \`content\``,

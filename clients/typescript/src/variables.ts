@@ -39,6 +39,13 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null && !Array.isArray(value) && !(value instanceof Date);
 }
 
+/** Throws for a value such as the text "false", which would count as true. */
+export function checkBoolean(value: unknown, place: string): boolean {
+  if (typeof value !== "boolean")
+    throw new TypeError(`${place} is ${JSON.stringify(value)}; pass true or false`);
+  return value;
+}
+
 export function toExpiry(lifetime: Lifetime | undefined): string | undefined {
   if (lifetime === undefined) return undefined;
   // Unlike `toJSON`, `toISOString` throws for an invalid date.

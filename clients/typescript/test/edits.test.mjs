@@ -91,3 +91,31 @@ test("forgetting by hand can take the echoes along", async () => {
   await ada.forget(memory.id, { echoes: true });
   assert.deepEqual(await listTexts(ada.memories()), ["I play chess."]);
 });
+
+test("another chat that begins alike replaces no answer", async () => {
+  const ada = createUser("tickets");
+  for (const ticket of [1, 2])
+    await ada.add([say("Sum it up."), reply(`Pump ${ticket} leaks.`)], { metadata: { ticket } });
+  assert.equal((await ada.conversation().events()).length, 4);
+});
+
+test("messages and conversations are kept out of memory", async () => {
+  const ada = createUser("transcript");
+  await ada.add(say("I have gout.", { consolidate: false }));
+  await ada.add(reply("Gout can be treated."));
+  await ada.add("I have asthma.", { consolidate: false });
+  await ada.conversation("private").setConsolidation(false);
+  await ada.conversation("private").append("I have eczema.");
+  await ada.add("I keep bees.");
+  assert.deepEqual(await listTexts(ada.memories()), ["I keep bees."]);
+  await assert.rejects(ada.add(say("Hi", { consolidate: "false" })), /messages\[0\].consolidate/);
+});
+
+test("what is not read gets a warning, and stops a deletion", async (context) => {
+  const [ada, warn] = [createUser("unread"), context.mock.method(console, "warn", () => {})];
+  const { ids } = await ada.add(say([{ type: "pdf_url", pdf_url: "a" }], { expires: 1 }));
+  assert.match(warn.mock.calls.map((call) => call.arguments).join(), /`expires`.*`pdf_url`/);
+  await assert.rejects(ada.conversation().clear({ before: ids[0] }), TypeError);
+  await assert.rejects(ada.forget(ids[0], { dryRun: true }), /dryRun/);
+  assert.equal((await ada.conversation().events()).length, 1);
+});
