@@ -24,7 +24,9 @@ class StrictServer(MCPServer[Any]):
     async def list_tools(self) -> list[Tool]:
         tools = await super().list_tools()
         return [
-            tool.model_copy(update={"input_schema": {**tool.input_schema, "additionalProperties": False}})
+            tool.model_copy(
+                update={"input_schema": {**_without_null(tool.input_schema), "additionalProperties": False}}
+            )
             for tool in tools
         ]
 
@@ -53,6 +55,18 @@ class StrictArguments(BaseModel):
         if message := _describe_unknown_names(fields, cls.model_fields, "this object"):
             raise ValueError(message)
         return fields
+
+
+def _without_null(schema: Any) -> Any:
+    """Return a schema whose optional arguments have their plain types. Some clients turn a union with null into a list
+    of types, which Gemini refuses. A call may still have null."""
+    if not isinstance(schema, dict):
+        return schema
+    if schema.get("anyOf", [])[1:] == [{"type": "null"}]:
+        schema = schema["anyOf"][0] | {
+            name: value for name, value in schema.items() if name != "anyOf" and value is not None
+        }
+    return {name: _without_null(value) for name, value in schema.items()}
 
 
 def _describe_unknown_names(names: Iterable[str], known_names: Collection[str], subject: str) -> str:

@@ -7,12 +7,13 @@ from typing import Annotated, Any, ClassVar, Literal, TypeAlias
 from mcp.server.mcpserver import MCPServer
 from mcp.server.mcpserver.exceptions import ResourceError, ResourceNotFoundError, ToolError
 from mcp.types import CallToolResult, ToolAnnotations
-from pydantic import Field
+from pydantic import Field, StrictBool
 
 from engine.model.references import parse_reference
 from memql.client.tool_calls import describe_agenda
 from memql.client.tool_definitions import ITEM_SYNONYMS, SHARED_NOTE, TOOLS
 from memql.client.tracked_items import Status
+from memql.client.variables import without_none
 from memql.errors import Reason, Refusal
 from memql.text.cleaning import clean_value
 from server import __version__
@@ -148,6 +149,7 @@ class Message(StrictArguments):
     time: str | None = Field(
         None, description="When, with the offset of the speaker, such as 2026-05-02T09:00:00+02:00. Default: now."
     )
+    consolidate: StrictBool | None = Field(None, description="False keeps it, and the reply to it, out of memory.")
 
 
 def _describe(tool: str, argument: str) -> Any:
@@ -294,13 +296,17 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
     async def record_events(
         stream: Annotated[str, Field(description="Key of the conversation or log, the same for all of its events.")],
         events: Annotated[list[Message], Field(description="The events, in their order.", min_length=1)],
+        consolidate_stream: Annotated[
+            StrictBool | None, Field(description="False keeps these and all later events of the stream out of memory.")
+        ] = None,
     ) -> Annotated[CallToolResult, WriteResult]:
         """Record what was said or done. Memories, facts and tasks are derived from it."""
-        names = {"content": "content", "author": "author", "role": "role", "time": "occurredAt"}
+        names = {"time": "occurredAt"}
         inputs = [
-            {names[name]: value for name, value in event.model_dump(exclude_none=True).items()} for event in events
+            {names.get(name, name): value for name, value in event.model_dump(exclude_none=True).items()}
+            for event in events
         ]
-        input_ = {"stream": {"key": stream}, "events": inputs}
+        input_ = {"stream": {"key": stream}, "events": inputs} | without_none(consolidateStream=consolidate_stream)
         return to_result_with_json(await mutate("recordEvents", "... on RecordEventsPayload { events { id } }", input_))
 
     @server.tool(

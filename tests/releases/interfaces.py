@@ -205,10 +205,13 @@ def _list_operation(route, operation, definitions) -> Iterator[str]:
 
 async def list_mcp_tools() -> list[str]:
     """Return the tools with their arguments and the types of these, and the resources."""
+    from mcp.server.mcpserver import MCPServer
+
     from server.mcp.tools import create_mcp_server
 
     server, lines = create_mcp_server(execute=None), []  # No tool is called.
-    for tool in await server.list_tools():
+    # These are the schemas that calls are checked against. The published ones leave out null, which is accepted.
+    for tool in await MCPServer.list_tools(server):
         lines += [tool.name, *_list_json_schema(tool.name, tool.input_schema, tool.input_schema.get("$defs", {}))]
     return lines + [f"resource {template.uri_template}" for template in await server.list_resource_templates()]
 

@@ -201,3 +201,21 @@ async def test_model_gets_the_text_once(tmp_path: Path, name: str, options: tupl
         await application.client.call_tool("remember", {"text": "The quagga grazes."})
         result = await application.client.call_tool("search", {"text": "quagga"})
     assert result.model_dump_json().count("The quagga grazes.") == 1
+
+
+@pytest.mark.asyncio
+@pytest.mark.slow
+async def test_events_and_streams_are_kept_out_of_memory(tmp_path: Path) -> None:
+    async with start_application(tmp_path) as application:
+        await application.call("record_events", stream="a", events=[{"content": "Hello."}], consolidate_stream=False)
+        await application.call("record_events", stream="a", events=[{"content": "I have gout."}])
+        events = [{"content": "My gout hurts.", "consolidate": False}, {"content": "I keep bees.", "role": None}]
+        await application.call("record_events", stream="b", events=events)
+        text = await application.call_for_text("search", text="bees gout")
+        assert ("bees" in text, "gout" in text) == (True, False)
+
+
+@pytest.mark.asyncio
+async def test_optional_arguments_have_plain_types() -> None:
+    for tool in await create_mcp_server(None).list_tools():
+        assert b'"null"' not in orjson.dumps(tool.input_schema), tool.name
