@@ -3,16 +3,28 @@
 import asyncio
 from dataclasses import replace
 
+from pydantic_core import PydanticCustomError
 from starlette.datastructures import Headers
 
 from engine.model.commands import Principal
 from memql.errors import Refusal, forbidden
 from server.auth.api_keys import KeyStore
-from server.auth.identity import LOCAL, ROLES, Identity, PrincipalKind, Role, Scope, is_principal_name
+from server.auth.identity import (
+    LOCAL,
+    MAX_NAME_CHARACTERS,
+    ROLES,
+    Identity,
+    PrincipalKind,
+    Role,
+    Scope,
+    is_principal_name,
+)
 
 PRINCIPAL_HEADER = "X-MemQL-Principal"
 END_USER_HEADER = "X-MemQL-End-User"
 """With the value `true`, the principal is treated as the user of a service, whatever the role of the caller is."""
+_MISSING_VALUES = frozenset({"*", "undefined", "null", "None", "[object Object]"})
+"""What programs send for everybody, or for a variable without a value."""
 
 
 def read_principal(headers: Headers) -> str | None:
@@ -24,6 +36,16 @@ def read_principal(headers: Headers) -> str | None:
 def is_placeholder(name: str) -> bool:
     """Return whether a name is a template that wasn't expanded, such as `{{USER_ID}}`. All users would share it."""
     return "{{" in name or "${" in name
+
+
+def check_name(name: str) -> str:
+    """Refuse a name under which the memories of many would end up together."""
+    if is_placeholder(name) or name in _MISSING_VALUES:
+        message = "this is a placeholder or a wildcard; pass the ID itself, and check that your template is expanded"
+        raise PydanticCustomError("PLACEHOLDER", message)
+    if not name or name != name.strip() or not name.isprintable() or len(name) > MAX_NAME_CHARACTERS:
+        raise ValueError(f"an ID has 1 to {MAX_NAME_CHARACTERS} printable characters, without spaces at its ends")
+    return name
 
 
 async def act_as(

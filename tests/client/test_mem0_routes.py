@@ -4,9 +4,15 @@ import json
 import os
 import subprocess
 import sys
+from itertools import count
 
 import pytest
+from hypothesis import HealthCheck, given, settings
+from hypothesis import strategies as st
 
+from tests.harness.example_counts import scale_examples
+from tests.harness.mem0_filters import AGENTS, FILTERS, METADATA, matches
+from tests.harness.program_messages import join_queue
 from tests.harness.servers.rest_clients import connect, service
 
 __all__ = ["connect", "service"]
@@ -15,6 +21,13 @@ ALLERGY = [
     {"role": "user", "content": "I am allergic to peanuts."},
     {"role": "assistant", "content": "Noted, you are allergic to peanuts."},
 ]
+USER_NUMBERS = count()
+DAYS = [f"2026-06-0{day}T12:00:00+00:00" for day in range(1, 5)]
+PAYMENTS = ["I spent £12 on lunch.", "I paid £30 for petrol.", "I spent £4 on coffee."]
+
+
+def turn(question, answer):
+    return [{"role": "user", "content": question}, {"role": "assistant", "content": answer}]
 
 
 class Mem0:
@@ -161,7 +174,7 @@ def test_pages_follow_each_other(mem0, service):
         ("POST /search", {"query": "a", "filters": {"user_id": "bob"}}, "filters"),
         ("POST /search", {"query": "a", "filters": {"NOT": [{"user_id": "bob"}]}}, "filters.NOT"),
         ("POST /search", {"query": "a", "filters": {"user_id": {"ne": "bob"}}}, "filters.user_id"),
-        ("POST /search", {"query": "a", "filters": {"topic": {"icontains": "a"}}}, "filters.topic"),
+        ("POST /search", {"query": "a", "filters": {"topic": {"regex": "a"}}}, "filters.topic"),
         ("GET /v1/entities/", {}, ""),
         ("POST /reset", {}, ""),
     ],
@@ -194,3 +207,184 @@ def test_imported_memories_keep_their_scopes_and_ids(memql_db, mem0, connect, tm
     subprocess.run(command, env={**os.environ, "MEMQL_KEY": key}, check=True, capture_output=True)
     assert mem0.list(filters={"agent_id": "x"}) == ["Likes tea"]
     assert admin.ok(f"GET /v1/memories/{old_id}/")["memory"] == "Likes tea"
+
+
+@settings(max_examples=scale_examples(25), deadline=None, suppress_health_check=list(HealthCheck))
+@given(
+    st.lists(st.tuples(METADATA, st.sampled_from([None, *AGENTS]), st.booleans(), METADATA), min_size=2, max_size=4),
+    st.lists(FILTERS, min_size=3, max_size=8),
+)
+@pytest.mark.slow
+def test_delete_all_removes_exactly_what_get_all_lists(service, additions, all_filters):
+    user = f"user{next(USER_NUMBERS)}"
+
+    def get_all(filters):
+        return service.ok("POST /v3/memories/", user_id=user, filters=filters)["results"]
+
+    for number, (metadata, agent, infer, change) in enumerate(additions):
+        messages = turn(f"I fired my kiln {number + 2} times.", f"Kiln shelves need wash number {number}.")
+        added = service.ok(
+            "POST /memories", user_id=user, messages=messages, metadata=metadata, agent_id=agent, infer=infer
+        )
+        if change:
+            service.ok(f"PUT /memories/{added['results'][0]['id']}", metadata=change)
+    memories = get_all({})
+    for filters in all_filters:
+        assert get_all(filters) == [each for each in memories if matches(filters, each)]
+    for filters in all_filters:
+        service.ok("DELETE /memories", user_id=user, filters=json.dumps(filters))
+        memories = [each for each in memories if not matches(filters, each)]
+        assert get_all({}) == memories
+
+
+def test_a_list_matches_by_its_elements(mem0, service):
+    mem0.add("A", infer=False, metadata={"tags": ["keep", "home"]})
+    mem0.add("B", infer=False, metadata={"tags": ["draft"]})
+    assert mem0.list(filters={"tags": {"in": ["home"]}}) == mem0.list(filters={"tags": {"contains": "home"}}) == ["A"]
+    service.ok("DELETE /v1/memories/", user_id="ann", metadata='{"tags": {"nin": ["keep"]}}')
+    assert mem0.list() == ["A"]
+
+
+def test_filters_on_the_fields_of_a_memory(mem0):
+    (a,) = mem0.add({"role": "user", "content": "A", "name": "Kim"}, infer=False, expiration_date="2127-06-01")
+    mem0.add({"role": "assistant", "content": "B"}, infer=False, agent_id=7)
+    mem0.add("C", infer=False, metadata={"role": "admin", "id": 3})
+    cases = [
+        ({"role": "user"}, "A"),
+        ({"role": "admin"}, "C"),
+        ({"actor_id": {"ne": "Kim"}}, "BC"),
+        ({"NOT": {"expiration_date": {"gte": "2127-01-01"}}}, "BC"),
+        ({"expiration_date": "2127-06-01"}, "A"),
+        ({"expiration_date": {"gt": "2127-06-01"}}, ""),
+        ({"expiration_date": None}, "BC"),
+        ({"text": {"icontains": "b"}}, "B"),
+        ({"keywords": {"eq": "a", "icontains": "b"}}, ""),
+        ({"id": {"ne": a["id"]}}, "BC"),
+        ({"id": 3}, "C"),
+        ({"NOT": {"agent_id": 7}}, "AC"),
+        ({"NOT": {"memory_ids": [a["id"], "an-old-id"]}}, "BC"),
+    ]
+    assert ["".join(mem0.list(filters=filters)) for filters, _ in cases] == [expected for _, expected in cases]
+    for filters, _ in cases:
+        mem0.search("A", filters=filters)
+
+
+def test_a_deletion_is_refused_unless_all_of_it_is_understood(mem0, service):
+    (memory,) = mem0.add("Likes tea", infer=False, agent_id="a")
+    mem0.add("Likes jazz", infer=False, agent_id="b")
+    everything, as_json = "/memories?user_id=ann", {"content-type": "application/json"}
+    unclear = [{"keywords_search": "tea"}, {"agentId": "a"}, {"metadata.topic": "a"}, {"expiration_date": "soon"}]
+    for path, request in [
+        *((everything, {"json": {"filters": {"NOT": each}}}) for each in unclear),
+        (everything, {"json": {"agent": None}}),
+        (everything, {"json": {"project_id": "other"}}),
+        (everything, {"data": {"agent_id": "a"}}),
+        (everything, {"content": '{"filters": {"NOT": {"agent_id": "a"}, "NOT": {"a": 1}}}', "headers": as_json}),
+        (f"/memories/{memory['id']}", {"json": {"dry_run": True}}),
+        ("/v2/entities/user/ann/", {"json": {"agent_id": "a"}}),
+    ]:
+        assert service.request("DELETE", path, **request).status_code in (400, 415), request
+    service.request("DELETE", everything, json={"agent_id": "a"}).raise_for_status()
+    assert mem0.list() == ["Likes jazz"]
+
+
+def test_what_has_no_effect_gets_a_notice(service):
+    document = {"role": "user", "content": {"type": "pdf_url", "pdf_url": {"url": "JVBERi0="}}}
+    for address, fields, name in [
+        ("POST /memories", {"messages": [document]}, "pdf_url"),
+        ("POST /memories", {"messages": [document], "infer": False}, "pdf_url"),
+        ("POST /memories", {"messages": {"role": "user", "content": "Hi", "images": ["AAAA"]}}, "images"),
+        ("POST /memories", {"messages": {"role": "system", "content": "Be brief."}}, "system"),
+        ("POST /memories", {"messages": "I weave rugs.", "metadata": {"page": "a" * 5_000}}, "metadata.page"),
+        ("POST /memories", {"messages": "Hi", "metadata": {"user_id": "bob"}}, "metadata.user_id"),
+        ("POST /search", {"query": "a", "top_k": 1, "limit": 2}, "limit"),
+        ("POST /v3/memories/", {"filters": {"agentId": "a"}}, "filters.agentId"),
+    ]:
+        assert name in str(service.ok(address, user_id="ann", **fields)["notices"])
+    assert "body" in service.request("GET", "/memories?user_id=ann", json={"agent_id": "a"}).json()["notices"][0]
+
+
+def test_null_is_no_option(mem0):
+    mem0.add("I like tea.", memory_type=None, prompt=None)
+    assert "tea" in mem0.read("Do I like tea?", explain=None, show_expired=None)
+
+
+def test_an_early_client_is_told_to_upgrade(service):
+    assert "1.0 or later" in service.call("POST /v1/memories/search/", query="a", user_id="ann").text
+
+
+@pytest.mark.parametrize("has_ids", [False, True])
+@pytest.mark.parametrize("is_upgraded", [False, True])
+@pytest.mark.slow
+def test_a_history_with_a_later_timestamp_counts_once(mem0, memql_db, is_upgraded, has_ids):
+    history, ann = [], memql_db.user("ann")
+    for day, payment in zip(DAYS, PAYMENTS, strict=False):
+        history += [each | {"id": day} if has_ids else each for each in turn(payment, "OK.")]
+        if is_upgraded and day == DAYS[0]:  # This is what 0.4.0 did.
+            ann.add([each | {"time": day} for each in history], metadata={"user_id": "ann"})
+        else:
+            mem0.add(history, timestamp=day)
+        assert mem0.add(history, timestamp=day) == []
+    assert mem0.add(history, timestamp=DAYS[3]) == []
+    assert [(each.value, each.day.day) for each in ann.amounts()] == [(4, 3), (30, 2), (12, 1)]
+
+
+@pytest.mark.parametrize("messages", [PAYMENTS[2], turn(PAYMENTS[2], "OK.")])
+@pytest.mark.slow
+def test_the_same_turn_counts_once_for_each_timestamp(mem0, messages):
+    assert [len(mem0.add(messages, timestamp=day)) for day in DAYS * 2] == [1] * 4 + [0] * 4
+
+
+@pytest.mark.parametrize("timestamp", [None, DAYS[0]])
+@pytest.mark.slow
+def test_each_ticket_keeps_its_answer(mem0, timestamp):
+    answers = ["The printer on floor two jams.", "The VPN drops every hour.", "The VPN drops every hour."]
+    for ticket in (0, 1, 1, 2, 2):
+        mem0.add(turn("Summarize this ticket.", answers[ticket]), metadata={"ticket": ticket}, timestamp=timestamp)
+    assert [mem0.list(filters={"ticket": n}) for n in range(3)] == [["Summarize this ticket.", it] for it in answers]
+
+
+def test_scopes_with_the_same_id_have_their_own_conversations(mem0):
+    scopes = [{"agent_id": "1"}, {"run_id": "1"}, {"agent_id": "default"}, {}]
+    assert [len(mem0.add("I like tea.", **each)) for each in scopes * 2] == [1] * 4 + [0] * 4
+
+
+def test_scopes_that_shared_a_conversation_still_know_their_histories(mem0, ann):
+    ann.add("I like tea.", conversation="1", metadata={"agent_id": "1"})
+    ann.add("I like jazz.", conversation="1", metadata={"run_id": "1"})
+    assert len(mem0.add(["I like jazz.", "I like rain."], run_id="1")) == 1
+
+
+@pytest.mark.parametrize(
+    ("text", "query", "word"),
+    [
+        ("I work at Norda.", "Where do I work?", "Norda"),
+        ("I am allergic to figs.", "Suggest a dinner", "figs"),
+        ("I need to call the bank.", "What is on my to-do list?", "bank"),
+        ("I spent £12 on lunch.", "How much have I spent?", "£12"),
+    ],
+)
+@pytest.mark.slow
+def test_only_updated_metadata_finds_what_a_memory_tells(mem0, service, text, query, word):
+    (memory,) = mem0.add(text, metadata={"visibility": "shared"})
+    service.ok(f"PUT /memories/{memory['id']}", metadata={"visibility": "private"})
+    assert [word in mem0.read(query, filters={"visibility": each}) for each in ("shared", "private")] == [False, True]
+
+
+def test_an_update_masks_secrets(mem0, service):
+    (memory,) = mem0.add("Likes tea", infer=False)
+    service.ok(f"PUT /memories/{memory['id']}", text=f"Uses ghp_{'a1B2c3' * 6}")
+    assert mem0.list() == ["Uses [secret]"]
+
+
+def test_a_memory_without_infer_says_who_spoke(mem0):
+    mem0.add(turn("Tell me about yourself.", "I am allergic to cats and I live in Paris."), infer=False)
+    (result,) = (each for each in mem0.search("Where do I live?") if "Paris" in each["memory"])
+    assert (result["role"], "assistant: I am" in result["memory"]) == ("assistant", True)
+
+
+def test_queued_messages_are_the_users_words(mem0):
+    queue = join_queue("{}\nI keep bees.", "{}\nI am allergic to figs.")
+    assert mem0.add(queue.format("", ""))[0]["memory"] == "I keep bees.\n\nI am allergic to figs."
+    assert "figs" in mem0.read("Plan my Sunday")
+    assert "(from Kim)" in mem0.add(queue.format(" (from Ann)", " (from Kim)"))[0]["memory"]

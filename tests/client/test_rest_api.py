@@ -117,3 +117,11 @@ def test_the_description_needs_no_key_and_has_only_the_own_routes(memql_db):
         "add_messages", "get_context", "record_answer", "search", "remember", "get_profile", "list_tasks", "forget",
         "erase_user", "put_document", "query",
     ]  # fmt: skip
+
+
+def test_another_persons_task_names_its_speaker(service, ann):
+    ann.add(
+        ["I need to buy a crate.", {"role": "user", "name": "Bob", "content": "I need to see my probation officer."}]
+    )
+    tasks = {each["title"]: each["speaker"] for each in service.ok("GET /api/tasks", user="ann")["tasks"]}
+    assert tasks == {"Buy a crate": None, "See my probation officer": "Bob"}

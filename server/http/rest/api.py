@@ -30,8 +30,11 @@ _CONTEXT = Document(
 async def add_messages(call: Call, request: types.NewMessages) -> types.AddedMessages:
     """Record what was said. Send the whole conversation or its last messages: only what is new is recorded, and becomes
     memories, facts and tasks."""
-    added = await call.user(request.user, "user", request.name, request.time_zone).add(
-        request.messages, conversation=request.conversation, metadata=request.metadata, expires=request.expires
+    conversation = call.user(request.user, "user", request.name, request.time_zone).conversation(request.conversation)
+    if request.consolidate_conversation is not None:
+        await conversation.set_consolidation(request.consolidate_conversation)
+    added = await conversation.add(
+        request.messages, metadata=request.metadata, expires=request.expires, consolidate=request.consolidate
     )
     return types.AddedMessages(
         ids=list(added.ids), known_count=added.known_count, system_count=added.system_count, notices=call.list_notices()
@@ -96,7 +99,7 @@ async def get_profile(call: Call, request: types.ForUser) -> types.Profile:
 
 @routes.add("GET /api/tasks")
 async def list_tasks(call: Call, request: types.TaskRequest) -> types.Tasks:
-    """List the user's to-dos and appointments, the soonest due first."""
+    """List the user's to-dos and appointments, the soonest due first. One with a `speaker` is that person's."""
     status = UNFINISHED if request.status == "unfinished" else None if request.status == "all" else request.status
     tasks = await call.user(request.user, "user").tasks(status=status, limit=request.limit + 1)
     return types.Tasks.model_validate(
@@ -104,7 +107,7 @@ async def list_tasks(call: Call, request: types.TaskRequest) -> types.Tasks:
     )
 
 
-@routes.add("POST /api/forget")
+@routes.add("POST /api/forget", deletes=True)
 async def forget(call: Call, request: types.ForgetRequest) -> types.Forgotten:
     """Forget a memory, fact or task. No read finds it any more. It stays in the history, and can be restored."""
     if (request.id is None) == (request.key is None):
@@ -114,7 +117,7 @@ async def forget(call: Call, request: types.ForgetRequest) -> types.Forgotten:
     return types.Forgotten()
 
 
-@routes.add("POST /api/erase")
+@routes.add("POST /api/erase", deletes=True)
 async def erase_user(call: Call, request: types.EraseRequest) -> types.Erased:
     """Erase everything of a user, with its history. This can't be undone."""
     erased = await call.user(request.user, "user").erase(reason=request.reason)

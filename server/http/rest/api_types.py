@@ -6,7 +6,17 @@ from typing import Literal
 from pydantic import AwareDatetime, Field
 
 from memql.client.tracked_items import Status
-from server.http.rest.fields import Input, Messages, Name, Notices, Object, Output, Where
+from server.http.rest.fields import (
+    Consolidate,
+    ConsolidateConversation,
+    Input,
+    Messages,
+    Name,
+    Notices,
+    Object,
+    Output,
+    Where,
+)
 
 _WHERE = 'Conditions that must all hold, such as {"metadata.project": "kiln", "conversation": "c1"}.'
 _TIME_ZONE = "Where the user's days begin, such as `Europe/Lisbon`. The server keeps it."
@@ -29,6 +39,8 @@ class NewMessages(ForUser):
     time_zone: str | None = Field(None, description=_TIME_ZONE)
     metadata: Object | None = Field(None, description=_METADATA)
     expires: AwareDatetime | None = Field(None, description=_EXPIRES)
+    consolidate: Consolidate = True
+    consolidate_conversation: ConsolidateConversation = None
 
 
 class AddedMessages(Output):
@@ -133,6 +145,7 @@ class Task(Output):
     status: Status
     due_at: datetime | None
     category: str | None = Field(description="`todo` or `appointment`, if it comes from messages.")
+    speaker: str | None = Field(description="Whose task it is, if another person than the user has told of it.")
 
 
 class Tasks(Output):

@@ -12,13 +12,13 @@ from starlette.types import ASGIApp, Receive
 
 from memql.client import AsyncDatabase, AsyncUser
 from memql.client.connection import AsyncConnection
+from memql.client.core.errors import Problem
 from memql.client.core.protocol import JSON_TYPES, Document
 from memql.client.shared_state import SharedState
-from server.auth.end_users import PRINCIPAL_HEADER, read_principal
+from server.auth.end_users import PRINCIPAL_HEADER, check_name, read_principal
 from server.auth.identity import Identity, Role
 from server.http.inner_requests import send_for_caller
-from server.http.rest.errors import refuse
-from server.http.rest.fields import check_name
+from server.http.rest.errors import RestError, refuse
 
 T = TypeVar("T")
 
@@ -64,10 +64,13 @@ class Call:
     """`identity` is the caller's, already reduced to the user in `PRINCIPAL_HEADER` if there is one. `receive` tells
     when the caller disconnects."""
 
-    def __init__(self, graphql: ASGIApp, request: Request, receive: Receive, identity: Identity) -> None:
+    def __init__(
+        self, graphql: ASGIApp, request: Request, receive: Receive, identity: Identity, *, deletes: bool
+    ) -> None:
         self.graphql, self.request, self.receive, self.identity = graphql, request, receive, identity
         self.headers: dict[str, str] = {}
         """Those that the response gets."""
+        self._deletes = deletes
         self._state = _State()
         self.connection: AsyncConnection = _Connection(self, self._state)
         self.database = AsyncDatabase(self.connection)
@@ -103,6 +106,12 @@ class Call:
     def set_waiting(self, waits_for_memories: bool) -> None:
         """Say whether the first read waits until the user's messages are memories, as it does by default."""
         self._state.waits_for_memories = waits_for_memories
+
+    def report(self, problem: Problem) -> None:
+        """Give a notice about a part of the request that is ignored or in doubt. Refuse the request if it deletes."""
+        if self._deletes:
+            raise RestError(400, [problem])
+        self._state.warn_once(str(problem))
 
     def list_notices(self, *others: str) -> list[str]:
         """Return what the client would have logged, and the `others`."""

@@ -1,5 +1,8 @@
 """Respond to the requests of the REST API: authenticate, find the route, read its fields, and call it."""
 
+import json
+from collections import Counter
+from contextlib import suppress
 from functools import cache
 from typing import Any
 
@@ -59,7 +62,7 @@ async def _call_route(graphql: Endpoint, request: Request, receive: Receive) -> 
     path = request.scope["path"]
     path = path.removeprefix(base_path) if path.startswith(f"{base_path}/") else path
     if path in _DESCRIPTIONS and request.method == "GET":  # Like the schema in the repository, they hold no secret.
-        return json_response(_describe(path, base_path))
+        return json_response(_describe(path) | {"servers": [{"url": _read_origin(request) + base_path}]})
     caller = await graphql.identify(request, counts_once=True)
     if isinstance(caller, Refusal):
         raise _from_refusal(caller)
@@ -68,7 +71,11 @@ async def _call_route(graphql: Endpoint, request: Request, receive: Receive) -> 
         message = "a link or a page of another site may have caused this request"
         raise refuse("GET_NOT_ALLOWED", "", message, "send it from a program", status=403)
     fields = await _read_fields(graphql, request, route, path_fields)
-    call = Call(graphql, request, receive, caller[0])
+    call = Call(graphql, request, receive, caller[0], deletes=route.deletes)
+    for problem in fields.find_ignored():
+        call.report(problem)
+    if request.method == "GET" and await _has_body(request):
+        call.report(Problem("UNSUPPORTED", "the body of a GET request is not read", "", "put its fields into the URL"))
     try:
         result = await route.handler(call, fields)
     except OperationError as error:
@@ -79,8 +86,16 @@ async def _call_route(graphql: Endpoint, request: Request, receive: Receive) -> 
 
 
 @cache
-def _describe(path: str, base_path: str) -> dict[str, Any]:
-    return _DESCRIPTIONS[path].describe(__version__, base_path)
+def _describe(path: str) -> dict[str, Any]:
+    return _DESCRIPTIONS[path].describe(__version__)
+
+
+def _read_origin(request: Request) -> str:
+    """Return the scheme and host by which the caller reached the server. Some readers of OpenAPI need them."""
+    scheme, host = (
+        request.headers.get(f"x-forwarded-{name}", "").partition(",")[0].strip() for name in ("proto", "host")
+    )
+    return f"{scheme or request.url.scheme}://{host or request.url.netloc}"
 
 
 def _from_refusal(refusal: Refusal) -> RestError:
@@ -102,6 +117,11 @@ def _find_route(method: str, path: str) -> tuple[Route, dict[str, str]]:
     ]
     if found := next((each for each in matches if each[0].method == method), None):
         return found
+    if (method, path.rstrip("/")) == ("POST", "/v1/memories/search"):
+        message = "MemQL doesn't support this route of mem0's earlier clients"
+        raise refuse(
+            "UNSUPPORTED", "", message, "upgrade to the Python client 1.0 or later, or use POST /v2/memories/search/"
+        )
     if methods := ", ".join(dict.fromkeys(route.method for route, _ in matches)):
         raise RestError(405, [Problem("NOT_HERE", f"this route takes {methods}")], {"allow": methods})
     if path in _DESCRIPTIONS or (paths.find_prefix(path) == "/api" and not path.startswith("/api/v1/")):
@@ -112,15 +132,38 @@ def _find_route(method: str, path: str) -> tuple[Route, dict[str, str]]:
 
 
 async def _read_fields(graphql: Endpoint, request: Request, route: Route, path_fields: dict[str, str]) -> Input:
-    body = await _read_body(graphql, request) if route.has_body else {}
+    has_body = route.has_body or (route.deletes and await _has_body(request))
+    body = await _read_body(graphql, request) if has_body else {}
+    for text in (await request.body(), *map(str.encode, request.query_params.values())) if route.deletes else ():
+        with suppress(ValueError, RecursionError):
+            json.loads(text, object_pairs_hook=_refuse_repeated_names)
     fields: dict[str, Any] = {}
     for name, value in (*body.items(), *request.query_params.multi_items(), *path_fields.items()):
         if fields.setdefault(name, value) != value and str(fields[name]) != value:
             raise refuse("INVALID_VALUE", name[:200], "this is given twice, with different values")
     try:
-        return route.input.model_validate(fields)
+        return route.input.model_validate(fields, context={"deletes": route.deletes})
     except ValidationError as error:
         raise from_validation(error, list(route.input.model_fields)) from None
+
+
+def _refuse_repeated_names(entries: list[tuple[str, Any]]) -> None:
+    """A reader of JSON keeps only the last entry with a name, so a deletion would lose a condition."""
+    for name, count in Counter(name for name, _ in entries).items():
+        if count > 1:
+            raise refuse("INVALID_VALUE", ascii(name[:200])[1:-1], "this is given twice", "give it once")
+
+
+async def _has_body(request: Request) -> bool:
+    """Some programs send an empty object with every request."""
+    return (await _read_bytes(request)).strip() not in (b"", b"{}", b"null")
+
+
+async def _read_bytes(request: Request) -> bytes:
+    try:
+        return await request.body()
+    except BodyLimitError as error:
+        raise refuse("LIMIT_EXCEEDED", "", error.message, status=error.status) from None
 
 
 async def _read_body(graphql: Endpoint, request: Request) -> dict[str, Any]:
@@ -130,9 +173,7 @@ async def _read_body(graphql: Endpoint, request: Request) -> dict[str, Any]:
         hint = "send the header `Content-Type: application/json`"
         raise refuse("UNSUPPORTED_TYPE", "", "the body must be uncompressed JSON", hint, status=415)
     try:
-        body = graphql.decode_json(await request.body())
-    except BodyLimitError as error:
-        raise refuse("LIMIT_EXCEEDED", "", error.message, status=error.status) from None
+        body = graphql.decode_json(await _read_bytes(request))
     except HTTPException as error:
         raise refuse("INVALID_JSON", "", error.reason) from None
     if not isinstance(body, dict):

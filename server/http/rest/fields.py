@@ -1,21 +1,17 @@
 """The types of fields that several routes have."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Annotated, Any, TypeVar
 
-from pydantic import AfterValidator, BaseModel, ConfigDict, Field, JsonValue, WithJsonSchema
-from pydantic_core import PydanticCustomError
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, JsonValue, StrictBool, WithJsonSchema
 
+from memql.client.core.errors import Problem
 from memql.client.messages import read_messages
 from memql.client.variables import to_filter
-from server.auth.end_users import is_placeholder
-from server.auth.identity import MAX_NAME_CHARACTERS
+from server.auth.end_users import check_name
 
 T = TypeVar("T")
-
-_MISSING_VALUES = frozenset({"*", "undefined", "null", "None", "[object Object]"})
-"""What programs send for everybody, or for a variable without a value."""
 
 
 class Input(BaseModel):
@@ -23,19 +19,13 @@ class Input(BaseModel):
 
     model_config = ConfigDict(extra="forbid", coerce_numbers_to_str=True, allow_inf_nan=False, defer_build=True)
 
+    def find_ignored(self) -> Iterator[Problem]:
+        """Yield a problem for each field that is accepted, but whose value has no effect."""
+        yield from ()
+
 
 class Output(BaseModel):
     model_config = ConfigDict(from_attributes=True, json_schema_serialization_defaults_required=True, defer_build=True)
-
-
-def check_name(name: str) -> str:
-    """Refuse a name under which the memories of many would end up together."""
-    if is_placeholder(name) or name in _MISSING_VALUES:
-        message = "this is a placeholder or a wildcard; pass the ID itself, and check that your template is expanded"
-        raise PydanticCustomError("PLACEHOLDER", message)
-    if not name or name != name.strip() or not name.isprintable() or len(name) > MAX_NAME_CHARACTERS:
-        raise ValueError(f"an ID has 1 to {MAX_NAME_CHARACTERS} printable characters, without spaces at its ends")
-    return name
 
 
 def _check_with(read: Callable[[T], object], expected: str) -> AfterValidator:
@@ -61,6 +51,7 @@ _MESSAGE_SCHEMA: dict[str, Any] = {
         "name": {"type": "string", "description": "Who said it, as in a group."},
         "id": {"type": "string", "description": "A message that comes again under its ID with other words is an edit."},
         "time": {"type": "string", "format": "date-time"},
+        "consolidate": {"type": "boolean", "description": "If false, it and the reply to it become no memories."},
     },
     "required": ["role", "content"],
 }
@@ -68,5 +59,10 @@ Messages = Annotated[
     JsonValue,
     _check_with(lambda value: read_messages(value, lambda _: None), 'a text, or messages with "role" and "content"'),
     WithJsonSchema({"anyOf": [{"type": "array", "items": _MESSAGE_SCHEMA}, {"type": "string"}]}),
+]
+Consolidate = Annotated[StrictBool, Field(description="If false, these messages are only kept in the transcript.")]
+ConsolidateConversation = Annotated[
+    StrictBool | None,
+    Field(description="If false, these and all later messages of the conversation become no memories; true ends that."),
 ]
 Notices = Annotated[list[str], Field(description="What the server wants you to know, such as what it didn't read.")]

@@ -34,6 +34,8 @@ class Route:
     input: type[Input]
     output: type[BaseModel]
     has_body: bool
+    deletes: bool
+    """Whether it forgets or erases. Such a request is refused unless all of it is understood."""
     places: Mapping[str, str]
     """Its names for arguments of GraphQL, for errors."""
 
@@ -44,7 +46,9 @@ class Routes:
     description: str
     entries: list[Route] = field(default_factory=list)
 
-    def add(self, *addresses: str, has_body: bool = False, **places: str) -> Callable[[Handler], Handler]:
+    def add(
+        self, *addresses: str, has_body: bool = False, deletes: bool = False, **places: str
+    ) -> Callable[[Handler], Handler]:
         """Return a decorator that adds a handler under `addresses` such as `GET /api/tasks`."""
 
         def register(handler: Handler) -> Handler:
@@ -52,13 +56,16 @@ class Routes:
             for method, template in map(str.split, addresses):
                 pattern, path, _ = compile_path(template)
                 reads_body = has_body or method in ("POST", "PUT")
-                self.entries.append(Route(method, path, pattern, handler, input_, output, reads_body, places))
+                is_deletion = deletes or method == "DELETE"
+                self.entries.append(
+                    Route(method, path, pattern, handler, input_, output, reads_body, is_deletion, places)
+                )
             return handler
 
         return register
 
-    def describe(self, version: str, base_path: str) -> dict[str, Any]:
-        """Return the description in OpenAPI 3.1."""
+    def describe(self, version: str) -> dict[str, Any]:
+        """Return the description in OpenAPI 3.1, without its `servers`."""
         outputs: set[type[BaseModel]] = {Errors, *(route.output for route in self.entries)}
         template = "#/components/schemas/{model}"
         references, schemas = models_json_schema([(each, "serialization") for each in outputs], ref_template=template)
@@ -82,7 +89,6 @@ class Routes:
         return {
             "openapi": "3.1.0",
             "info": {"title": self.title, "description": self.description, "version": version},
-            "servers": [{"url": base_path or "/"}],
             "security": [{"key": []}],
             "paths": paths,
             "components": {

@@ -42,4 +42,5 @@ async def test_routes_and_description_know_the_base_path(open_server) -> None:
         caller.http.headers["x-api-key"] = key
         for prefix in ("/memory", ""):
             assert (await caller.http.post(f"{prefix}/api/memories", json=MEMORY)).status_code == 200
-            assert (await caller.http.get(f"{prefix}/openapi.json")).json()["servers"] == [{"url": "/memory"}]
+            description = await caller.http.get(f"{prefix}/openapi.json", headers={"x-forwarded-proto": "https"})
+            assert description.json()["servers"] == [{"url": f"https://{description.url.netloc.decode()}/memory"}]

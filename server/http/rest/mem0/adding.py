@@ -1,14 +1,18 @@
 """Add messages as mem0 does: the response has the memories that they have become."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from functools import partial
+from itertools import groupby
 
 from memql.client import AsyncConversation
 from memql.client.connection import AsyncConnection
 from memql.client.messages import Message, read_messages
+from memql.client.results import Item
 from memql.client.variables import without_none
 from memql.text.cleaning import clean_message
 from server.http.rest.call import Call
 from server.http.rest.errors import refuse
+from server.http.rest.mem0.conversations import find_conversation, identify_messages
 from server.http.rest.mem0.memories import FIELDS, ITEMS, Node, create_list, read_all, write_all
 from server.http.rest.mem0.types import SCOPES, AddRequest, to_expiry
 
@@ -22,29 +26,81 @@ async def add_memories(call: Call, user: str, request: AddRequest) -> list[Node]
     _check_prompts(call, request)
     scopes = {name: value for name in SCOPES if (value := getattr(request, name))}
     metadata = {**(request.metadata or {}), **scopes, "user_id": user}
-    expires = to_expiry(request.expiration_date)
-    messages = [each for each in read_messages(request.messages, lambda _: None) if each.role != "system"]
     connection = call.connect(user, "user_id")
+    warn = connection.state.warn_once
+    given = read_messages(request.messages, warn)
+    messages = [each for each in given if each.role != "system"]
+    if len(messages) < len(given):
+        warn("system messages are left out")
+    conversation, is_consolidated = await find_conversation(connection, scopes)
+    if request.consolidate_conversation is not None:
+        await conversation.set_consolidation(is_consolidated := request.consolidate_conversation)
+    if not is_consolidated:
+        warn("this conversation is kept out of memory; `consolidate_conversation: true` ends that")
     if request.infer is False:
-        given = request.deduced_memories or [each.text for each in messages]
-        texts = [text for each in given if (text := clean_message(each).text).strip()]
-        if len(texts) < len(given):
-            connection.state.warn_once(f"{len(given) - len(texts)} of these messages have no words of their speaker")
-        common = without_none(metadata=metadata, validFrom=request.timestamp, validTo=expires)
-        ids = await write_all(connection, [{"remember": {"text": text, **common}} for text in texts])
-        nodes = await read_all(connection, ITEMS, {"id": {"in": ids}})
-        return sorted(nodes, key=lambda node: ids.index(node["id"]))
+        nodes = await _store_texts(connection, request, messages, metadata) if is_consolidated else []
+    else:
+        nodes = await _record_messages(connection, conversation, request, messages, metadata)
+    for name, value in (request.metadata or {}).items():
+        if str(metadata[name]) != str(value):
+            warn(f"`metadata.{name}` is replaced by the field `{name}`")
+        elif value is not None and any(name not in Item.parse(node).metadata for node in nodes):
+            warn(f"`metadata.{name[:100]}` is kept only with the message: see `limits.inherited_metadata_bytes`")
+    return nodes
 
-    key = "/".join(value for name, value in scopes.items() if name != "user_id") or "default"
-    conversation = AsyncConversation(connection, key, None)
-    dated = without_none(time=request.timestamp)
-    originals = [{**dated, **each.original} for each in messages]
-    added = await conversation.add(originals, metadata=metadata, expires=expires)
-    if not added.ids and await _withdraw_deleted(connection, conversation, messages):
-        added = await conversation.add(originals, metadata=metadata, expires=expires)
-    if added.known_count:
-        connection.state.warn_once(f"the conversation had {added.known_count} of these messages already")
+
+async def _record_messages(
+    connection: AsyncConnection,
+    conversation: AsyncConversation,
+    request: AddRequest,
+    messages: list[Message],
+    metadata: Node,
+) -> list[Node]:
+    expires = to_expiry(request.expiration_date)
+    identified = await identify_messages(connection, conversation, messages, request)
+    add = partial(conversation.add, identified, metadata=metadata, expires=expires, consolidate=request.consolidate)
+    added = await add()
+    if not added.ids and await _withdraw_deleted(connection, conversation, identified):
+        added = await add()
+    if known_count := len(messages) - len(added.ids):
+        connection.state.warn_once(f"the conversation had {known_count} of these messages already")
     return await _read_memories(connection, added.ids)
+
+
+async def _store_texts(
+    connection: AsyncConnection, request: AddRequest, messages: list[Message], metadata: Node
+) -> list[Node]:
+    """Store each message as a memory. There is no transcript, so one that is kept out of memory isn't stored."""
+    allowed = list(_without_kept_out(messages)) if request.consolidate else []
+    entries = [
+        without_none(
+            text=each.text, author=each.author, properties={"role": each.role}, validFrom=each.time or each.other_time
+        )
+        for each in allowed
+    ]
+    if len(allowed) < len(messages) or not request.consolidate:
+        connection.state.warn_once(
+            "without `infer`, what is kept out of memory isn't stored, nor are `deduced_memories` beside it"
+        )
+    elif request.deduced_memories:
+        entries = [{"text": text} for text in request.deduced_memories]
+    common = without_none(metadata=metadata, validFrom=request.timestamp, validTo=to_expiry(request.expiration_date))
+    memories = [
+        common | each | {"text": text} for each in entries if (text := clean_message(each["text"]).text).strip()
+    ]
+    if len(memories) < len(entries):
+        connection.state.warn_once(f"{len(entries) - len(memories)} of these messages have no words of their speaker")
+    ids = await write_all(connection, [{"remember": memory} for memory in memories])
+    return sorted(await read_all(connection, ITEMS, {"id": {"in": ids}}), key=lambda node: ids.index(node["id"]))
+
+
+def _without_kept_out(messages: Sequence[Message]) -> Iterator[Message]:
+    """Leave out the messages whose `consolidate` is false, and the replies to those of the user."""
+    is_kept_out = False
+    for is_user, group in groupby(messages, lambda each: each.role == "user"):
+        turn = list(group)
+        yield from (each for each in turn if (not is_kept_out if each.consolidate is None else each.consolidate))
+        is_kept_out = is_user and any(each.consolidate is False for each in turn)
 
 
 def _check_prompts(call: Call, request: AddRequest) -> None:
@@ -69,6 +125,8 @@ async def _withdraw_deleted(
     events = await conversation.events(len(messages))
     if [event.role for event in events] != [each.role for each in messages]:
         return False
+    if any(event.role == "user" and event.properties.get("consolidate") is False for event in events):
+        return False  # It never had a memory.
     if await _read_memories(connection, [event.id for event in events if event.role == "user"]):
         return False
     for _ in events:

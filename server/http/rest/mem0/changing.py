@@ -9,6 +9,7 @@ from memql.client.core.errors import ConflictError
 from memql.client.core.protocol import Document
 from memql.client.results import Item
 from memql.client.variables import without_none
+from memql.text.cleaning import clean_message
 from server.http.rest.call import Call
 from server.http.rest.errors import refuse
 from server.http.rest.mem0.filters import Filter
@@ -42,7 +43,7 @@ def _to_correction(target: Target, request: UpdateRequest) -> dict[str, Any]:
     metadata = {**Item.parse(target.node).metadata, **request.metadata} if request.metadata else None
     return without_none(
         id=target.node["id"],
-        set=without_none(text=request.text, metadata=metadata) or None,
+        set=without_none(text=request.text and clean_message(request.text).text, metadata=metadata) or None,
         validFrom=request.timestamp,
         validTo=to_expiry(request.expiration_date),
     )

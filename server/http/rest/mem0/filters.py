@@ -4,31 +4,49 @@
       → "ann", {"validFrom": {"gte": "2026-05-01T00:00:00+00:00"}}
 
 A request acts as that user, so a condition on the user is always true. No filter can reach another one's memories.
+Each condition is true or false, never null, so that NOT selects exactly the others.
 """
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
+from datetime import UTC, date, datetime, time
 from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
+from memql.client.core.errors import Problem
 from server.http.rest.errors import RestError, from_validation, refuse
 from server.http.rest.fields import Name
-from server.http.rest.mem0.types import SCOPES, Selection, Time
+from server.http.rest.mem0.types import ITEM_ID, SCOPES, Selection, Time
 
 Filter = dict[str, Any]
 """An empty one matches all."""
 
 _NOTHING: Filter = {"id": {"in": []}}
-_COMPARISONS = ("eq", "in", "gt", "gte", "lt", "lte")
+_COMPARISONS = ("eq", "gt", "gte", "lt", "lte")
+_CONTAINMENTS = {"contains": "contains", "icontains": "containsIgnoreCase"}
 _NEGATIONS = {"ne": "eq", "nin": "in"}
 _TIMES = {"created_at": "validFrom", "timestamp": "validFrom", "updated_at": "recordedAt"}
+_FIELDS = {
+    "role": "role", "actor_id": "author", "text": "text", "memory": "text", "id": "id", "expiration_date": "validTo",
+}  # fmt: skip
+"""Fields of a memory whose names applications also use in the metadata. Where they do, that entry counts."""
+_OTHER_NAMES = (
+    "and or not metadata filters categories keywords keywords_search memory_id memory_ids hash data score".split()
+)
+_RESERVED = {name.replace("_", "") for name in (*SCOPES, *_TIMES, *_FIELDS, *_OTHER_NAMES)}
+"""What has a meaning of its own to mem0. A name like one of these is unlikely to mean a key of the metadata."""
+_DAY = TypeAdapter(date)
 _NAME, _TIME = TypeAdapter[str](Name, config={"coerce_numbers_to_str": True}), TypeAdapter[Any](Time)
 
 
-def read_selection(request: Selection, **conditions: Any) -> tuple[str | None, Filter]:
-    """Return the user that a request names, and the filter of its other fields and of further `conditions`."""
+def read_selection(
+    request: Selection, report: Callable[[Problem], None], **conditions: Any
+) -> tuple[str | None, Filter]:
+    """Return the user that a request names, and the filter of its other fields and of further `conditions`.
+    `report` gets the parts that may be misunderstood."""
     fields = {name: getattr(request, name) for name in (*SCOPES, "metadata")} | conditions
-    reader = _Reader()
+    reader = _Reader(report)
     given = {name: value for name, value in fields.items() if value not in (None, {}, [])}
     item_filter = _join("and", [reader.read(given, ""), reader.read(request.filters or {}, "filters.")])
     if len(reader.users) > 1:
@@ -38,6 +56,7 @@ def read_selection(request: Selection, **conditions: Any) -> tuple[str | None, F
 
 @dataclass(slots=True)
 class _Reader:
+    report: Callable[[Problem], None]
     users: set[str] = field(default_factory=set)
 
     def read(self, filters: Any, place: str) -> Filter:
@@ -47,7 +66,7 @@ class _Reader:
 
     def _read_entry(self, name: str, value: Any, place: str) -> Filter:
         if name in ("AND", "OR", "NOT"):
-            reader = _Reader() if name == "NOT" else self
+            reader = _Reader(self.report) if name == "NOT" else self
             parts = [reader.read(each, f"{place}.") for each in (value if isinstance(value, list) else [value])]
             if reader is not self and reader.users:
                 raise _unsupported(place, "`user_id` within NOT", "name the one user whose memories you want")
@@ -59,10 +78,29 @@ class _Reader:
             if not isinstance(value, dict):
                 raise refuse("INVALID_VALUE", place, "expected an object of keys and their values")
             return _join("and", [_read_metadata(key, each, f"{place}.{key[:100]}") for key, each in value.items()])
-        if name in SCOPES and isinstance(value, str) and value != "*":
-            _validate(_NAME, value, place)
-        # mem0's server takes any other name for a key of the metadata.
-        return _read_property(name, value, place) or _read_metadata(name, value, place)
+        if name in SCOPES:
+            if isinstance(value, str) and value != "*":
+                _validate(_NAME, value, place)
+            return _read_metadata(name, _to_texts(value), place)
+        return _read_property(name, value, place) or self._read_other(name, value, place)
+
+    def _read_other(self, name: str, value: Any, place: str) -> Filter:
+        """mem0's server takes any other name for a key of the metadata."""
+        in_metadata = _read_metadata(name, value, place)
+        if name in _FIELDS and (in_field := _read_field(_FIELDS[name], value)):
+            has_key, lacks_key = (_read_metadata(name, each, place) for each in ("*", None))
+            return {"or": [has_key | {"and": [in_metadata]}, lacks_key | in_field]}
+        if name.startswith("$") or "." in name or name.lower().replace("_", "") in _RESERVED:
+            message = "MemQL can read this condition only as one on a key of the metadata"
+            self.report(Problem("UNSUPPORTED", message, place, "if you mean that, write it inside `metadata`"))
+        return in_metadata
+
+
+def _to_texts(value: Any) -> Any:
+    """Convert the numbers in a condition on an ID, which an addition stores as a text."""
+    if isinstance(value, dict):
+        return {operator: _to_texts(operand) for operator, operand in value.items()}
+    return list(map(_to_texts, value)) if isinstance(value, list) else str(value) if type(value) is int else value
 
 
 def _read_users(value: Any, place: str) -> list[str]:
@@ -76,32 +114,75 @@ def _read_users(value: Any, place: str) -> list[str]:
 def _read_property(name: str, value: Any, place: str) -> Filter | None:
     operators = _to_operators(value)
     if name in _TIMES:
-        _check_operators(operators, ("eq", "gt", "gte", "lt", "lte"), place)
-        return {_TIMES[name]: {key: _validate(_TIME, time, place).isoformat() for key, time in operators.items()}}
+        _check_operators(operators, _COMPARISONS, place)
+        return {_TIMES[name]: {key: _validate(_TIME, each, place).isoformat() for key, each in operators.items()}}
     if name == "categories":
         _check_operators(operators, ("eq", "in", "contains"), place)
-        exists = _negate({"tags": {"isEmpty": True}})  # See `_read_metadata`.
+        exists = _negate({"tags": {"isEmpty": True}})  # Without tags, the others would be null.
         return _join("and", [exists, *({"tags": {"hasAny": tags}} for tags in operators.values())])
     if name == "keywords":
         _check_operators(operators, ("eq", "contains", "icontains"), place)
-        names = {"contains": "contains"}
-        return {"text": {names.get(key, "containsIgnoreCase"): text for key, text in operators.items()}}
+        parts = [{"text": {_CONTAINMENTS.get(key, "containsIgnoreCase"): text}} for key, text in operators.items()]
+        return _join("and", parts)
+    if name == "keywords_search":
+        raise _unsupported(place, "this field", "use `keywords` with `contains` or `icontains`")
     if name == "memory_ids":
         _check_operators(operators, ("in",), place)
-        ids = operators["in"] if isinstance(operators["in"], list) else [operators["in"]]
-        return {"id": {"in": [str(each).partition(".")[0] for each in ids]}}
+        return _select_ids(operators["in"])
     return None
 
 
-def _read_metadata(key: str, value: Any, place: str) -> Filter:
-    exists = {"path": [key], "isNull": False}
+def _select_ids(value: Any) -> Filter:
+    """Select memories by their IDs. Imported ones have those of mem0 as their keys."""
+    ids = [str(each).partition(".")[0] for each in (value if isinstance(value, list) else [value])]
+    own, keys = [each for each in ids if ITEM_ID.fullmatch(each)], [each for each in ids if not ITEM_ID.fullmatch(each)]
+    return (
+        {"or": [{"id": {"in": own}}, {"externalKey": {"isNull": False, "in": keys}}]} if keys else {"id": {"in": own}}
+    )
+
+
+def _read_field(name: str, value: Any) -> Filter | None:
+    """Return a condition on one of `_FIELDS`; None if that field can't have it."""
     if value in ("*", None):
-        return {"metadata": [exists | {"isNull": value is None}]}
+        return None if name == "id" else {name: {"isNull": value is None}}
+    parts = []
+    for operator, operand in _to_operators(value).items():
+        if not (condition := _compare_field(name, _NEGATIONS.get(operator, operator), operand)):
+            return None
+        parts.append(_negate(condition) if operator in _NEGATIONS else condition)
+    return _join("and", parts)
+
+
+def _compare_field(name: str, operator: str, operand: Any) -> Filter | None:
+    operands = operand if operator == "in" and isinstance(operand, list) else [operand]
+    if not all(isinstance(each, str) for each in operands):
+        return None
+    if name == "validTo":
+        return _compare_last_day(operator, operand) if operator in _COMPARISONS else None
+    if name == "id":
+        return _select_ids(operand) if operator in ("eq", "in") else None
+    is_supported = operator in ("eq", "in", *_CONTAINMENTS)
+    return {name: {"isNull": False, _CONTAINMENTS.get(operator, operator): operand}} if is_supported else None
+
+
+def _compare_last_day(operator: str, text: str) -> Filter | None:
+    try:
+        day = _DAY.validate_python(text)
+    except ValidationError:
+        return None
+    start, end = (datetime.combine(day, each, UTC).isoformat() for each in (time.min, time.max))
+    bounds = {"gte": start, "lte": end} if operator == "eq" else {operator: start if operator in ("gte", "lt") else end}
+    return {"validTo": {"isNull": False, **bounds}}
+
+
+def _read_metadata(key: str, value: Any, place: str) -> Filter:
+    if value in ("*", None):
+        return {"metadata": [{"path": [key], "isNull": value is None}]}
     operators, parts = _to_operators(value), []
-    _check_operators(operators, (*_COMPARISONS, *_NEGATIONS), place)
+    _check_operators(operators, (*_COMPARISONS, "in", *_NEGATIONS, *_CONTAINMENTS), place)
     for operator, operand in operators.items():
-        # Without `exists`, a missing key would match neither the condition nor its negation.
-        condition = {"metadata": [exists, {"path": [key], _NEGATIONS.get(operator, operator): operand}]}
+        name = (_NEGATIONS | _CONTAINMENTS).get(operator, operator)
+        condition = {"metadata": [{"path": [key], "byElement": True, name: operand}]}
         parts.append(_negate(condition) if operator in _NEGATIONS else condition)
     return _join("and", parts)
 

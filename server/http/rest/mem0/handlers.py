@@ -35,7 +35,7 @@ class History(RootModel[list[types.Change]]):
 @routes.add("GET /v1/ping/")
 async def ping(call: Call, request: types.Request) -> types.Ping:
     """Check the key."""
-    return types.Ping(org_id="memql", project_id="memql", user_email="memql")
+    return types.Ping(org_id=types.PROJECT, project_id=types.PROJECT, user_email="memql")
 
 
 @routes.add("POST /v3/memories/add/", "POST /v1/memories/", "POST /memories", events="messages")
@@ -49,7 +49,7 @@ async def add(call: Call, request: types.AddRequest) -> types.Added:
 @routes.add("POST /v3/memories/search/", "POST /v2/memories/search/", "POST /search", text="query", where="filters")
 async def search(call: Call, request: types.SearchRequest) -> types.Found:
     """Get the lines of a context. They have their days, what was said later, and what always holds."""
-    named, item_filter = read_selection(request, categories=request.categories)
+    named, item_filter = read_selection(request, call.report, categories=request.categories)
     user = call.resolve_user(named, "filters.user_id")
     call.set_waiting(False)  # An addition has waited already, and plugins give a search only seconds.
     results, notices = await search_memories(call.connect(user, "filters.user_id"), user, request, item_filter)
@@ -60,7 +60,7 @@ async def search(call: Call, request: types.SearchRequest) -> types.Found:
 async def get_all(call: Call, request: types.ListRequest) -> types.Page:
     """List a user's memories, the newest first."""
     times = without_none(gte=request.start_date, lte=request.end_date)
-    named, item_filter = read_selection(request, categories=request.categories, created_at=times)
+    named, item_filter = read_selection(request, call.report, categories=request.categories, created_at=times)
     user, size = call.resolve_user(named, "user_id"), request.top_k or request.page_size
     connection, where, after = call.connect(user, "user_id"), select_own(user, item_filter), None
     if skipped := (request.page - 1) * size:
@@ -137,7 +137,7 @@ async def batch_delete(call: Call, request: types.BatchDelete) -> types.Done:
 async def delete_all(call: Call, request: types.Selection) -> types.Done:
     """Forget those of a user's messages and memories that match. They stay in the history. If it fails halfway, send it
     again."""
-    user, item_filter = read_selection(request)
+    user, item_filter = read_selection(request, call.report)
     if user is None:  # Not even the key's own: `delete` with an empty ID arrives here.
         raise refuse("USER_REQUIRED", "user_id", "the request names no user", "pass `user_id`")
     await forget_all(call.connect(user, "user_id"), select_own(user, item_filter))

@@ -5,7 +5,6 @@ user. So the IDs have the user in them. That grants nothing: the request is chec
 """
 
 import base64
-import re
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass
@@ -15,11 +14,11 @@ from memql.client.connection import AsyncConnection
 from memql.client.core.errors import InvalidInputError
 from memql.client.core.protocol import Document
 from memql.client.results import Item
+from server.auth.end_users import check_name
 from server.http.rest.call import Call
 from server.http.rest.errors import RestError, refuse
-from server.http.rest.fields import check_name
 from server.http.rest.mem0.filters import Filter
-from server.http.rest.mem0.types import SCOPES
+from server.http.rest.mem0.types import ITEM_ID, SCOPES
 
 Node = Mapping[str, Any]
 
@@ -27,7 +26,6 @@ PROFILE, STATE = "profile", "state"
 """The IDs of the results of a search that sum up several items."""
 FIELDS = "id kind owner version validFrom validTo recordedAt retiredAt properties"
 _PAGE_SIZE = 500
-_ITEM_ID = re.compile(r"[a-z]+_[0-9A-Z]{26}")
 _ITEM = Document(
     "Item",
     f"query Item($id: ID!) {{ result: node(id: $id) {{ ... on Item {{ {FIELDS} history {{ {FIELDS} }} }} }} }}",
@@ -117,7 +115,7 @@ async def find_memory(call: Call, memory_id: str, *, may_be_deleted: bool = Fals
         raise refuse("UNSUPPORTED", "memory_id", message, "search for the one that you mean, or list them")
     user, node = _decode_user(encoded_user), None
     connection = call.connect(user, "memory_id") if user else call.connection
-    if _ITEM_ID.fullmatch(item_id) and bool(user) == bool(encoded_user):
+    if ITEM_ID.fullmatch(item_id) and bool(user) == bool(encoded_user):
         with suppress(InvalidInputError):
             node = (await connection.execute(_ITEM, {"id": item_id}))["result"]
     else:

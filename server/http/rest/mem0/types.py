@@ -1,22 +1,28 @@
 """The requests and responses of mem0's routes.
 
-A field that isn't here is refused by its name, and so is an option that is `Off` if it is true.
+A field that isn't here is refused by its name unless it is null, and so is an option that is `Off` if it is true.
 """
 
 import ast
 import json
+import re
+from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, date, datetime, time
 from typing import Annotated, Any, Literal
 
-from pydantic import AfterValidator, BeforeValidator, Field, JsonValue, model_validator
+from pydantic import AfterValidator, BeforeValidator, Field, JsonValue, ValidationInfo, model_validator
 from pydantic_core import PydanticCustomError
 
-from server.http.rest.fields import Input, Messages, Name, Notices, Object, Output
+from memql.client.core.errors import Problem
+from server.http.rest.fields import Consolidate, ConsolidateConversation, Input, Messages, Name, Notices, Object, Output
 
 MAX_PAGE_SIZE = 1_000
 MAX_BATCH = 1_000
 """Both are mem0's own limits."""
+ITEM_ID = re.compile(r"[a-z]+_[0-9A-Z]{26}")
+PROJECT = "memql"
+"""The only organization and project, which mem0's clients learn from their first request."""
 SCOPES = ("user_id", "app_id", "agent_id", "run_id")
 """They are kept in the metadata, where the importer puts them too."""
 
@@ -54,6 +60,24 @@ class Request(Input):
     version: Literal["v1", "v2", "v3"] | None = None
     output_format: Literal["v1.1"] | None = None
 
+    @model_validator(mode="before")
+    @classmethod
+    def drop_unused(cls, fields: Any, info: ValidationInfo) -> Any:
+        """Leave out the options that a program sends as null. In a deletion, an unknown one may be a condition."""
+
+        def is_unused(name: str) -> bool:
+            known = cls.model_fields.get(name)
+            return known.default is not None if known else not (info.context and info.context["deletes"])
+
+        if not isinstance(fields, dict):
+            return fields
+        return {name: value for name, value in fields.items() if value is not None or not is_unused(name)}
+
+    def find_ignored(self) -> Iterator[Problem]:
+        for name in ("org_id", "project_id"):
+            if getattr(self, name) not in (None, "", PROJECT):
+                yield Problem("UNSUPPORTED", "this selects nothing, since the key has one tenant", name, "leave it out")
+
 
 class Scope(Request):
     user_id: Name | None = None
@@ -68,6 +92,8 @@ class AddRequest(Scope):
     metadata: Object | None = None
     infer: bool | None = Field(None, description="If false, each message is stored as a memory and nothing is derived.")
     deduced_memories: list[str] | None = Field(None, description="If `infer` is false, these are stored instead.")
+    consolidate: Consolidate = True
+    consolidate_conversation: ConsolidateConversation = None
     timestamp: Time | None = None
     expiration_date: date | None = None
     async_mode: bool | None = Field(None, description="The memories are always ready when the response arrives.")
@@ -109,6 +135,14 @@ class SearchRequest(ReadRequest):
     keyword_search: bool | None = Field(None, description="Words always count, beside meaning.")
     explain: Off = False
 
+    def find_ignored(self) -> Iterator[Problem]:
+        yield from super().find_ignored()
+        for name in ("rerank", "keyword_search"):
+            if getattr(self, name) is False:
+                yield Problem("UNSUPPORTED", "this can't be turned off", name, "leave it out")
+        if self.top_k and self.limit not in (None, self.top_k):
+            yield Problem("UNSUPPORTED", "this has no effect beside `top_k`", "limit", "leave it out")
+
 
 class ListRequest(ReadRequest):
     page: int = Field(1, ge=1, lt=2**31, json_schema_extra=_IN_QUERY)
@@ -116,6 +150,11 @@ class ListRequest(ReadRequest):
     top_k: Count | None = Field(None, description="The name of `page_size` in mem0's server.")
     start_date: Time | None = None
     end_date: Time | None = None
+
+    def find_ignored(self) -> Iterator[Problem]:
+        yield from super().find_ignored()
+        if "page_size" in self.model_fields_set and self.top_k not in (None, self.page_size):
+            yield Problem("UNSUPPORTED", "this has no effect beside `top_k`", "page_size", "leave it out")
 
 
 class MemoryRequest(Request):
