@@ -39,10 +39,10 @@ class Conversation:
         time: str | None = None,
         reply_to: str = "",
         metadata: Mapping[str, Any] | None = None,
-        consolidate: bool = True,
+        consolidate: bool | None = None,
     ) -> EventLine | Skipped:
         """Return the event of a message. Without an `id_`, its key is made from its content, its author and role,
-        and `identity`. Without `consolidate`, it becomes no memory."""
+        and `identity`. If `consolidate` is false, it becomes no memory."""
         if not (content := content.strip()):
             return Skipped("messages without text", location=location)
         author = clean_name(author)
@@ -55,7 +55,7 @@ class Conversation:
         fields = {"author": author, "role": role, "occurredAt": time, "replyTo": reply_to, "metadata": metadata}
         event: dict[str, Any] = {"content": content, "externalKey": key}
         event |= {name: value for name, value in fields.items() if value}
-        event |= {} if consolidate else {"consolidate": False}
+        event |= {} if consolidate is None else {"consolidate": consolidate}
         size = len(content.encode()) + len(str(metadata)) + _EVENT_BYTES
         return EventLine(location, self.key, event, size, self.title, is_editable=bool(id_))
 

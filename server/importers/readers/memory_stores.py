@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator
 
+from server.auth.end_users import check_name
 from server.importers.conversations import Conversation
 from server.importers.fields import (
     Data,
@@ -15,7 +16,7 @@ from server.importers.fields import (
 )
 from server.importers.json_objects import ObjectLine
 from server.importers.jsonl import read_item
-from server.importers.lines import Location, Record, Skipped
+from server.importers.lines import Location, Notice, Record, Skipped
 from server.importers.sources import ReadOptions, Source
 from server.importers.times import format_timestamp
 
@@ -25,13 +26,18 @@ _MCP_FIELDS = {"entities", "relations", "name", "entityType", "observations", "f
 
 def read_mem0(source: Source, options: ReadOptions) -> Iterator[Record]:
     """Yield a memory for each record of `get_all`. It belongs to its `user_id`, unless the import names an owner."""
+    owners: set[str] = set()
 
     def read_record(record: Data, location: Location) -> Iterator[Record]:
         scopes = {name: value for name in _MEM0_SCOPES if (value := get_text(record, name))}
+        owner = "" if options.owner else scopes.get("user_id", "")
+        if owner and owner not in owners:
+            owners.add(owner)
+            yield from _check_owner(owner)
         memory = {
             "text": require_text(record, "memory"),
             "externalKey": get_text(record, "id"),
-            "owner": None if options.owner else scopes.get("user_id"),
+            "owner": owner,
             "author": get_text(record, "actor_id", "user_id"),
             "tags": get_list(record, "categories"),
             "validFrom": format_timestamp(record.get("created_at"), "created_at", None),
@@ -51,6 +57,13 @@ def read_mem0(source: Source, options: ReadOptions) -> Iterator[Record]:
             yield Skipped("relations of mem0's graph", len(relations))
 
     return source.convert_objects(options, convert)
+
+
+def _check_owner(owner: str) -> Iterator[Notice]:
+    try:
+        check_name(owner)
+    except ValueError as error:
+        yield Notice(f"mem0's routes refuse the `user_id` {owner[:100]!r} ({error}); change it in the file")
 
 
 def read_mcp_memory(source: Source, options: ReadOptions) -> Iterator[Record]:

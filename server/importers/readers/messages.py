@@ -13,7 +13,7 @@ from typing import Any
 
 from engine.model.item_names import digest_texts
 from server.importers.conversations import Conversation, join_paragraphs
-from server.importers.fields import Data, convert_each, get_list, get_objects, get_text, to_object
+from server.importers.fields import Data, convert_each, create_type_error, get_list, get_objects, get_text, to_object
 from server.importers.json_objects import ObjectLine
 from server.importers.jsonl import read_line
 from server.importers.lines import Location, Record, RefusedInputError, Skipped
@@ -51,7 +51,9 @@ def read_messages(source: Source, options: ReadOptions) -> Iterator[Record]:
                 return
             others = {name: value for name, value in line.data.items() if name not in MESSAGE_FIELDS}
             given = {name: value for name, value in fields.items() if value and name != "consolidate"}
-            line = replace(line, data=others | given | ({} if fields["consolidate"] else {"consolidate": False}))
+            line = replace(
+                line, data=others | given | ({"consolidate": False} if fields["consolidate"] is False else {})
+            )
         yield read_line(line, options.stream or source.stem, key_counts)
 
     return source.convert_objects(options, convert)
@@ -68,10 +70,12 @@ def _read_conversation(
     opening_counts[key] += 1
     key = f"chat:{key}" + (f":{opening_counts[key]}" if opening_counts[key] > 1 else "")
     conversation = Conversation(key, get_text(line.data, "title") or id_ or "".join(opening[:1])[:60])
+    is_kept_out = _read_consolidate(line.data) is False
 
     def convert(message: Data, location: Location) -> Iterator[Record]:
         fields, skipped = _read_message(message)
         yield from skipped
+        fields |= {"consolidate": False} if is_kept_out else {}
         time_field = next((name for name in ("occurredAt", "timestamp", "created_at") if name in message), "")
         time = format_timestamp(message.get(time_field), time_field, options.zone)
         yield conversation.create_event(location, **fields, time=time)
@@ -107,10 +111,18 @@ def _read_message(message: Data) -> tuple[dict[str, Any], list[Skipped]]:
     role = get_text(message, "role") or _SHAREGPT_ROLES.get(speaker.lower(), "")
     call_id = get_text(message, "tool_call_id")
     metadata = to_object(message.get("metadata") or {}, "metadata")
+    consolidate = _read_consolidate(message)
+    is_spoken = bool(text) and role not in ("tool", "function", "system", "developer")
     return {
         "content": join_paragraphs(text, get_text(message, "refusal"), *map(describe_tool_call, calls)),
         "role": role,
         "author": get_text(message, "author", "name") or ("" if speaker.lower() in _SHAREGPT_ROLES else speaker),
         "metadata": {**metadata, "toolCallId": call_id} if call_id else metadata,
-        "consolidate": bool(text) and role not in ("tool", "function", "system", "developer"),
+        "consolidate": consolidate if is_spoken else False,
     }, skipped
+
+
+def _read_consolidate(data: Data) -> bool | None:
+    if not isinstance(value := data.get("consolidate"), bool | None):
+        raise create_type_error("true or false", "consolidate")
+    return value

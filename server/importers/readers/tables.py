@@ -6,15 +6,16 @@ import re
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import orjson
 
 from memql.errors import Problem
+from server.importers.fields import create_type_error
 from server.importers.json_objects import ObjectLine
 from server.importers.jsonl import read_line
-from server.importers.lines import Notice, Record, RefusedInputError, RefusedLine, Skipped
+from server.importers.lines import EventLine, Line, Notice, Record, RefusedInputError, RefusedLine, Skipped
 from server.importers.sources import DateOrder, ReadOptions, Source
 from server.importers.times import (
     choose_date_order,
@@ -42,6 +43,7 @@ MAX_TITLE_ROWS = 10
 """Rows that may stand above the column names."""
 
 _DELIMITERS = ",;\t|"
+_BOOLEANS = {"true": True, "yes": True, "1": True, "false": False, "no": False, "0": False}
 _CLOCK_TIME = re.compile(r"\d{1,2}:\d\d")
 
 
@@ -95,7 +97,7 @@ def read_table(source: Source, options: ReadOptions) -> Iterator[Record]:
         else:
             try:
                 event = ObjectLine(source.locate(line), _to_event(row, header, order), 2 * sum(map(len, row)) + 300)
-                yield read_line(event, options.stream or source.stem, key_counts)
+                yield _apply_consolidate(read_line(event, options.stream or source.stem, key_counts), row, header)
             except RefusedInputError as error:
                 yield from error.to_lines(source.locate(line))
 
@@ -168,6 +170,16 @@ def _to_event(row: Sequence[str], header: Header, order: DateOrder) -> dict[str,
         if index not in used_columns and (cell := _get_cell(row, index)):
             metadata[name if name and name not in metadata else f"column {index + 1}"] = cell
     return event | ({"metadata": metadata} if metadata else {})
+
+
+def _apply_consolidate(line: Line, row: Sequence[str], header: Header) -> Line:
+    """Obey the column `consolidate`. It is also metadata, from which the keys of earlier imports were made."""
+    index = next((index for index, name in enumerate(header.names) if name.casefold() == "consolidate"), None)
+    if not (cell := _get_cell(row, index).casefold()) or not isinstance(line, EventLine):
+        return line
+    if cell not in _BOOLEANS:
+        raise create_type_error("true or false", "consolidate")
+    return replace(line, event={**line.event, "consolidate": _BOOLEANS[cell]})
 
 
 def _parse_metadata(cell: str) -> dict[str, Any]:

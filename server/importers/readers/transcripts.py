@@ -128,7 +128,7 @@ def read_transcript(source: Source, options: ReadOptions) -> Iterator[Record]:
             role=turn.role,
             time=format_written_time(moment) if moment else None,
             metadata={"time": None if moment else turn.time},
-            consolidate=turn.role != "system",
+            consolidate=False if turn.role == "system" else None,
         )
 
 

@@ -162,3 +162,20 @@ def test_whatsapp_placeholder_may_have_spaces_behind_it(placeholder, space):
     texts = [f"{placeholder}{space}\nThe roof{space}", f"bakery.com (closed){space}\nSorry"]
     chat = "".join(f"14/05/2026, 09:11 - Ben: {text}\n" for text in texts)
     assert list_values("c.txt", chat, "content") == [("The roof",), (texts[1],)]
+
+
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("c.jsonl", '{"messages": [{"role": "user", "content": "I have gout.", "consolidate": false}]}'),
+        ("c.jsonl", '{"consolidate": false, "messages": [{"role": "user", "content": "I have gout."}]}'),
+        ("c.csv", "text,Consolidate\nI have gout.,false"),
+    ],
+)
+def test_a_message_is_kept_out_of_memory(name, content):
+    assert list_values(name, content, "consolidate") == [(False,)]
+    assert "true or false" in str(read(name, content.replace("false", '"never"')))
+
+
+def test_a_user_that_mem0s_routes_refuse_gets_a_notice():
+    assert "routes refuse" in str(read("m.jsonl", '{"id": "1", "memory": "Likes tea", "user_id": " ann "}'))
