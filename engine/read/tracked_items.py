@@ -9,6 +9,7 @@ import numpy as np
 from engine.model.state import ItemState, RelationState
 from engine.model.tracked_items import TRACKED_KINDS, read_sort
 from engine.projections.columns.visibility import Numbers, Scope
+from engine.read.edited_messages import rank_memories
 from engine.read.read_view import ReadView
 from memql.catalog.catalog import POSSIBLY_OUTDATED_BY
 
@@ -67,7 +68,7 @@ def find_linked_memories(view: ReadView, items: Iterable[ItemState]) -> Mapping[
 def read_sentence_links(view: ReadView, items: Iterable[ItemState]) -> Mapping[int, Sequence[SentenceLink]]:
     """Return the links of these items to sentences, in the order in which those were said, by the items' roots."""
     steps, columns = view.expand([item.root for item in items], "out", _link_kinds(view)), view.scope.columns
-    order = np.lexsort((steps.ends, columns.column("valid_from")[steps.ends]))
+    order = np.lexsort((steps.ends, rank_memories(view, steps.ends), columns.column("valid_from")[steps.ends]))
     order = order[columns.column("kind")[steps.ends[order]] == columns.codes.get("Memory", -1)]
     links: defaultdict[int, list[SentenceLink]] = defaultdict(list)
     for relation in view.relations(steps.rows[order].tolist()):

@@ -18,18 +18,19 @@ def still_says(correction: str, original: str, span: tuple[int, int] | None = No
     cleaned = clean_message(original)
     start, end = cleaned.move(*(span or (0, len(original))))
     correction, original = clean_message(correction).text, cleaned.text
-    sentences = set(map(_words, split_sentences(correction)))
+    sentences = set(map(join_words, split_sentences(correction)))
     return all(
         words in sentences
         for first, last in find_sentences(original, len(original))
-        if first < end and start < last and (words := _words(original[first:last]))
+        if first < end and start < last and (words := join_words(original[first:last]))
     )
 
 
 def has_phrase(text: str, phrase: str) -> bool:
     """Return whether the text has the words of the phrase, in a row."""
-    return bool(_words(phrase)) and f" {_words(phrase)} " in f" {_words(text)} "
+    return bool(join_words(phrase)) and f" {join_words(phrase)} " in f" {join_words(text)} "
 
 
-def _words(text: str) -> str:
+def join_words(text: str) -> str:
+    """Return the words and meaningful signs of a text in lower case, with one space between them."""
     return " ".join(_WORD.findall(remove_control_characters(text).casefold()))

@@ -40,6 +40,8 @@ class Turn:
     reading: Reading = field(default_factory=Reading)
     read_reply: "Callable[[], Turn | None]" = field(default=lambda: None, repr=False)
     """Return the next message if it is the assistant's. It may not have come yet, so don't keep the result."""
+    rank: int = 0
+    """Orders messages of the same time before `sequence` does. An edit has that of the message which it replaces."""
 
     @cached_property
     def previous(self) -> "Turn | None":
@@ -68,8 +70,8 @@ class Turn:
         return find_language(self.previous.text.text)
 
     @property
-    def order(self) -> tuple[datetime, int]:
-        return self.time, self.sequence
+    def order(self) -> tuple[datetime, int, int]:
+        return self.time, self.rank, self.sequence
 
     def cite(self, sentence: AnnotatedSentence) -> "Source":
         return Source(self, sentence.start, sentence.end)

@@ -172,3 +172,20 @@ def test_answer_from_computed_lines_alone_is_recorded(ann):
     assert (context.has_computed_lines, context.state_text[:18]) == (True, "[S1] coffee: £7.70")
     recall_context(ann, question, {"profile": False}).record("£7.70 [S1].")
     assert {source.label for source in ann.answers()[0].sources} == {"S1"}
+
+
+THINGS = """
+    anchor apron atlas awning axe bagel banjo barrel basket battery bell belt bench bicycle blanket boiler bottle
+    brick broom bucket butter cabbage cable camera candle canoe carpet carrot chain chalk cheese chimney clock compass
+    cork crate curtain cushion desk drill drum easel fence flour flute fridge funnel garlic globe glue guitar
+    hammock helmet honey hose jacket kettle kite ladder lamp lemon magnet mirror mustard napkin oven paddle pencil
+    piano pump puzzle radio rake razor ribbon saddle scarf shovel soap sofa spoon tent ticket towel umbrella violin
+""".split()
+
+
+@pytest.mark.parametrize(("head", "separator"), [("My to-do list:\n- ", "\n- "), ("I need to ", ", ")])
+@pytest.mark.slow
+def test_long_list_is_read_to_its_end(memql_db, head, separator):
+    user, chores = memql_db.user("ann"), [f"{verb} the {thing}" for verb in ("buy", "clean") for thing in THINGS][:150]
+    user.add(head + separator.join(chores))
+    assert sorted(task.title.lower() for task in user.tasks()) == sorted(chores)

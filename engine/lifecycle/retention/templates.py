@@ -7,6 +7,7 @@ import numpy as np
 
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.documents import DOCUMENT_ROLE
+from engine.model.tracked_items import METHOD
 from engine.refusals import RefusedError
 from memql.catalog.catalog import ANSWER_KIND
 from memql.catalog.tenant_settings import MAX_DAYS
@@ -58,6 +59,12 @@ def _days(description: str, default: int) -> TemplateParameter:
 
 
 _CUTOFF = "datetime() - duration({{days: {days}}})"
+_CHANGES_NOTHING = (
+    "NOT EXISTS {{ (m)<-[r:DERIVED_FROM]-(t:Task|Goal|Insight) "
+    f"WHERE t.method = '{METHOD}' AND r.essential IS NULL AND (NOT t:Insight OR t.category = 'amount') }}}}"
+)
+"""Leaves out the later sources of a task, goal or amount: without "crate bought" or "sorry, £14", the first message
+would hold again. A rule by age alone needs no such condition, since it forgets the first message first."""
 _AGE = "Days since it was said or became true."
 
 TEMPLATES = (
@@ -73,7 +80,7 @@ TEMPLATES = (
         "Unimportant memories",
         "Forget memories of low importance above an age. Those without an importance stay.",
         (_days(_AGE, 90), TemplateParameter("threshold", "Importance below which it is forgotten.", 0.3, 0, 1)),
-        f"m.importance < {{threshold}} AND m.valid_from < {_CUTOFF}",
+        f"m.importance < {{threshold}} AND m.valid_from < {_CUTOFF} AND {_CHANGES_NOTHING}",
     ),
     RetentionTemplate(
         "inactive",
@@ -86,14 +93,14 @@ TEMPLATES = (
                 "threshold", "Activation below which it is forgotten. A search adds 0.1, a citation 1.", 0.05, 0, 100
             ),
         ),
-        f"m.activation < {{threshold}} AND m.recorded_at < {_CUTOFF}",
+        f"m.activation < {{threshold}} AND m.recorded_at < {_CUTOFF} AND {_CHANGES_NOTHING}",
     ),
     RetentionTemplate(
         "trivial",
         "Memories that seem unimportant",
         "Forget memories of low estimated importance above an age. The estimate reads English, and can be wrong.",
         (_days(_AGE, 90), TemplateParameter("threshold", "Estimate below which it is forgotten.", 0.1, 0, 1)),
-        f"m.valid_from < {_CUTOFF} AND estimated_importance(m) < {{threshold}}",
+        f"m.valid_from < {_CUTOFF} AND estimated_importance(m) < {{threshold}} AND {_CHANGES_NOTHING}",
     ),
     RetentionTemplate(
         "chats",

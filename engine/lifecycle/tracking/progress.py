@@ -14,6 +14,7 @@ from engine.model.commands import StateInput
 from engine.model.references import DOMAINS
 from engine.model.tracked_items import TRACKED_KINDS, is_tracked
 from engine.projections.columns.visibility import Numbers
+from engine.read.edited_messages import sort_memories
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import find_linked_memories
 from memql.types.values import FOREVER
@@ -48,11 +49,18 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
     has_changes = bool(reads_all or len(ends) or len(read) or (column("version")[new] > 1).any())
 
     times = column("valid_from")
-    current = current[np.lexsort((column("root")[current], times[current]))]
-    is_due = np.isin(current, np.concatenate([new, read])) | (times[current] >= times[affected].min(initial=FOREVER))
-    # The first new message may be the reply to the one before it, and tell what that meant.
-    versions = current[max(0, int(is_due.argmax()) - 1) if is_due.any() else len(current) :]
+    due = np.concatenate([new, read, current[times[current] >= times[affected].min(initial=FOREVER)]])
+    versions = _select_from(view, current, due) if len(due) else due
     return Window(versions[-view.limits.tracked_memories :], len(new), has_changes, _mark_progress(view, streams))
+
+
+def _select_from(view: ReadView, memories: Numbers, due: Numbers) -> Numbers:
+    """Return the memories in order, from the one before the first that is due. That one may be the reply to it, and
+    tell what it meant."""
+    times = view.scope.columns.column("valid_from")
+    earlier = times[memories][times[memories] < times[due].min()]
+    ordered = sort_memories(view, memories[times[memories] >= earlier.max()] if len(earlier) else memories)
+    return ordered[max(0, int(np.isin(ordered, due).argmax()) - 1) :]
 
 
 def _mark_progress(view: ReadView, streams: Numbers) -> tuple[StateInput, ...]:

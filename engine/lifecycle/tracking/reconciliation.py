@@ -1,13 +1,16 @@
 """Plan the writes that make stored tracked items equal to the derived ones. What a person has set stays, property by
 property, and what a person has forgotten doesn't return."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.insights.insight import SUCCESSOR_MARK
-from engine.lifecycle.insights.reconciliation import find_free_key, find_set_by_others
+from engine.lifecycle.insights.reconciliation import find_free_key, find_retired_by_server
 from engine.lifecycle.tracking.derived_item import DerivedItem
+from engine.lifecycle.tracking.kept_values import find_expired_report, find_kept_names, inherit_values
+from engine.lifecycle.tracking.predecessors import Predecessor, find_predecessors, has_words
 from engine.lifecycle.tracking.progress import find_erased_sources
 from engine.model.commands import (
     AddTask,
@@ -25,6 +28,7 @@ from engine.model.commands import (
 from engine.model.key_scopes import item_scope
 from engine.model.state import ItemState
 from engine.model.tracked_items import METHOD
+from engine.read.edited_messages import find_replaced_memories
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import SentenceLink, read_sentence_links
 from engine.tracking.turns import Source
@@ -35,6 +39,7 @@ STATEMENT = "updateTrackedItems"
 _COMMANDS: Mapping[str, type[NewItem]] = {
     "task": AddTask, "goal": SetGoal, "amount": DeriveInsight, "thread": DeriveInsight,
 }  # fmt: skip
+_VERSION_MARK = "@"
 _MAX_SOURCES, _MAX_DOUBTS = 200, 3
 """Links of one item. Beyond them, it has its first source and the newest ones."""
 
@@ -50,24 +55,60 @@ class Reconciler:
     def plan_changes(self, derived: Sequence[DerivedItem], stored: Sequence[ItemState]) -> Iterator[Command]:
         """Yield the commands after which the `stored` items are the `derived` ones."""
         # An undo can bring an item back beside its successor. The one that was written last stays.
-        current = {_read_key(item): item for item in sorted(stored, key=lambda item: item.dense)}
-        links, kept = read_sentence_links(self.view, stored), set()
+        by_key = {_read_key(item): item for item in sorted(stored, key=lambda item: item.dense)}
+        predecessors = self._find_predecessors(derived, by_key.keys())
+        claimed = {each.item.root for each in predecessors.values()}
+        matches = {key: item for key, item in by_key.items() if item.root not in claimed}
+        matches |= {key: each.item for key, each in predecessors.items()}
+        links, remaining = read_sentence_links(self.view, stored), {item.root: item for item in stored}
         for item in derived:
-            if match := current.get(item.key):
-                kept.add(match.root)
+            if (match := matches.get(item.key)) is None or match.retired:
+                yield from self._plan_creation(item, predecessors.get(item.key))
+            elif remaining.pop(match.root, None):
                 yield from self._plan_revision(match, item, links.get(match.root, ()))
-            else:
-                yield from self._plan_creation(item)
-        for old in stored:
-            if old.root not in kept and not find_set_by_others(self.view, old):
+        for old in remaining.values():
+            if not find_kept_names(self.view, old):
                 yield RetireItem(id=old.id, if_version=old.version, reason="it no longer follows from the messages")
 
-    def _plan_creation(self, item: DerivedItem) -> Iterator[Command]:
-        command = _COMMANDS[item.sort]
-        if item.sources[0].turn.sequence in find_erased_sources(self.view, self.key, command.kind_name):
+    def _find_predecessors(self, derived: Sequence[DerivedItem], stored_keys: Set[str]) -> dict[str, Predecessor]:
+        """Return the predecessors of the items that have no stored key, or whose memory was corrected."""
+        by_memory: defaultdict[int, list[DerivedItem]] = defaultdict(list)
+        for item in derived:
+            by_memory[item.sources[0].turn.sequence].append(item)
+        predecessors = {}
+        for memory, items in by_memory.items():
+            unknown = {item.key for item in items if item.key not in stored_keys or self._find_correction(memory)}
+            if unknown:
+                predecessors |= {key: old for key, old in find_predecessors(self.view, items).items() if key in unknown}
+        return predecessors
+
+    def _find_correction(self, memory: int) -> int | None:
+        """Return the version of a memory whose text is no longer its first."""
+        if self.view.scope.columns.column("died")[memory] > self.view.position:
+            return None
+        (first,), (last,) = self.view.items([memory]), self.view.last_known_items([memory])
+        return last.version if last.properties.get("text") != first.properties.get("text") else None
+
+    def _was_removed(self, item: DerivedItem, old: Predecessor | None) -> bool:
+        """Return whether a person has forgotten or erased the item, also before its message was edited."""
+        if old and not find_retired_by_server(self.view, [old.item]):
+            return True
+        memory = item.sources[0].turn.sequence
+        erased = find_erased_sources(self.view, self.key, _COMMANDS[item.sort].kind_name)
+        replaced = erased and erased.intersection(find_replaced_memories(self.view, memory))
+        # If its predecessor has outlasted an erasure, that was of another item of the message.
+        replaced = {root for root in replaced if not old or root > old.link.memory}
+        return memory in erased or any(has_words(each, item) for each in self.view.last_known_items(replaced))
+
+    def _plan_creation(self, item: DerivedItem, old: Predecessor | None) -> Iterator[Command]:
+        if self._was_removed(item, old):
             return
-        if external_key := find_free_key(self.view, item_scope(command.kind_name, self.key.owner), item.key):
+        # In a corrected memory, another item may have begun at the same character before.
+        command, version = _COMMANDS[item.sort], self._find_correction(item.sources[0].turn.sequence)
+        key = f"{item.key}{_VERSION_MARK}{version}" if version else item.key
+        if external_key := find_free_key(self.view, item_scope(command.kind_name, self.key.owner), key):
             values = {**item.properties, "method": METHOD, "speaker": self.speaker or None}
+            values |= inherit_values(self.view, old, item) if old else {}
             fields = {name: values.pop(name) for name in command.model_fields.keys() & values.keys()}
             step = command.model_validate(
                 {
@@ -85,10 +126,12 @@ class Reconciler:
             for name, value in item.properties.items()
             if old.properties.get(name) != value and not self.view.catalog.is_redeclared(old.kind, name)
         }
-        for name in find_set_by_others(self.view, old) if changes else ():
+        for name in find_kept_names(self.view, old) if changes else ():
             changes.pop(name, None)
         steps, version = list(self._plan_links(old, item, links)), old.version
-        if steps and "summary" in old.properties and "summary" not in find_set_by_others(self.view, old):
+        if steps and find_expired_report(self.view, old):
+            return
+        if steps and "summary" in old.properties and "summary" not in find_kept_names(self.view, old):
             changes["summary"] = None
         if old.properties.get("status") in FINISHED_STATUSES and changes.get("status") in FINISHED_STATUSES:
             # What is done can't be abandoned in one step, nor the reverse.
@@ -134,4 +177,4 @@ class Reconciler:
 
 
 def _read_key(item: ItemState) -> str:
-    return str(item.properties.get("external_key")).partition(SUCCESSOR_MARK)[0]
+    return str(item.properties.get("external_key")).partition(SUCCESSOR_MARK)[0].partition(_VERSION_MARK)[0]

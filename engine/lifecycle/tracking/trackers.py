@@ -4,7 +4,7 @@ A tracker is a function of messages. It gets the new ones and the sources of the
 update costs the same after a year as after a week, and gives what reading everything would.
 """
 
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
 
 from engine.lifecycle.tracking.derived_item import (
@@ -14,6 +14,7 @@ from engine.lifecycle.tracking.derived_item import (
     describe_task,
     describe_thread,
 )
+from engine.lifecycle.tracking.kept_values import find_expired_report
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
@@ -28,6 +29,7 @@ from engine.tracking.threads.thread import TrackedThread
 from engine.tracking.threads.tracker import extend_threads, find_related, may_concern_threads
 from engine.tracking.turns import PhraseModel, Source, Turn
 from memql.catalog.catalog import FINISHED_STATUSES
+from memql.types.values import instant
 
 _RECENT = WINDOW.days * DAY
 """How long an amount may be repeated or corrected, and how long a finished task may be mentioned again."""
@@ -38,18 +40,20 @@ _MAX_UNFINISHED = 100
 @dataclass(frozen=True, slots=True)
 class Update:
     """What one speaker's items of one sort are derived from. `turns` are those of the window that may concern them,
-    and `start` is the time and root with which the window begins. `memories` has what each stored item is linked to."""
+    `start` is the time at which the window begins, and `earlier` has the roots of the memories before it. `memories`
+    has what each stored item is linked to."""
 
     view: ReadView
     reader: TurnReader
-    start: tuple[int, int]
+    start: int
+    earlier: Set[int]
     turns: Sequence[Turn]
     stored: Sequence[ItemState]
     memories: Mapping[int, Sequence[int]]
 
     def select_recent(self) -> list[ItemState]:
         times = self.view.scope.columns.column("valid_from")
-        first = self.start[0] - _RECENT
+        first = self.start - _RECENT
         return [item for item in self.stored if times[[*self.memories.get(item.root, ())]].max(initial=0) >= first]
 
     def add_siblings(self, items: Sequence[ItemState]) -> list[ItemState]:
@@ -83,7 +87,13 @@ def _select_work(update: Update) -> list[ItemState]:
 
 
 def _derive_tasks(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
-    return map(describe_task, track_tasks(update.read_all(items), update.reader.model))
+    """A task whose report has expired still ends then, so that the same chore can come up again."""
+    view, endings = update.view, {}
+    for item in items:
+        if report := find_expired_report(view, item):
+            first = read_sentence_links(view, [item])[item.root][0]
+            endings[first.memory, first.start] = instant(report.valid_from)
+    return map(describe_task, track_tasks(update.read_all(items), update.reader.model, endings))
 
 
 def _derive_goals(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
@@ -93,7 +103,7 @@ def _derive_goals(update: Update, items: Sequence[ItemState]) -> Iterator[Derive
 def _derive_amounts(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
     """Older amounts tell the currency or the unit of a bare number."""
     roots = {item.root for item in items}
-    earlier = (item for item in update.stored if item.root not in roots and item.valid_from <= update.start[0])
+    earlier = (item for item in update.stored if item.root not in roots and item.valid_from <= update.start)
     return map(describe_amount, track_amounts(update.read_all(items), update.reader.model, read_amounts(earlier)))
 
 
@@ -113,10 +123,10 @@ def _select_threads(update: Update) -> list[ItemState]:
 
 def _derive_threads(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
     """Continue the threads as they were before the window. What had only one conversation then begins anew."""
-    times, links = update.view.scope.columns.column("valid_from"), read_sentence_links(update.view, items)
+    links = read_sentence_links(update.view, items)
     known = []
     for item in items:
-        earlier = [link for link in links.get(item.root, ()) if (times[link.memory], link.memory) < update.start]
+        earlier = [link for link in links.get(item.root, ()) if link.memory in update.earlier]
         turns = {turn.sequence: turn for turn in update.reader.read_roots(link.memory for link in earlier)}
         sources = [Source(turns[link.memory], link.start, link.end) for link in earlier if link.memory in turns]
         if len({source.turn.conversation for source in sources}) > 1:

@@ -1,6 +1,5 @@
 """Read the memories of one owner and domain as the turns that the trackers take."""
 
-from bisect import bisect_left
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
@@ -18,6 +17,7 @@ from engine.model.state import ItemState
 from engine.model.time_zones import prefer_zone
 from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
+from engine.read.edited_messages import rank_memories, sort_memories
 from engine.read.read_view import ReadView
 from engine.read.time_zones import read_time_zone
 from engine.refusals import unwrap
@@ -50,8 +50,8 @@ class TurnReader:
         """Read the memories of a group through this view, during the block."""
         self._view, self._messages, self._memories = view, MessageReader(view), list_lasting_memories(view, key)
         self._zone = read_time_zone(view, key.owner)
-        self._conversations: dict[int, tuple[Numbers, list[tuple[int, int]]]] = {}
-        """For each stream that was read, its versions in order, and their times and roots."""
+        self._conversations: dict[int, Numbers] = {}
+        """For each stream that was read, its versions in order."""
         try:
             yield
         finally:
@@ -86,9 +86,11 @@ class TurnReader:
         """See `Archive.search`."""
         column, memory = self._view.scope.columns.column, self.read_memory(before)
         versions = self._memories[column("author")[self._memories] == column("author")[memory.dense]]
-        times, roots = column("valid_from")[versions], column("root")[versions]
+        times = column("valid_from")[versions]
+        simultaneous = sort_memories(self._view, versions[times == memory.valid_from])
         mask = np.zeros(self._view.scope.count, np.bool_)
-        mask[versions[(times < memory.valid_from) | ((times == memory.valid_from) & (roots < memory.root))]] = True
+        mask[versions[times < memory.valid_from]] = True
+        mask[simultaneous[np.cumsum(simultaneous == memory.dense) == 0]] = True
         # Without names, the columns don't tell the person's messages from the assistant's.
         hits, _ = self._view.stores.texts.query(words, frozenset([memory.owner])).search(mask=mask, limit=3 * limit)
         return self.read(hits)[:limit]
@@ -103,26 +105,27 @@ class TurnReader:
     def _list_conversation(self, memory: ItemState) -> tuple[Numbers, int]:
         """Return the versions of a memory's stream in order, and how many of them come before it."""
         if memory.stream not in self._conversations:
-            column = self._view.scope.columns.column
-            versions = self._memories[column("stream")[self._memories] == memory.stream]
-            versions = versions[np.lexsort((column("root")[versions], column("valid_from")[versions]))]
-            orders = zip(column("valid_from")[versions].tolist(), column("root")[versions].tolist(), strict=True)
-            self._conversations[memory.stream] = versions, list(orders)
-        versions, places = self._conversations[memory.stream]
-        return versions, bisect_left(places, (memory.valid_from, memory.root))
+            versions = self._memories[self._view.scope.columns.column("stream")[self._memories] == memory.stream]
+            self._conversations[memory.stream] = sort_memories(self._view, versions)
+        versions = self._conversations[memory.stream]
+        # A turn that was kept may have a memory that has changed since.
+        ordered = versions if memory.dense in versions else sort_memories(self._view, np.append(memory.dense, versions))
+        return versions, int((ordered == memory.dense).argmax())
 
     def _create_turns(self, items: Sequence[ItemState]) -> list[Turn]:
         readings = {item.dense: find_reading(self._view, item) for item in items}
         turns = {
             dense: turn for dense in readings if (turn := self._turns.get(dense)) and turn.reading == readings[dense]
         }
-        for message in self._messages.read([item.dense for item in items if item.dense not in turns]):
+        messages = self._messages.read([item.dense for item in items if item.dense not in turns])
+        ranks = rank_memories(self._view, np.array([each.item.root for each in messages])).tolist() if messages else []
+        for message, rank in zip(messages, ranks, strict=True):
             item = message.item
             time = prefer_zone(local_time(item), self._zone)
             turns[item.dense] = turn = Turn(
                 item.id, message, time, item.root, item.stream, message.is_by_person,
                 partial(self._read_previous, item), partial(self._read_vectors, message), readings[item.dense],
-                partial(self._read_reply, item),
+                partial(self._read_reply, item), rank,
             )  # fmt: skip
             if _measure_turn(turn) <= _CACHED_CHARACTERS:
                 self._turns[item.dense] = turn

@@ -110,16 +110,16 @@ class GroupUpdater:
 
     def _plan_commands(self, view: ReadView, window: Window, concerned: _Concerned) -> Iterator[Command]:
         column, stored = view.scope.columns.column, read_tracked_items(view, self.key.owner)
-        first = window.versions[:1]
-        start = (int(column("valid_from")[first[0]]), int(column("root")[first[0]])) if len(first) else (view.now, 0)
+        start = int(column("valid_from")[window.versions[0]]) if len(window.versions) else view.now
         unchanged = set(column("root")[np.setdiff1d(list_lasting_memories(view, self.key), window.versions)].tolist())
         for tracker in (each for each in TRACKERS if each.sort in concerned or window.has_changes):
             turns = self._group_turns(self.reader.read(np.array(concerned.get(tracker.sort, ()), np.int64)))
             items = _group_items([item for item in stored.get(tracker.sort, ()) if item.domain == self.key.domain])
             for speaker in sorted(turns.keys() | items.keys()):
                 own = items.get(speaker, ())
-                update = Update(view, self.reader, start, turns.get(speaker, ()), own, find_linked_memories(view, own))
-                affected = [item for item in own if not unchanged.issuperset(update.memories.get(item.root, ()))]
+                memories = find_linked_memories(view, own)
+                update = Update(view, self.reader, start, unchanged, turns.get(speaker, ()), own, memories)
+                affected = [item for item in own if not unchanged.issuperset(memories.get(item.root, ()))]
                 if affected or update.turns:
                     selected = update.add_siblings([*affected, *tracker.select(update)])
                     derived = list(tracker.derive(update, selected))

@@ -186,6 +186,14 @@ class Adjacency:
         remaining_rows: Numbers = rows[~self._arrays["erased"][rows]]
         return remaining_rows
 
+    def find_current(self, roots: Numbers, direction: Direction, kind: str, position: int) -> Numbers:
+        """Return the rows of the relations of a kind from or to these identities that are current at a position,
+        regardless of the visibility of their ends."""
+        rows = self._find_rows(roots, direction)
+        rows = rows[self._arrays["kind"][rows] == self._columns.codes.get(kind, -1)]
+        current: Numbers = rows[(self._arrays["born"][rows] <= position) & (self._arrays["died"][rows] > position)]
+        return current
+
     def expand(
         self, scope: Scope, roots: Numbers, direction: Direction = "out", kinds: Sequence[str] | None = None, *,
         max_relations: int, include_retired_sources: bool = False,

@@ -11,6 +11,8 @@ from engine.tracking.tasks.dates import Due, find_due
 from engine.tracking.tasks.matters import HEDGES, read_matter, stem_all
 from engine.tracking.turns import Turn
 
+CLAUSE_REACH = 20
+"""Earlier clauses of a message that may tell what a clause is about. Each is read again for it."""
 _MAX_NAME_WORDS = 4
 _MAX_TITLE_WORDS = 12
 

@@ -19,7 +19,6 @@ from engine.tracking.turns import PhraseModel, Turn
 
 _MAX_TITLE_CHARACTERS = 200
 """A longer sentence is about more than a task."""
-_MAX_SENTENCES = 60
 _DATED = 0.2
 """The probability from which a sentence that names a coming day is an appointment."""
 _UNCUED = 0.3
@@ -41,7 +40,7 @@ def _join_dates(
     sentences: Sequence[AnnotatedSentence], language: str, model: PhraseModel
 ) -> Iterator[AnnotatedSentence]:
     """Yield the sentences, and as one those that were cut at the point of "12. Januar" or "8.1. um 9"."""
-    remaining = list(reversed(sentences[:_MAX_SENTENCES]))
+    remaining = list(reversed(sentences))
     while remaining:
         sentence = remaining.pop()
         if remaining and sentence.text[-2:-1].isdigit():

@@ -8,7 +8,7 @@ from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
 from engine.text.folding import fold
 from engine.text.labels.labels import Act
-from engine.tracking.tasks.clauses import Clause
+from engine.tracking.tasks.clauses import CLAUSE_REACH, Clause
 from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.matters import Matter, read_matter, stem_all
 from engine.tracking.tasks.mentions import CONCEIVABLE, Outcome, Report
@@ -61,9 +61,8 @@ def _read_clause(
     )
     is_reference = not matters
     if is_reference:
-        matters = list(
-            islice(filter(None, map(_read_antecedent, reversed([*before, *clauses[:index]]))), _MAX_ANTECEDENTS)
-        )
+        earlier = [*before, *clauses[:index]][-CLAUSE_REACH:]
+        matters = list(islice(filter(None, map(_read_antecedent, reversed(earlier))), _MAX_ANTECEDENTS))
     is_uncertain = _is_uncertain(outcome, clause, clauses[index + 1 : index + 2])
     return Report(
         outcome, clause.start, end, matters, is_reference, verbs, sentence.labels[Act.DONE], due, is_uncertain

@@ -7,7 +7,6 @@ it and the reply to it. So the sources and doubts of the tasks alone give the sa
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
-from itertools import islice
 from math import inf
 from typing import Literal, TypeAlias
 from weakref import WeakKeyDictionary
@@ -16,9 +15,10 @@ from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
 from engine.text.folding import fold
 from engine.text.labels.labels import Act, Ask
+from engine.text.sentences import MAX_SENTENCE_CHARACTERS
 from engine.tracking.readings import PlanEntry
 from engine.tracking.tasks.appointments import find_appointments
-from engine.tracking.tasks.clauses import Clause, split_clauses
+from engine.tracking.tasks.clauses import CLAUSE_REACH, Clause, split_clauses
 from engine.tracking.tasks.dates import Due
 from engine.tracking.tasks.echoes import find_echoes
 from engine.tracking.tasks.matching import Certainty, is_repetition, match_report
@@ -32,8 +32,6 @@ from engine.tracking.turns import PhraseModel, Source, Turn
 
 _MAX_CHARACTERS = 4_000
 """A longer message is a document."""
-_MAX_CLAUSES = 60
-"""Of a message. The rest isn't read."""
 _MAX_STEPS_BACK = 4
 """Messages of either side between a task and an "it" that means it."""
 _MIN_MARGIN = 0.1
@@ -49,10 +47,15 @@ def may_concern_tasks(turn: Turn, model: PhraseModel) -> bool:
     return bool(_find_mentions(turn, model) or _find_echoes(turn))
 
 
-def track_tasks(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedTask]:
-    """Return the tasks in the order in which they were added. `turns` are one person's, in the order of time."""
+def track_tasks(
+    turns: Sequence[Turn], model: PhraseModel, endings: Mapping[tuple[int, int], datetime] | None = None
+) -> list[TrackedTask]:
+    """Return the tasks in the order in which they were added. `turns` are one person's, in the order of time.
+    `endings` has the times at which tasks ended of which no turn tells, by the `sequence` and start of their words."""
     tasks = _TaskList(model)
     for turn in turns:
+        if endings:
+            tasks.end_before(turn.time, endings)
         for mention in _find_mentions(turn, model):
             if isinstance(mention, Plan):
                 tasks.add(turn, mention)
@@ -106,18 +109,37 @@ def _read_mentions(turn: Turn) -> list[Plan | Report]:
     mentions: list[Plan | Report] = []
     before: list[Clause] = []
     to_dos: list[Plan] = []
-    remaining = _MAX_CLAUSES
-    for sentence in turn.text.sentences:
-        clauses = list(islice(split_clauses(turn, sentence), remaining)) if sentence.is_prose else []
-        remaining -= len(clauses)
+    for sentence in _join_long_lists(turn):
+        clauses = list(split_clauses(turn, sentence)) if sentence.is_prose else []
         to_dos = list(find_to_dos(sentence, clauses, before, follows_to_do=bool(to_dos))) if clauses else []
         rest = [each for each in clauses if not any(plan.start < each.end and each.start < plan.end for plan in to_dos)]
         reports = find_reports(sentence, rest, before) if _is_plausible(sentence) else ()
         plans = [*to_dos, *find_appointments(sentence, rest, before)]
         is_impersonal = plans and not english.FIRST_PERSON.search(fold(sentence.text)) and turn.is_to_person
         mentions += [*reports, *([] if is_impersonal else plans)]
-        before += clauses
+        before = [*before, *clauses][-CLAUSE_REACH:]
     return _tell_done_from_abandoned(mentions)
+
+
+def _join_long_lists(turn: Turn) -> Iterator[AnnotatedSentence]:
+    """Yield the sentences, and as one the parts of a list of to-dos that was cut for its length."""
+    remaining = list(reversed(turn.text.sentences))
+    while remaining:
+        first = last = remaining.pop()
+        if remaining and _is_cut(first, remaining[-1]) and first.is_prose:
+            clauses = list(split_clauses(turn, first))
+            is_list = bool(clauses) and len(list(find_to_dos(first, clauses, (), follows_to_do=False))) > 1
+            while is_list and remaining and _is_cut(last, remaining[-1]):
+                last = remaining.pop()
+        if last is not first:
+            labels, first = first.labels, replace(first, end=last.end, text=turn.text.excerpt(first.start, last.end))
+            first.labels = labels
+        yield first
+
+
+def _is_cut(sentence: AnnotatedSentence, following: AnnotatedSentence) -> bool:
+    seam = sentence.message.text[sentence.end - 1 : following.start]
+    return following.end - sentence.start > MAX_SENTENCE_CHARACTERS and set(seam).isdisjoint(".!?\n")
 
 
 def _tell_done_from_abandoned(mentions: list[Plan | Report]) -> list[Plan | Report]:
@@ -249,6 +271,11 @@ class _TaskList:
                 entry.status = change.status
                 entry.due_at = Due(change.day, change.clock).resolve(turn.time, entry.due_at)
                 return
+
+    def end_before(self, time: datetime, endings: Mapping[tuple[int, int], datetime]) -> None:
+        for entry in self.entries:
+            if endings.get((entry.sources[0].turn.sequence, entry.sources[0].start), time) < time:
+                entry.status = "done"
 
     def _find_entries(self, turn: Turn, report: Report) -> _Matches:
         candidates = [each for each in self.entries if each.can_change(turn, report)]

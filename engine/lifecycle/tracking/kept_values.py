@@ -1,0 +1,64 @@
+"""The values of a tracked item that stay although its messages don't give them: what a person has set, and an ending
+whose report can't be read any more."""
+
+from collections.abc import Sequence
+
+import numpy as np
+
+from engine.journal.provenance import read_endings
+from engine.lifecycle.insights.reconciliation import find_set_by_others
+from engine.lifecycle.tracking.derived_item import DerivedItem
+from engine.lifecycle.tracking.predecessors import Predecessor
+from engine.model.commands import RETENTION_ID
+from engine.model.state import ItemState
+from engine.read.edited_messages import sort_memories
+from engine.read.read_view import ReadView
+from engine.text.speakers import is_from_person
+from memql.catalog.catalog import FINISHED_STATUSES
+from memql.types.values import Value
+
+_INHERITED = "memql_inherited"
+"""The key of the metadata that names the properties which an item has from its predecessor. Consolidation writes them
+with the first version, so the history doesn't tell them from derived ones."""
+
+
+def find_kept_names(view: ReadView, item: ItemState) -> set[str]:
+    """Return the properties of an item that no message changes."""
+    metadata = view.items([item.root])[0].properties.get("metadata")
+    names = metadata.get(_INHERITED) if isinstance(metadata, dict) else None
+    return find_set_by_others(view, item).union(map(str, names) if isinstance(names, list) else ())
+
+
+def inherit_values(view: ReadView, old: Predecessor, item: DerivedItem) -> dict[str, Value]:
+    """Return the properties that a new item takes from its retired predecessor."""
+    names = find_kept_names(view, old.item) - {"external_key"}
+    if not old.is_origin:  # A corrected title may repeat the first message, which is forgotten.
+        names &= {"status"}
+    if item.properties.get("status") == "open" and old.link.memory != item.sources[0].turn.sequence:
+        # The report may not be read as such after an edit: a model's reply names the earlier memory.
+        reports = [each for each in _read_report(view, old.item)[:1] if each.root != old.link.memory]
+        if any(each.born < old.item.died and (not each.retired or _has_expired(view, each)) for each in reports):
+            names.add("status")
+    values = {name: old.item.properties.get(name) for name in names}
+    metadata = own if isinstance(own := values.get("metadata"), dict) else {}
+    return values | {"metadata": {**metadata, _INHERITED: [*sorted(names)]}} if names else {}
+
+
+def find_expired_report(view: ReadView, item: ItemState) -> ItemState | None:
+    """Return the memory that finished a task or goal, if a retention rule has forgotten it. Unlike a person who forgets
+    a report, a rule doesn't mean that it was wrong."""
+    return next((each for each in _read_report(view, item) if _has_expired(view, each)), None)
+
+
+def _read_report(view: ReadView, item: ItemState) -> Sequence[ItemState]:
+    """Return the later message that finished an item, with the reply that confirmed it, even if they are forgotten."""
+    if item.properties.get("status") not in FINISHED_STATUSES:
+        return ()
+    rows = view.adjacency.find_current(np.array([item.root]), "out", "DERIVED_FROM", view.position)
+    last = view.last_known_items(sort_memories(view, view.adjacency.column("target")[rows])[1:][-2:].tolist())
+    return last[-1:] if all(map(is_from_person, last[-1:])) else last
+
+
+def _has_expired(view: ReadView, memory: ItemState) -> bool:
+    is_forgotten = memory.retired and not memory.erased
+    return is_forgotten and read_endings(view.index.db, [memory])[memory.dense].actor == RETENTION_ID
