@@ -170,6 +170,7 @@ PURPOSE = compile_lazily(r"\bfor\b")
 
 
 _CURRENT = {"day": "today", "week": "this week", "month": "this month", "year": "this year"}
+WEEKS = ("the week before last", "last week", "this week", "next week", "the week after next")
 _ADJACENT_DAYS = {"1 day ago": "yesterday", "in 1 day": "tomorrow"}
 
 
@@ -178,6 +179,10 @@ def translate_distance(distance: str) -> str:
     match distance.split():
         case _ if distance in _ADJACENT_DAYS:
             return _ADJACENT_DAYS[distance]
+        case ["2", "week" | "month" | "year" as unit, "ago"]:
+            return f"the {unit} before last"
+        case ["in", "2", "week" | "month" | "year" as unit]:
+            return f"the {unit} after next"
         case [count, unit, "ago"] if unit in _CURRENT:
             return {"0": _CURRENT[unit], "1": f"last {unit}"}.get(count, f"{count} {unit}s ago")
         case ["in", count, unit] if unit in _CURRENT:

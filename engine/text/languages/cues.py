@@ -18,10 +18,13 @@ def compile_phrases(language: str, phrases: list[str]) -> re.Pattern[str]:
     return re.compile(f"{before}(?:{'|'.join(phrases)}){after}") if phrases else _NOTHING
 
 
+def read_phrases(table: str, language: str, name: str) -> list[str]:
+    return [phrase.replace("_", " ") for phrase in read_local_table(table).get(language, {}).get(name, "").split()]
+
+
 @cache
-def read_cue(language: str, name: str) -> re.Pattern[str]:
-    phrases = read_local_table("cues").get(language, {}).get(name, "").split()
-    return compile_phrases(language, [phrase.replace("_", " ") for phrase in phrases])
+def read_cue(language: str, name: str, table: str = "cues") -> re.Pattern[str]:
+    return compile_phrases(language, read_phrases(table, language, name))
 
 
 def has_cue(language: str, name: str, text: str) -> bool:

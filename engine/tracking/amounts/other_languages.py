@@ -11,6 +11,7 @@ from engine.text.annotated_text import AnnotatedSentence
 from engine.text.folding import fold
 from engine.text.labels.labels import Act
 from engine.text.languages.cues import CLAUSE_BREAK, UNSPACED_LANGUAGES, find_topic_words, has_cue, read_cue
+from engine.text.languages.numbers import read_chinese_number
 from engine.text.time_expressions import find_local_times, to_datetime
 from engine.text.time_expressions.other_languages import translate_times
 from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, Quantity, find_quantities, find_units, is_currency
@@ -138,22 +139,6 @@ def _find_chinese_prices(text: str) -> Iterator[Quantity]:
         unit = {None: "", "円": "JPY"}.get(match["unit"], "CNY")
         if match["unit"] != "块" or value >= 10 or not _PIECES.match(text, match.end()):
             yield Quantity(*match.span(), round(value + int(match["tenths"] or 0) / 10, 2), unit)
-
-
-def read_chinese_number(numerals: str) -> float:
-    """Return the value of Chinese numerals. A last digit without a power counts the next lower one.
-
-    >>> [read_chinese_number(each) for each in ("二百三十六", "四百五", "一百零五", "十二", "两万三")]
-    [236.0, 450.0, 105.0, 12.0, 23000.0]
-    """
-    total, digit, power = 0.0, 0.0, 10.0
-    for value in (2 if each == "两" else unicodedata.numeric(each) for each in numerals):
-        if value >= 10:
-            total = (total + digit) * value if value > 1_000 else total + (digit or 1) * value
-            digit, power = 0, value
-        else:
-            digit, power = value, power if value else 10
-    return total + digit * power / 10
 
 
 def _find_purpose(clause: str, language: str) -> str:

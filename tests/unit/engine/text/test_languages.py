@@ -10,7 +10,7 @@ from engine.projections.texts.terms import tokenize, tokenize_query
 from engine.text.annotated_text import AnnotatedText
 from engine.text.entity_patterns import find_mentions
 from engine.text.languages.detection import find_language
-from engine.text.time_expressions import find_time_expressions, to_datetime
+from engine.text.time_expressions import find_local_times, find_time_expressions, to_datetime
 from engine.tracking.amounts.other_languages import find_payments
 
 TUESDAY = datetime(2026, 12, 29, 10, tzinfo=UTC)
@@ -59,6 +59,29 @@ def test_nouns_are_no_names(text, names):
 def test_common_words_of_time_are_resolved(text, days):
     times = find_time_expressions(text, TUESDAY)
     assert [(text[it.start : it.end], str(to_datetime(it.time_span.start).date())) for it in times] == days
+
+
+@pytest.mark.parametrize(
+    ("language", "text", "english"),
+    [
+        ("es", "pasado mañana", "in 2 days"), ("pt", "depois de amanhã", "in 2 days"),
+        ("es", "antes de ayer", "2 days ago"), ("fr", "avant hier", "2 days ago"), ("it", "ieri l'altro", "2 days ago"),
+        ("zh", "上上周", "the week before last"), ("zh", "下下周三", "13 January"), ("zh", "看一下下周三", "6 January"),
+        ("zh", "周三上午", "tomorrow"), ("zh", "上个星期五", "25 December 2026"), ("zh", "上上个月", "in October 2026"),
+        ("ja", "再来週", "the week after next"), ("ja", "再来年", "in 2028"), ("ja", "来週の水曜日", "6 January"),
+        ("de", "vor zwei Wochen", "2 weeks ago"), ("de", "übernächste Woche am Freitag", "15 January"),
+        ("es", "hace un mes", "a month ago"), ("es", "la semana que viene", "next week"),
+        ("fr", "il y a deux semaines", "2 weeks ago"), ("fr", "dans vingt et un jours", "in 21 days"),
+        ("zh", "三天前", "3 days ago"), ("zh", "二十三天前", "23 days ago"),
+        ("ru", "двадцать два дня назад", "22 days ago"), ("ru", "через неделю", "in a week"),
+        ("ru", "в пятницу", "1 January"), ("ru", "в прошлую среду", "last Wednesday"), ("pl", "w środę", "tomorrow"),
+        ("es", "hace un día precioso", ""), ("ru", "настроить рабочую среду", ""), ("zh", "目前年薪", ""),
+    ],
+)  # fmt: skip
+def test_whole_phrase_of_time_means_what_its_translation_does(language, text, english):
+    expected = [each.time_span for each in find_time_expressions(english, TUESDAY, selector="future")]
+    assert len(expected) == bool(english)
+    assert [each.time_span for each in find_local_times(text, language, TUESDAY, selector="future")] == expected
 
 
 @pytest.mark.parametrize(
