@@ -2,11 +2,10 @@
 exported, restored and erased with the owner's other items."""
 
 from datetime import UTC, datetime, timedelta, tzinfo
-from zoneinfo import ZoneInfo
 
 from engine.model.local_time import local_time, utc_offset
 from engine.model.state import ItemState
-from memql.types.temporal.zones import zone_names
+from memql.types.temporal.zones import load_zone, zone_names
 from memql.types.values import instant
 
 TIME_ZONE_KEY = "memql:time-zone"
@@ -17,7 +16,7 @@ def read_zone(entity: ItemState | None) -> tzinfo | None:
     """Return the zone that the entity holds; None if it was forgotten, or holds none."""
     metadata = entity.properties.get("metadata") if entity and not entity.retired else None
     name = metadata.get("time_zone") if isinstance(metadata, dict) else None
-    return ZoneInfo(name) if isinstance(name, str) and name in zone_names() else None
+    return load_zone(name) if isinstance(name, str) and name in zone_names() else None
 
 
 def to_zone(time: int, zone: tzinfo) -> datetime:

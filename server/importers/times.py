@@ -10,6 +10,7 @@ from zoneinfo import ZoneInfo
 from dateutil import parser
 
 from memql.errors import Problem
+from memql.types.temporal.zones import load_zone, zone_names
 from server.importers.lines import EventLine, Line, RefusedInputError, RefusedLine
 from server.importers.sources import DateOrder, ReadOptions
 
@@ -36,7 +37,9 @@ _DEFAULTS = (datetime.fromisoformat("2000-01-01"), datetime.fromisoformat("2004-
 
 def parse_zone(name: str) -> tzinfo | None:
     """Return the time zone with this name or offset from UTC, or None if there is none."""
-    try:
+    if name in zone_names():
+        return load_zone(name)
+    try:  # The machine may know further names, such as `localtime`.
         return datetime.strptime(name, "%z").tzinfo if name[:1] in "+-" else ZoneInfo(name)
     except (OSError, ValueError, LookupError):
         return None

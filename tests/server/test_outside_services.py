@@ -8,8 +8,11 @@ import sys
 import threading
 import time
 import tomllib
+import zoneinfo
 from contextlib import AsyncExitStack, contextmanager, suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from pkgutil import get_data
+from types import SimpleNamespace
 
 import certifi
 import pytest
@@ -19,9 +22,11 @@ import memql
 from engine.backup import storage
 from engine.backup.manifest import write_document
 from engine.clock import SystemClock
+from engine.model.time_zones import offset_in, read_zone
 from memql.client import ClientError, Retries
 from server.cli.connection import _create_http_client
 from server.cluster import status
+from server.importers.times import parse_zone
 from server.installation import PROGRAM
 from server.webhooks.sender import WebhookRequest, WebhookSender
 from tests.harness.repository import ROOT
@@ -151,3 +156,16 @@ def test_httpx_1_is_excluded(folder):
     project = tomllib.loads((ROOT / folder / "pyproject.toml").read_text())["project"]
     (httpx,) = (each for each in map(Requirement, project["dependencies"]) if each.name == "httpx")
     assert list(httpx.specifier.filter(["0.28.1", "1.0.dev6", "1.0"], prereleases=True)) == ["0.28.1"]
+
+
+def test_zones_have_the_rules_of_the_package_and_not_of_the_machine(tmp_path):
+    (tmp_path / "Asia").mkdir()
+    (tmp_path / "Asia" / "Tokyo").write_bytes(get_data("tzdata", "zoneinfo/UTC"))
+    entity = SimpleNamespace(properties={"metadata": {"time_zone": "Asia/Tokyo"}}, retired=False)
+    zoneinfo.reset_tzpath([str(tmp_path)])
+    zoneinfo.ZoneInfo.clear_cache()
+    try:
+        assert [offset_in(zone, 0) for zone in (read_zone(entity), parse_zone("Asia/Tokyo"))] == [9 * 3600] * 2
+    finally:
+        zoneinfo.reset_tzpath()
+        zoneinfo.ZoneInfo.clear_cache()

@@ -51,7 +51,7 @@ def zone_names() -> frozenset[str]:
 
 
 @cache
-def _load_zone(name: str) -> ZoneInfo:
+def load_zone(name: str) -> ZoneInfo:
     """Load a zone whose name is in `zone_names`. Text from a user must not become part of a path."""
     data = get_data("tzdata", f"zoneinfo/{name}")
     assert data is not None
@@ -114,7 +114,7 @@ def _offset_seconds(moment: datetime) -> int:
 
 def offset_at(name: str, day: int, second: int) -> int:
     """Return the offset of a zone at a day and second in UTC."""
-    return _offset_seconds(_to_datetime(day, second).astimezone(_load_zone(name)))
+    return _offset_seconds(_to_datetime(day, second).astimezone(load_zone(name)))
 
 
 def offsets_around(name: str, day: int, second: int) -> tuple[int, int]:
@@ -123,5 +123,5 @@ def offsets_around(name: str, day: int, second: int) -> tuple[int, int]:
     They differ only around a clock change. The second is greater if clocks go forward, when this local time does not
     exist, and less if they go back, when it occurs twice.
     """
-    local = _to_datetime(day, second).replace(tzinfo=_load_zone(name))
+    local = _to_datetime(day, second).replace(tzinfo=load_zone(name))
     return _offset_seconds(local), _offset_seconds(local.replace(fold=1))
