@@ -46,6 +46,7 @@ COMMAND_HOOKS = {
     "cursor": ("postToolUse", "postToolUseFailure"),
 }
 """The names of the events after a shell command."""
+_SHELL_TOOLS = {"claude-code": "Bash|PowerShell", "codex": "Bash", "cursor": "Shell"}
 TIMEOUT_SECONDS, MAX_TOKENS = 2.0, 600
 LINGER_SECONDS = 900
 """How long a server that the hook has started waits for the next prompt."""
@@ -102,11 +103,20 @@ def name_project(folder: Path) -> str:
     """Return a name such as `kiln-3fa2c1` for the repository that contains the folder; its worktrees have the same."""
     folder = folder.resolve()
     root = next((path for path in (folder, *folder.parents) if (path / ".git").exists()), folder)
-    if (root / ".git").is_file():
-        main, separator, _ = (root / ".git").read_text().removeprefix("gitdir:").strip().partition("/.git/worktrees/")
-        root = (root / main).resolve() if separator else root
+    if (git_folder := _find_git_folder(root)).parent.name == "worktrees" and (root / ".git").is_file():
+        shared = git_folder.parent.parent
+        # A bare repository may lie beside others, so its parent isn't the project by itself.
+        is_inside = shared.name in (".git", ".bare") or _find_git_folder(shared.parent) == shared
+        root = (shared.parent if is_inside else shared).resolve()
     name = "".join(character if character.isalnum() else "-" for character in root.name[:60])
     return f"{name}-{hashlib.sha256(os.fsencode(root)).hexdigest()[:6]}"
+
+
+def _find_git_folder(root: Path) -> Path:
+    """Return the folder `.git` of a working tree, or the one that a file of that name points to."""
+    path = root / ".git"
+    target = os.fsdecode(path.read_bytes()).removeprefix("gitdir:").strip() if path.is_file() else path
+    return Path(os.path.normpath(root / target))
 
 
 def find_time_zone() -> str | None:
@@ -121,11 +131,11 @@ def find_time_zone() -> str | None:
 def format_settings(agent: str, arguments: Sequence[str]) -> str:
     """Return the JSON that makes an agent run this hook with these options."""
     words, is_cursor = [*_COMMAND, *arguments], agent == "cursor"
-    is_windows = sys.platform == "win32"
-    hook = {"command": _join_for_windows(words, is_powershell=is_cursor) if is_windows else shlex.join(words)}
+    is_windows, is_powershell = sys.platform == "win32", agent != "claude-code"
+    hook = {"command": _join_for_windows(words, is_powershell=is_powershell) if is_windows else shlex.join(words)}
     entry: Mapping[str, object] = hook if is_cursor else {"hooks": [{"type": "command", **hook}]}
     hooks = {name: [entry] for name in HOOKS[agent]}
-    hooks |= {name: [{"matcher": "Shell" if is_cursor else "Bash", **entry}] for name in COMMAND_HOOKS[agent]}
+    hooks |= {name: [{"matcher": _SHELL_TOOLS[agent], **entry}] for name in COMMAND_HOOKS[agent]}
     return json.dumps({"version": 1, "hooks": hooks} if is_cursor else {"hooks": hooks}, indent=2)
 
 

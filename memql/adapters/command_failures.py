@@ -86,7 +86,7 @@ def follow_command(fields: Mapping[str, Any], session: str) -> list[Account]:
 def _read_outcome(fields: Mapping[str, Any]) -> tuple[str, str | None] | None:
     """Return a command that has run to its end, with its output if it has failed."""
     arguments = fields.get("tool_input")
-    if fields.get("tool_name") not in ("Bash", "Shell") or not isinstance(arguments, dict):
+    if fields.get("tool_name") not in ("Bash", "PowerShell", "Shell") or not isinstance(arguments, dict):
         return None
     result = fields.get("tool_response")
     if isinstance(result, str) and is_from_codex(fields):  # Codex sends the output alone.
@@ -96,7 +96,9 @@ def _read_outcome(fields: Mapping[str, Any]) -> tuple[str, str | None] | None:
         result = json.loads(fields.get("tool_output", ""))
     result = result if isinstance(result, dict) else {}
     is_stopped = fields.get("is_interrupt") or result.get("interrupted")
-    if is_stopped or arguments.get("run_in_background") or fields.get("failure_type") == "permission_denied":
+    # Claude Code also moves a command to the background at its timeout or by a key, which only the result tells.
+    is_running = arguments.get("run_in_background") or result.get("backgroundTaskId")
+    if is_stopped or is_running or fields.get("failure_type") == "permission_denied":
         return None
     command = str(arguments.get("command") or "")
     if fields["hook_event_name"].endswith("Failure"):

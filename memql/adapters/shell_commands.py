@@ -14,6 +14,7 @@ _LAUNCHERS = re.compile(
 )
 _INSPECTION = re.compile(
     r"(?:cd|ls|cat|head|tail|grep|rg|find|which|type|pwd|wc|echo|test|\[|diff|stat|file|tree|ps|sleep|sort|true|sed -n"
+    r"|(?i:get-(?:childitem|content|item|command|location|process)|select-(?:string|object)|test-path|set-location)"
     r"|git (?:status|diff|log|show|grep|blame)|.* --(?:help|version))(?: |$)"
 )
 _WRITE = re.compile(r">\s*(?!/dev/null)[\w.~/]|\s-delete\b")

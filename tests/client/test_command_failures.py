@@ -40,3 +40,18 @@ def test_only_failures_and_their_ends_give_accounts(tmp_path, monkeypatch):
     (success,) = run("make")
     assert success.text == "The command `make` failed with `cc: not found`, and then succeeded after `apt install gcc`."
     assert (success.replaces, run("make")) == (failure.id, [])
+
+
+@pytest.mark.parametrize("tool", ["Bash", "PowerShell"])
+def test_command_that_was_moved_to_the_background_has_not_succeeded(tmp_path, monkeypatch, tool):
+    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
+
+    def run(event, command="npm test", **fields):
+        return follow_command(
+            {"hook_event_name": event, "tool_name": tool, "tool_input": {"command": command}, **fields}, "s"
+        )
+
+    (failure,) = run("PostToolUseFailure", error="Error: no cache")
+    assert run("PostToolUse", tool_response={"stdout": "", "backgroundTaskId": "b1"}) == []
+    assert run("PostToolUseFailure", "Get-Content notes.txt", error="not found") == []
+    assert [each.replaces for each in run("PostToolUse", tool_response={"stdout": "ok"})] == [failure.id]

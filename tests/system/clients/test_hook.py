@@ -124,6 +124,26 @@ def test_worktrees_belong_to_their_repository(project, tmp_path):
     assert name_project(tmp_path / "branch") == name_project(project / "src") != name_project(tmp_path / "a" / "kiln")
 
 
+@pytest.mark.needs_program("git", "apt-get install git")
+@pytest.mark.parametrize("repository", ["shop/.bare", "shop.git"])
+def test_worktrees_of_a_bare_clone_share_their_memory(tmp_path, repository):
+    for command in (
+        "init origin",
+        "-C origin -c user.name=A -c user.email=a@example.org commit --allow-empty -m Start",
+        *(f"clone --bare origin {name}" for name in (repository, "other.git")),
+        *(f"--git-dir {repository} worktree add shop/{name}" for name in ("one", "two")),
+        "--git-dir other.git worktree add shop/three",
+    ):
+        subprocess.run(["git", *command.split()], cwd=tmp_path, check=True, capture_output=True)
+    one, two, other = (tmp_path / "shop" / name for name in ("one", "two", "three"))
+    assert name_project(one) == name_project(two) != name_project(other)
+    with open_with_defaults() as db:
+        first, second = (Agent("claude-code", folder, "--data", str(db.path)) for folder in (one, two))
+        first.send("UserPromptSubmit", prompt="We decided to use Redis for the queue.")
+        db.graphql("{ position(waitForMemories: true) }")
+        assert "Redis" in str(second.send("UserPromptSubmit", prompt="What does the queue use?"))
+
+
 def test_only_the_persons_words_are_recorded_once_and_without_secrets(project):
     with open_with_defaults() as db:
         options = ("--data", str(db.path))
