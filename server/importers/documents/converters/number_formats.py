@@ -11,6 +11,7 @@ from decimal import ROUND_HALF_UP, Decimal, localcontext
 _SECTION = re.compile(r'(?:^|;)((?:"[^"]*"|[\\_*].|\[[^\]]*\]|[^;])*)')
 _CONDITION = re.compile(r"(?:\[[^\]<>=]*\])*\[(<>|[<>]=?|=) *(-?\d*\.?\d+)\]")
 _TOKEN = re.compile(r'"([^"]*)"|\\(.)|\[\$([^\]-]*)[^\]]*\]|\[[^\]]*\]|[_*].|([$€£¥₹% ])|([0#?][0#?,.]*|General)')
+_GROUP_TOKEN = re.compile(r'"([^"]*)"|\\(.)|\[[^\]]*\]|[_*].|([0#?])|(.)')
 _COMPARISONS = {
     "<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge, "=": operator.eq, "<>": operator.ne,
 }  # fmt: skip
@@ -65,10 +66,34 @@ def _apply_section(number: Decimal, section: str) -> str:
     patterns = [token[5] for token in tokens if token[5]]
     if not patterns and any(map(str.isalpha, words := _read_literals(section))):
         return words.strip()
-    if len(patterns) != 1 or patterns[0].endswith(","):
+    if len(patterns) > 1:
+        return _fill_groups(number, section)
+    if not patterns or patterns[0].endswith(","):
         return ""
     number *= 100 if any(token[4] == "%" for token in tokens) else 1
     whole, _, decimals = patterns[0].partition(".")
     with localcontext(rounding=ROUND_HALF_UP):
-        digits = format(number, "f" if whole == "General" else f".{len(decimals)}f").zfill(whole.count("0"))
+        digits = format(number, "f" if whole == "General" else f".{len(decimals)}f")
+    if whole != "General":
+        integer, _, fraction = digits.partition(".")
+        fraction = fraction.rstrip("0").ljust(decimals.rfind("0") + 1, "0")
+        digits = f"{integer.zfill(whole.count('0'))}.{fraction}".removesuffix(".")
     return "".join(digits if token[5] else "".join(token.groups("")) for token in tokens).strip()
+
+
+def _fill_groups(number: Decimal, section: str) -> str:
+    """Fill the digits of a postal code, phone number or ID into its groups, from the right. Return nothing for other
+    formats with several groups.
+
+    >>> _fill_groups(Decimal(21341234), "00000-0000")
+    '02134-1234'
+    """
+    tokens = list(_GROUP_TOKEN.finditer(section))
+    places = "".join(token[3] or "" for token in tokens)
+    is_quantity = places.endswith("#0") or any(token[4] and token[4] not in "-+() :" for token in tokens)
+    if is_quantity or number != number.to_integral_value():
+        return ""
+    digits = f"{number:.0f}".zfill(len(places.lstrip("#?"))).rjust(len(places))
+    first = len(digits) - len(places) + 1
+    parts = iter([digits[:first], *digits[first:]])
+    return "".join(next(parts).strip() if token[3] else "".join(token.groups("")) for token in tokens).strip(" -")

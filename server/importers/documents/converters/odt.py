@@ -25,7 +25,7 @@ _UNREAD_ELEMENTS = {
     "object-ole": "charts, equations and embedded files",
     "control": "entries in forms",
 }
-_NO_TEXT = {"forms", "covered-table-cell", "number", "ruby-text", "script", "desc", "hidden-text"}
+_NO_TEXT = {"forms", "covered-table-cell", "number", "ruby-text", "script", "desc", "hidden-paragraph"}
 _SPACES = {"s": " ", "tab": " ", "line-break": "<br>", "page-number": ""}
 _NUMBER_FORMATS = {"a": "lowerLetter", "A": "upperLetter", "i": "lowerRoman", "I": "upperRoman"}
 _MAX_REPEATS = 100
@@ -77,9 +77,11 @@ class _HtmlWriter:
             self.omissions.add(_UNREAD_ELEMENTS[tag])
         if tag in _UNREAD_ELEMENTS or tag in _NO_TEXT or tag in _SPACES:
             return _SPACES.get(tag, "")
-        if "none" in (element.get("display") if tag == "section" else None, self._read_property(element, "display")):
+        if _is_hidden(element) or self._read_property(element, "display") == "none":
             self.omissions.add("hidden texts")
             return ""
+        if tag == "hidden-text":
+            return _convert_text(element.text or element.get("string-value"), is_struck=is_struck)
         if tag == "list":
             return self._convert_list(element)
         if tag == "note":
@@ -156,6 +158,13 @@ class _HtmlWriter:
             return ""
         values = (each.get(name) for style in self._find_styles(element) for each in style.findall("text-properties"))
         return next(filter(None, values), "")
+
+
+def _is_hidden(element: Element) -> bool:
+    """Return whether a section, field or paragraph is hidden. `is-hidden` has the last result of its condition."""
+    if element.tag in ("p", "h", "span", "a"):  # A field hides its own paragraph, and none around a note or a frame.
+        return any(_is_hidden(each) for each in element if each.tag in ("span", "a", "hidden-paragraph"))
+    return element.get("is-hidden") == "true" or (element.tag == "section" and element.get("display") == "none")
 
 
 def _convert_text(text: str | None, *, is_struck: bool) -> str:

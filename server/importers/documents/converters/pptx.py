@@ -1,16 +1,18 @@
 """Convert a PowerPoint presentation by python-pptx: each slide is a page, and its title a heading."""
 
 import io
-from collections.abc import Iterable, Iterator
+from collections import Counter
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from decimal import Decimal
 from html import escape
 from itertools import groupby
 from typing import Any
+from unicodedata import bidirectional
 
 from defusedxml.ElementTree import fromstring
 from openpyxl.styles.numbers import is_date_format
-from openpyxl.utils.datetime import from_excel
+from openpyxl.utils.datetime import MAC_EPOCH, WINDOWS_EPOCH, from_excel
 from pptx.enum.shapes import PP_PLACEHOLDER
 from pptx.oxml.ns import qn
 from pptx.package import Package
@@ -21,6 +23,7 @@ from server.importers.documents.converters.html_markdown import parse_html, to_m
 from server.importers.documents.converters.markup import Conversion
 from server.importers.documents.converters.number_formats import format_number
 from server.importers.documents.converters.office import check_not_strict, open_package
+from server.importers.documents.converters.slide_layout import Box, sort_boxes
 from server.importers.documents.sections import PAGE_END
 
 _MARGINS = (PP_PLACEHOLDER.DATE, PP_PLACEHOLDER.FOOTER, PP_PLACEHOLDER.HEADER, PP_PLACEHOLDER.SLIDE_NUMBER)
@@ -30,7 +33,7 @@ _UNREAD_ELEMENTS = {"pic": "pictures", "oMath": "equations", "oleObj": "embedded
 
 
 def convert_pptx(data: bytes) -> Conversion:
-    """Return the visible slides with their notes. Shapes are in the order in which a screen reader gets them."""
+    """Return the visible slides with their notes. Shapes are in the order in which they stand."""
     package = open_package(data, "PPTX")
     check_not_strict(package, "PPTX", "PowerPoint Presentation")
     omissions = {"comments"} if any(name.startswith("ppt/comments/") for name in package.namelist()) else set()
@@ -59,8 +62,9 @@ def _convert_slide(slide: Any, omissions: set[str]) -> tuple[str, str]:
         for shape in alternatives.findall("{*}Choice[1]/*"):
             alternatives.addprevious(shape)
         alternatives.getparent().remove(alternatives)
+    _resolve_links(slide)
     heading, blocks = "", []
-    for shape in _walk(slide.shapes):
+    for shape in _walk(slide.shapes, omissions):
         kind = shape.placeholder_format.type if shape.is_placeholder else None
         if kind in _MARGINS:
             omissions.add("headers and footers")
@@ -71,17 +75,55 @@ def _convert_slide(slide: Any, omissions: set[str]) -> tuple[str, str]:
         else:
             is_list = kind in _BODIES and shape.has_text_frame and len(shape.text_frame.paragraphs) > 1
             blocks.append(_convert_paragraphs(shape.element, has_bullets=is_list))
+            if address := _read_address(shape.element, "*/{*}cNvPr"):  # The whole shape is a button.
+                blocks.append(f'<p><a href="{address}">{address}</a></p>')
     # Labels and their figures are often in boxes of their own, and mean little as sections of their own.
     html = "".join(blocks).replace("</p><p>", "<br>")
     frame = slide.notes_slide.notes_text_frame if slide.has_notes_slide else None
     if frame and frame.text.strip():
+        _resolve_links(slide.notes_slide)
         html += f"<p>Speaker notes:</p>{_convert_paragraphs(frame._txBody)}"
     return " ".join(to_markdown(parse_html(heading)).split()), to_markdown(parse_html(html))
 
 
-def _walk(shapes: Iterable[Any]) -> Iterator[Any]:
+def _walk(shapes: Iterable[Any], omissions: set[str]) -> Iterator[Any]:
+    """Yield the visible shapes that have content, in reading order. A group stays together."""
+    body = []
     for shape in shapes:
-        yield from _walk(shape.shapes) if isinstance(shape, GroupShape) else [shape]
+        if not shape.element.xpath(".//a:t[normalize-space()] | .//a:graphic"):
+            continue
+        if shape.element.xpath("./*/p:cNvPr[@hidden='1' or @hidden='true']"):
+            omissions.add("hidden shapes")
+        elif shape.is_placeholder and shape.placeholder_format.type in (*_TITLES, *_MARGINS):
+            yield shape
+        else:
+            body.append(shape)
+    for shape in _sort_shapes(body):
+        yield from _walk(shape.shapes, omissions) if isinstance(shape, GroupShape) else [shape]
+
+
+def _sort_shapes(shapes: Sequence[Any]) -> Sequence[Any]:
+    boxes = [Box(number, each.left, each.top, each.width, each.height) for number, each in enumerate(shapes)]
+    if any(None in box for box in boxes):
+        return shapes
+    directions = Counter(
+        bidirectional(letter) for each in shapes for letter in "".join(each.element.xpath(".//a:t/text()"))
+    )
+    if directions["R"] + directions["AL"] > directions["L"]:  # Hebrew and Arabic begin at the right.
+        boxes = [box._replace(left=-box.left - box.width) for box in boxes]
+    return [shapes[box.number] for box in sort_boxes(boxes)]
+
+
+def _resolve_links(page: Any) -> None:
+    """Note the address of each link of a slide or its notes in the link's element, which has only a relation's ID."""
+    for link in page.element.iter(qn("a:hlinkClick")):
+        relation = page.part.rels.get(link.get(qn("r:id")))
+        link.set("href", relation.target_ref if relation and relation.is_external else "")
+
+
+def _read_address(element: Any, path: str = "{*}rPr") -> str:
+    link = element.find(f"{path}/{{*}}hlinkClick")
+    return "" if link is None else escape(link.get("href", ""))
 
 
 def _convert_paragraphs(element: Any, *, has_bullets: bool = False) -> str:
@@ -107,13 +149,18 @@ def _convert_paragraphs(element: Any, *, has_bullets: bool = False) -> str:
 
 def _convert_runs(paragraph: Any) -> str:
     html = ""
-    for run in paragraph:
-        text = "<br>" if run.tag == qn("a:br") else escape(run.findtext(qn("a:t")) or "")
-        if (properties := run.find("{*}rPr")) is not None:
-            text = f"<sup>{text}</sup>" if float(properties.get("baseline", "0").rstrip("%")) > 0 else text
-            text = f"<s>{text}</s>" if properties.get("strike", "noStrike") != "noStrike" else text
-        html += text
+    for address, runs in groupby(paragraph, _read_address):
+        text = "".join(map(_convert_run, runs))
+        html += f'<a href="{address}">{text}</a>' if address else text
     return html
+
+
+def _convert_run(run: Any) -> str:
+    text = "<br>" if run.tag == qn("a:br") else escape(run.findtext(qn("a:t")) or "")
+    if (properties := run.find("{*}rPr")) is not None:
+        text = f"<sup>{text}</sup>" if float(properties.get("baseline", "0").rstrip("%")) > 0 else text
+        text = f"<s>{text}</s>" if properties.get("strike", "noStrike") != "noStrike" else text
+    return text
 
 
 def _convert_frame(shape: Any, omissions: set[str]) -> str:
@@ -148,7 +195,9 @@ def _convert_chart(chart: Any) -> str:
 def _read_categories(plot: Any) -> list[str]:
     labels = [" ".join(levels) for levels in plot.categories.flattened_labels]
     if is_date_format(plot._element.findtext(".//{*}cat//{*}formatCode")):
-        return [label and str(from_excel(float(label))).removesuffix(" 00:00:00") for label in labels]
+        is_from_1904 = plot._element.xpath("/c:chartSpace/c:date1904[not(@val='0' or @val='false')]")
+        epoch = MAC_EPOCH if is_from_1904 else WINDOWS_EPOCH
+        return [label and str(from_excel(float(label), epoch)).removesuffix(" 00:00:00") for label in labels]
     return labels
 
 

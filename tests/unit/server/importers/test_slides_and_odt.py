@@ -2,8 +2,10 @@
 
 from datetime import date
 
+import pytest
 from pptx.chart.data import CategoryChartData
 from pptx.enum.chart import XL_CHART_TYPE
+from pptx.util import Inches
 
 from tests.harness.document_files import create_odt, create_pptx
 from tests.harness.import_samples import read
@@ -20,7 +22,7 @@ def add_details(slide):
     third.runs[0].font._element.set("strike", "dblStrike")
     group = slide.shapes.add_group_shape()
     for text in ("Refunds <paid>", "98%"):
-        group.shapes.add_textbox(0, 0, 9, 9).text = text
+        group.shapes.add_textbox(Inches(4), Inches(7), 9, 9).text = text
     slide.notes_slide.notes_text_frame.text = "Mention the fee."
 
 
@@ -55,6 +57,77 @@ def test_pptx_has_lists_groups_notes_tables_and_charts_on_their_slides():
     ]
     assert lines[0].event["metadata"]["title"] == "Returns"
     assert list(input_file.notices) == ["a.pptx: hidden slides were left out: 2"]
+
+
+def add_box(shapes, text, left=1, top=2, width=3):
+    box = shapes.add_textbox(*map(Inches, (left, top, width, 0.6)))
+    box.text = text
+    return box
+
+
+def read_slide(fill):
+    (input_file,), lines = read("a.pptx", create_pptx(("Shop", "", fill)))
+    return "\n".join(line.event["content"] for line in lines), list(input_file.skipped)
+
+
+@pytest.mark.parametrize(
+    "boxes",
+    [
+        [("a", 1, 2), ("d", 1, 4.9), ("c", 1, 4.2), ("b", 1, 2.7)],
+        [("b", 1.1, 2.5), ("a", 1, 2), ("c", 0.9, 3)],
+        [("a", 1, 2), ("b", 1, 3), ("c", 5, 2), ("d", 5, 3)],
+        [("d", 5, 3), ("c", 5, 2), ("a", 1, 2), ("b", 1, 3)],
+        [("b", 1, 3), ("c", 1, 4), ("d", 5, 3), ("e", 5, 4), ("f", 1, 5, 7), ("a", 1, 2, 7), ("", 0, 3, 9)],
+        [("b", 0, 3, 2), ("c", 0, 4, 2), ("d", 7, 3, 2), ("e", 7, 4, 2), ("a", 3.5, 2, 2), ("f", 3.5, 5, 2)],
+        [("a", 0, 2, 9), *((text, index // 2 * 3.5, 3 + index % 2, 2) for index, text in enumerate("bcdefg"))],
+        [("c", 1, 3), ("d", 5, 2.95), ("a", 1, 2), ("b", 5, 2.05)],
+        [("ב", 1, 2), ("א", 5, 2)],
+    ],
+    ids=["stack", "overlaps", "columns", "right first", "wide lines", "centered lines", "three", "labels", "Hebrew"],
+)
+def test_boxes_are_read_as_they_stand(boxes):
+    text, _ = read_slide(lambda slide: [add_box(slide.shapes, *box) for box in boxes])
+    assert text.split() == sorted(box[0] for box in boxes if box[0])
+
+
+def test_hidden_shapes_are_left_out_with_a_notice():
+    def fill(slide):
+        add_box((group := slide.shapes.add_group_shape()).shapes, "8 euros")
+        for shape in (group, add_box(slide.shapes, "9 euros")):
+            shape.element.xpath(".//p:cNvPr")[0].set("hidden", "1")
+        add_box(slide.shapes, "12 euros")
+
+    assert read_slide(fill) == ("12 euros", ["hidden shapes of PowerPoint files"])
+
+
+def test_links_keep_their_addresses():
+    def fill(slide):
+        add_box(slide.shapes, "Terms").text_frame.paragraphs[0].runs[0].hyperlink.address = "https://example.org/terms"
+        add_box(slide.shapes, "Order", top=3).click_action.hyperlink.address = "https://example.org/order"
+        add_box(slide.shapes, "Back", top=4).click_action.target_slide = slide
+
+    assert read_slide(fill)[0] == "[Terms](https://example.org/terms)\nOrder\nhttps://example.org/order\nBack"
+
+
+def test_chart_may_count_its_days_from_1904():
+    def fill(slide):
+        add_chart(slide)
+        slide.shapes[-1].chart.element.find("{*}date1904").set("val", "1")
+
+    assert "| 2030-05-02 | 25% |" in read_slide(fill)[0]
+
+
+def test_conditions_of_an_odt_have_their_last_results():
+    body = """
+    <text:p>Pets are <text:hidden-text text:string-value="not " text:is-hidden="false"/>allowed<text:hidden-text
+      text:is-hidden="true"> on Sundays</text:hidden-text>.<text:hidden-paragraph text:is-hidden="false"/></text:p>
+    <text:p>The fee is 5.<text:span><text:hidden-paragraph text:is-hidden="true"/></text:span></text:p>
+    <text:section text:display="condition" text:is-hidden="true"><text:p>Smoking is fine.</text:p></text:section>
+    <text:section text:display="condition"><text:p>Keys are at the desk.</text:p></text:section>
+    """
+    (input_file,), lines = read("a.odt", create_odt(body, ""))
+    assert [line.event["content"] for line in lines] == ["Pets are not allowed.", "Keys are at the desk."]
+    assert list(input_file.skipped) == ["hidden texts of OpenDocument files"]
 
 
 STYLES = """
