@@ -55,7 +55,7 @@ def find_missing_extra(extra: str, feature: str) -> Problem | None:
     packages = [package for module, package in EXTRAS[extra].items() if not _has_module(module)]
     if not packages:
         return None
-    # Not `pip install 'memql[mcp]'`: the package of that name on PyPI is somebody else's.
+    # Not `pip install 'memql[mcp]'`: MemQL isn't on PyPI, where anybody could take that name.
     if _has_module("pip"):
         command = [sys.executable, "-m", "pip", "install", *packages]
     else:  # environments that uv creates have no pip

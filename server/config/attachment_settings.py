@@ -9,8 +9,8 @@ class TranscriptionSettings(BaseModel):
     model_config = ConfigDict(frozen=True, extra="forbid")
 
     model: str = ""
-    """Model that transcribes recordings without a transcript, such as whisper-1. They are then sent to its API. Empty:
-    none is read."""
+    """Model that transcribes recordings without a transcript, such as gpt-transcribe. They are then sent to its API.
+    Empty: none is read."""
     base_url: str = ""
     """Its API; any that is compatible with OpenAI's. Default: `llm.base_url`, with that one's key. Another key is read
     from the variable MEMQL_TRANSCRIPTION_KEY."""

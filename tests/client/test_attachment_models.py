@@ -60,7 +60,7 @@ def test_the_settings_of_the_guide_name_both_models(tmp_path):
     (example,) = read_examples("guides/voice-and-pictures.md")
     (tmp_path / "memql.toml").write_text(example)
     readers = create_attachment_readers(load_settings({}, {}, tmp_path).settings, SystemClock(), {})
-    assert [(reader.kind, reader.model) for reader in readers] == [("audio", "whisper-1"), ("image", "gemma3")]
+    assert [(reader.kind, reader.model) for reader in readers] == [("audio", "gpt-transcribe"), ("image", "gemma3")]
 
 
 def list_readings(user):
