@@ -16,6 +16,7 @@ from server.auth.credential_database import CredentialDatabase
 FORMAT = 1
 _TYPE = "memql-erasure+jwt"
 _NOT_COVERED = "backups, exports, and copies that have left the server"
+_FRAGMENTS = "fragments in the files of graphs, since the server's allocator doesn't clear new memory"
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,8 +52,9 @@ class ReceiptKey:
     def public_pem(self) -> str:
         return self._key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo).decode()
 
-    def sign(self, claims: ErasureClaims) -> str:
-        payload = {"format": FORMAT, **asdict(claims), "not_covered": _NOT_COVERED}
+    def sign(self, claims: ErasureClaims, *, may_leave_fragments: bool) -> str:
+        not_covered = f"{_NOT_COVERED}; {_FRAGMENTS}" if may_leave_fragments else _NOT_COVERED
+        payload = {"format": FORMAT, **asdict(claims), "not_covered": not_covered}
         return jwt.encode(payload, self._key, "EdDSA", {"typ": _TYPE})
 
 

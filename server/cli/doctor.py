@@ -23,7 +23,7 @@ def doctor(
     ] = None,
     output_format: FormatOption = "table",
 ) -> None:
-    """Check settings, models, disk, permissions, keys, access, backups, proxy and etcd, and say what to do.
+    """Check settings, models, disk, permissions, keys, access, backups, erasure, proxy and etcd, and say what to do.
 
     Run it as the server's user, with its settings and variables. It changes no data, and a server may be running. A
     model behind an API is called once.
@@ -54,7 +54,7 @@ def _run_checks(settings: "Settings", url: str | None) -> "Iterator[tuple[str, F
         "permissions": files.check_permissions, "keys": files.check_keys, "tenants": files.check_tenants,
         "backups": files.check_backups, "embedder": models.check_embedder, "languages": languages.check_languages,
         "parser": models.check_parser, "language model": models.check_language_model, "etcd": cluster.check_etcd,
-        "archive": cluster.check_archive,
+        "archive": cluster.check_archive, "erasure": files.check_erasure,
     }  # fmt: skip
     runs = {name: partial(check, settings) for name, check in checks.items()}
     if url:

@@ -36,11 +36,13 @@ PREVIEW_QUERY = f"""
         }}
     }}
 """
+_FRAGMENTS_FIELD = "mayLeaveFragments"
+"""Servers before 0.5.0 don't have it."""
 ERASE_MUTATION = f"""
     mutation ($input: EraseInput!) {{
         answer: erase(input: $input) {{
             __typename ... on Error {{ problems {{ code message place hint }} }}
-            ... on ErasePayload {{ position ids unpurgedPlaces remaining {{ {PREVIEW_FIELDS} }} }}
+            ... on ErasePayload {{ position ids unpurgedPlaces {_FRAGMENTS_FIELD} remaining {{ {PREVIEW_FIELDS} }} }}
         }}
     }}
 """
@@ -153,6 +155,7 @@ class _Erasure:
     position: int = 0
     remaining: Mapping[str, Any] | None = None
     unpurged_places: Sequence[str] = ()
+    may_leave_fragments: bool = False
 
 
 async def _find_imported_items(client: "Client", files: list[str], options: "ReadOptions") -> "list[str] | Refusal":
@@ -176,8 +179,11 @@ async def _erase_all(
     from memql.errors import Refusal
     from server.graphql_calls import parse_refusal
 
+    mutation = SIGNED_ERASE_MUTATION if receipt else ERASE_MUTATION
     while True:
-        response = await client.execute(SIGNED_ERASE_MUTATION if receipt else ERASE_MUTATION, input=input_)
+        response = await client.execute(mutation, input=input_)
+        if isinstance(response, Refusal) and _FRAGMENTS_FIELD in str(response):
+            response = await client.execute(mutation.replace(_FRAGMENTS_FIELD, ""), input=input_)
         if isinstance(response, Refusal):
             return response
         payload = response["answer"]
@@ -188,6 +194,7 @@ async def _erase_all(
             _append_text(receipt, f"{payload['signedReceipt']}\n")
         erasure.position, erasure.remaining = payload["position"], payload["remaining"]
         erasure.unpurged_places = payload["unpurgedPlaces"]
+        erasure.may_leave_fragments = payload.get(_FRAGMENTS_FIELD, False)
         if erasure.remaining["isEmpty"] or not payload["ids"]:
             return erasure
 
@@ -244,4 +251,6 @@ def _print_notes(erasure: _Erasure) -> ExitCode:
             f"note: the content may be left in {', '.join(erasure.unpurged_places)}; the server continues to remove "
             "it. Only you can delete `evidence`, the copies of damaged files in the tenant's directory"
         )
+    if erasure.may_leave_fragments:
+        print_note("note: fragments may stay in a graph's file; `memql doctor` on the server says how to prevent that")
     return ExitCode.PARTLY if erasure.unpurged_places or has_forbidden_items else ExitCode.OK

@@ -1,4 +1,4 @@
-"""Check the data directory: its disk, its permissions, its keys, its journals and its backups."""
+"""Check the data directory: its disk, its permissions, its keys, its journals, its erasures and its backups."""
 
 import os
 import shlex
@@ -12,6 +12,7 @@ from engine.clock import SystemClock
 from engine.journal.journal import JOURNAL_READ_ERRORS
 from engine.journal.recovery import JournalDamage, inspect_journal
 from engine.journal.rollback import ROLLBACK
+from engine.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
 from engine.refusals import RefusedError
 from engine.tenant.tenant_source import TENANT_NAME
 from server.auth.credential_database import KEYS_FILE, SECRET_FILE
@@ -118,6 +119,13 @@ def check_tenants(settings: Settings) -> Iterator[Finding]:
         yield Finding("ok", f"{settings.data} has none yet")
     elif intact_count:
         yield Finding("ok", f"the newest records of {intact_count:,} of {len(directories):,} tenants are intact")
+
+
+def check_erasure(settings: Settings) -> Iterator[Finding]:
+    if is_new_memory_cleared():
+        yield Finding("ok", "no freed memory gets into the files of graphs")
+    else:
+        yield Finding("warning", UNCLEARED_MEMORY, CLEARING_ADVICE)
 
 
 def check_backups(settings: Settings) -> Iterator[Finding]:

@@ -28,6 +28,7 @@ from engine import tracing
 from engine.clock import Clock, create_ulid
 from engine.embedding.contract import Embedder
 from engine.environment import Environment
+from engine.projections.graph.allocator import CLEARING_ADVICE, UNCLEARED_MEMORY, is_new_memory_cleared
 from engine.tenant.registry import TenantRegistry
 from server.auth.authenticator import Authenticator
 from server.auth.end_users import END_USER_HEADER, PRINCIPAL_HEADER
@@ -122,6 +123,8 @@ def make_app(
         # Reads that wait for a position occupy a thread each, more than Python's default pool has.
         executor = ThreadPoolExecutor(settings.requests.threads, thread_name_prefix="read")
         asyncio.get_running_loop().set_default_executor(executor)
+        if not (in_process or is_new_memory_cleared()):
+            log.warning(UNCLEARED_MEMORY, hint=CLEARING_ADVICE)
         if settings.webhook_destinations and not in_process:
             webhooks.start()
         try:

@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING, Any
 import strawberry
 
 from engine.model import record_format
+from engine.projections.graph.allocator import is_new_memory_cleared
 from engine.read.read_options import ReadOptions
 from engine.tenant.tenant import Tenant
 from memql.errors import Refusal
@@ -61,6 +62,10 @@ class ErasePayload(Receipt):
         "Where the content may be left: `files`; `evidence`, copies of damaged files that only an operator can delete; "
         "in a cluster, `archive` and the names of other nodes. Empty if `waitUntilPurged` is false."
     )
+    may_leave_fragments: bool = field(
+        "Whether fragments of the content may be in a graph's file even if it is `purged`, since the server's "
+        "allocator doesn't clear new memory. `memql doctor` says what to do."
+    )
     remaining: ErasurePreview = field(
         "What the same request would do now. One request erases at most `limits.erased_items` selected items: repeat "
         "it until this is empty. It also lists items that stay although they may repeat what was erased."
@@ -95,10 +100,13 @@ async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
         if isinstance(remaining, Refusal):
             return remaining
     known_places = places if input_.wait_until_purged else None
-    signed_receipt = key.sign(_create_claims(context, input_, receipt, remaining, known_places)) if key else ""
+    signed_receipt, may_leave_fragments = "", not is_new_memory_cleared()
+    if key:
+        claims = _create_claims(context, input_, receipt, remaining, known_places)
+        signed_receipt = key.sign(claims, may_leave_fragments=may_leave_fragments)
     return ErasePayload(
         **receipt_fields(receipt), purged=input_.wait_until_purged and not places, unpurged_places=list(places),
-        remaining=remaining, signed_receipt=signed_receipt,
+        remaining=remaining, signed_receipt=signed_receipt, may_leave_fragments=may_leave_fragments,
         items=await context.read(
             lambda builder: load_items(builder, receipt.ids[:MAX_ITEMS], nested_fields(fields, "items")),
             ReadOptions(as_of=receipt.position, valid_at=None),

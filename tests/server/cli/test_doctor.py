@@ -24,7 +24,8 @@ def diagnose(data: Path, *settings: str) -> dict[str, list[str]]:
     assert result.exit_code == (ExitCode.FAILED if any(row["status"] == "problem" for row in rows) else ExitCode.OK)
     findings: dict[str, list[str]] = {}
     for row in rows:
-        if row["message"] != "this runs as root" and row["check"] != "disk":  # These depend on the machine.
+        # These depend on the machine.
+        if row["message"] != "this runs as root" and row["check"] not in ("disk", "erasure"):
             findings.setdefault(row["check"], []).append(f"{row['status']}: {row['message']}: {row['remedy']}")
     return findings
 
