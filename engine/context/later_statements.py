@@ -13,6 +13,7 @@ from numpy.typing import NDArray
 
 from engine.context.history import Histories, History
 from engine.context.messages import NEGATIONS, Sentence, find_terms
+from engine.read.edited_messages import rank_memories
 from engine.search.weights import LATER_WEIGHTS, SELECTION_WEIGHTS
 from engine.text.english import cues
 from engine.text.labels.labels import LASTING, TASKS, Act, to_signal
@@ -85,8 +86,11 @@ class Comparison:
                 yield LaterStatement(sentence, share)
 
     def select_later(self, earlier: Sentence) -> NDArray[np.bool_]:
-        time, root = earlier.message.order
-        is_later: NDArray[np.bool_] = (self._times > time) | ((self._times == time) & (self._roots > root))
+        time, rank, root = earlier.message.order
+        is_later: NDArray[np.bool_] = self._times > time
+        if len(ties := np.flatnonzero((self._times == time) & (self._roots != root))):
+            ranks = rank_memories(self._corpus.view, self._roots[ties])
+            is_later[ties] = (ranks > rank) | ((ranks == rank) & (self._roots[ties] > root))
         return is_later
 
     def read_signals(self, earlier: Sentence) -> dict[str, Any]:

@@ -20,6 +20,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.projections.texts.terms import ANALYZER, normalize_words
 from engine.projections.vectors.nearest import UnitVectors
 from engine.projections.vectors.projection import SENTENCES
+from engine.read.edited_messages import rank_memories
 from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
@@ -71,10 +72,10 @@ class Message(AnnotatedText):
         self.is_by_person = item.kind in ("Memory", "Event") and read_role(role or self.author) == "user"
         self.is_short = len(text) <= SHORT_MESSAGE_CHARACTERS
         self.is_section = is_section(item)
-        self.order: tuple[int, float] = (
-            (_BEFORE_ALL + item.stream, read_order(item)) if self.is_section else (item.valid_from, item.root)
+        self.order: tuple[int, float, int] = (
+            (_BEFORE_ALL + item.stream, read_order(item), 0) if self.is_section else (item.valid_from, 0, item.root)
         )
-        """Documents come first, each in its own order."""
+        """Documents come first, each in its own order. Of other messages, the reader puts the rank in the middle."""
         self.vector_state = 0
         """The `vector_state` of the reader that has labelled it."""
 
@@ -226,6 +227,10 @@ class MessageReader:
                 new.append(message := self._create_message(item, character))
                 message.vector_state = self.vector_state
             messages.append(message)
+        if unranked := [message for message in new if not message.is_section]:
+            ranks = rank_memories(self._view, np.array([message.item.root for message in unranked]))
+            for message, rank in zip(unranked, ranks.tolist(), strict=True):
+                message.order = message.item.valid_from, rank, message.item.root
         if self.classifier and (whole := [message for message in new if not message.is_cut]):
             for message, vectors in self._read_vectors(whole).items():
                 message.label_with_vectors(self.classifier, vectors)

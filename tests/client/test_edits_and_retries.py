@@ -53,6 +53,25 @@ def test_edit_keeps_its_place_in_time(ann):
     assert [event.valid_from.month for event in ann.conversation().events()] == [3, 1]
 
 
+@pytest.mark.parametrize(
+    ("first", "later", "outdated"),
+    [
+        ("I live in Porto.", "I moved to Lisbon.", "Porto"),
+        ("I work at Norda.", "I no longer work at Norda.", "works at"),
+        ("I work at Norda.", "I quit Norda.", "works at"),
+        ("Always answer in French.", "Always answer in German.", "French"),
+    ],
+)
+@pytest.mark.slow
+def test_edit_keeps_its_place_among_the_messages_of_one_call(ann, first, later, outdated):
+    ann.add([say(first, id="m1"), say(later, id="m2")])
+    facts = sorted(list_facts(ann))
+    assert outdated not in ann.context("Tell me a story").text
+    ann.add(say(first.replace(".", "!"), id="m1"))
+    assert sorted(list_facts(ann)) == facts
+    assert outdated not in ann.context("Tell me a story").text
+
+
 def test_answer_to_an_edited_question_is_discarded(ann):
     for city in ("Porto", "Lisbon"):
         ann.add([say(f"A hotel in {city}?", id="m1"), say(f"The Grand {city}.", "assistant")])

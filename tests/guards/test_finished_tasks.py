@@ -102,6 +102,8 @@ def test_edit_keeps_its_place_among_messages_of_one_call(ann, waits):
         ann.add(say(f"I spent £12 on lunch{end}", "m1"))
         assert (list_tasks(ann), [each.value for each in ann.amounts()]) == ([("Buy a crate", "done")], [14])
         assert "bought" in ann.tasks(status="done")[0].sentences[-1].text
+        context = ann.context("What about the crate?").text
+        assert context.find("need to buy") < context.find("bought")
 
 
 def test_edit_with_a_later_time_reopens_nothing(ann):

@@ -75,7 +75,7 @@ class Reconciler:
         by_memory: defaultdict[int, list[DerivedItem]] = defaultdict(list)
         for item in derived:
             by_memory[item.sources[0].turn.sequence].append(item)
-        predecessors = {}
+        predecessors: dict[str, Predecessor] = {}
         for memory, items in by_memory.items():
             unknown = {item.key for item in items if item.key not in stored_keys or self._find_correction(memory)}
             if unknown:

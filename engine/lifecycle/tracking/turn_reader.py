@@ -17,7 +17,7 @@ from engine.model.state import ItemState
 from engine.model.time_zones import prefer_zone
 from engine.projections.columns.shared_access import isin_sorted
 from engine.projections.columns.visibility import Numbers
-from engine.read.edited_messages import rank_memories, sort_memories
+from engine.read.edited_messages import sort_memories
 from engine.read.read_view import ReadView
 from engine.read.time_zones import read_time_zone
 from engine.refusals import unwrap
@@ -117,15 +117,13 @@ class TurnReader:
         turns = {
             dense: turn for dense in readings if (turn := self._turns.get(dense)) and turn.reading == readings[dense]
         }
-        messages = self._messages.read([item.dense for item in items if item.dense not in turns])
-        ranks = rank_memories(self._view, np.array([each.item.root for each in messages])).tolist() if messages else []
-        for message, rank in zip(messages, ranks, strict=True):
+        for message in self._messages.read([item.dense for item in items if item.dense not in turns]):
             item = message.item
             time = prefer_zone(local_time(item), self._zone)
             turns[item.dense] = turn = Turn(
                 item.id, message, time, item.root, item.stream, message.is_by_person,
                 partial(self._read_previous, item), partial(self._read_vectors, message), readings[item.dense],
-                partial(self._read_reply, item), rank,
+                partial(self._read_reply, item), int(message.order[1]),
             )  # fmt: skip
             if _measure_turn(turn) <= _CACHED_CHARACTERS:
                 self._turns[item.dense] = turn

@@ -101,11 +101,39 @@ def _record_fact(
         view.add_events(created.events)
         fact = view.item(created.ids[0])
         assert fact
-    for rival in others:
+    ending_events = [event for time, event in endings if time == asserted_at]
+    later = _find_told_later(view, command, [*others, *ending_events], asserted_at)
+    for rival in (each for each in others if each not in later):
         if rival.valid_from <= asserted_at and start < rival.valid_to and ends(view, claim, rival.properties):
             end_fact(view, rival, start, fact, resume_at=end)
-    _end_by_successor(view, view.item_by_root(fact.root), claim, asserted_at, next_end, endings)
+    if successor := next((it for it in later if it in ending_events or ends(view, it.properties, claim)), None):
+        end_fact(view, view.item_by_root(fact.root), asserted_at, successor)
+    else:
+        _end_by_successor(view, view.item_by_root(fact.root), claim, asserted_at, next_end, endings)
     return view.item_by_root(fact.root)
+
+
+def _find_told_later(
+    view: DecisionView, command: RememberFact, rivals: Sequence[ItemState], asserted_at: int
+) -> list[ItemState]:
+    """For the fact of an edited message, return the rivals that later messages of the same time tell."""
+    sources = (link.target.id for link in command.links if link.kind == "DERIVED_FROM" and link.target.id)
+    event = next(map(view.item, sources), None) if rivals else None
+    if event is None or event.kind != "Event" or (first := _find_first_version(view, event.root)) == event.root:
+        return []
+    return [
+        rival
+        for rival in rivals
+        for link in read_sources(view, rival)
+        if read_assertion(link.properties) == asserted_at and not view.item_by_root(link.target).retired
+        if _find_first_version(view, link.target) > first
+    ]
+
+
+def _find_first_version(view: DecisionView, event: int) -> int:
+    while (earlier := min(neighbours(view, "SUPERSEDES", event), default=event)) < event:
+        event = earlier
+    return event
 
 
 def _find_successor(
