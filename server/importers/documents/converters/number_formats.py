@@ -90,7 +90,7 @@ def _fill_groups(number: Decimal, section: str) -> str:
     """
     tokens = list(_GROUP_TOKEN.finditer(section))
     places = "".join(token[3] or "" for token in tokens)
-    is_quantity = places.endswith("#0") or any(token[4] and token[4] not in "-+() :" for token in tokens)
+    is_quantity = re.search("#+0$", places) or any(token[4] and token[4] not in "-+() :" for token in tokens)
     if is_quantity or number != number.to_integral_value():
         return ""
     digits = f"{number:.0f}".zfill(len(places.lstrip("#?"))).rjust(len(places))
