@@ -10,7 +10,7 @@ from tests.harness.servers.opened_directory import SETTINGS, forked_program
 from tests.system.documentation.test_readme import find_missing_line
 
 READERS = {
-    "agent": (("guides/agent.md", "reference/python.md"), 7),
+    "agent": (("guides/agent.md", "reference/python.md"), 8),
     "provenance": (("guides/provenance.md",), 3),
     "documents": (("guides/documents.md",), 2),
     "own graph": (("guides/own-graph.md",), 2),
