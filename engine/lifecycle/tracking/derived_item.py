@@ -3,8 +3,10 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
+from functools import cached_property
 
 from engine.model.tracked_items import Sort
+from engine.text.corrections import join_words
 from engine.tracking.amounts.amount import TrackedAmount, TrackedGoal
 from engine.tracking.amounts.quantities import format_amount, is_currency
 from engine.tracking.tasks.task import TrackedTask
@@ -15,7 +17,7 @@ from memql.types.values import Value
 _MAX_QUOTED_CHARACTERS = 300
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True)
 class DerivedItem:
     """An item as it follows from its sources. A property that is None is removed."""
 
@@ -28,6 +30,11 @@ class DerivedItem:
     def key(self) -> str:
         """What names it as long as its first words stay, whatever is said later."""
         return f"{self.sort}:{self.sources[0].turn.id}/{self.sources[0].start}"
+
+    @cached_property
+    def words(self) -> str:
+        """Those with which it begins, without case and punctuation."""
+        return join_words(self.sources[0].text)
 
 
 def describe_task(task: TrackedTask) -> DerivedItem:

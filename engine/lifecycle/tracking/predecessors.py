@@ -43,10 +43,10 @@ class Predecessor:
 
     def matches(self, item: DerivedItem) -> bool:
         has_same_text = self.text == item.properties.get("text", item.properties["title"])
-        return (self.is_origin and has_same_text) or _differ_by_typos(self.words, _read_words(item))
+        return (self.is_origin and has_same_text) or _differ_by_typos(self.words, item.words)
 
     def measure_distance(self, item: DerivedItem) -> tuple[int, int]:
-        return OSA.distance(self.words, _read_words(item)), abs(self.link.start - item.sources[0].start)
+        return OSA.distance(self.words, item.words), abs(self.link.start - item.sources[0].start)
 
 
 def find_predecessors(view: ReadView, items: Sequence[DerivedItem]) -> dict[str, Predecessor]:
@@ -64,7 +64,7 @@ def find_predecessors(view: ReadView, items: Sequence[DerivedItem]) -> dict[str,
 def has_words(memory: ItemState, item: DerivedItem) -> bool:
     """Return whether a memory has an item's title, or the words with which it begins."""
     text, title = (join_words(str(each or "")) for each in (memory.properties.get("text"), item.properties["title"]))
-    return max(partial_ratio(title, text), partial_ratio(_read_words(item), text)) >= _MIN_QUOTE_RATIO
+    return max(partial_ratio(title, text), partial_ratio(item.words, text)) >= _MIN_QUOTE_RATIO
 
 
 def _read_linked_items(view: ReadView, memories: Sequence[int], sort: str) -> Iterator[Predecessor]:
@@ -81,10 +81,6 @@ def _read_linked_items(view: ReadView, memories: Sequence[int], sort: str) -> It
         old = Predecessor(item, SentenceLink(relation, start, end), words, text)
         if old.is_origin or item.retired:
             yield old
-
-
-def _read_words(item: DerivedItem) -> str:
-    return join_words(item.sources[0].text)
 
 
 def _differ_by_typos(one: str, other: str) -> bool:
