@@ -2,8 +2,9 @@
 
     ./run train pleas [--languages] [--write]
 
-For English it uses `training/plea_chats/tuning.jsonl`. For other languages it uses `languages.jsonl` beside that, and
-`training/language_chats/tuning.jsonl`. Each chat is mixed with two others, so that there is more to choose from.
+For English it uses `training/plea_chats/tuning.jsonl` and the chats of `plea_parts.py`. For other languages it uses
+`languages.jsonl` beside that, and `training/language_chats/tuning.jsonl`. Each chat is mixed with two others, so that
+there is more to choose from.
 """
 
 import argparse
@@ -28,10 +29,12 @@ from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.time_expressions import DAY
 from engine.tracking.turns import PhraseModel
+from training.plea_parts import compose_chats
 from training.vectors import open_embedder
 from training.weights import write_table
 
 _OTHER_CHATS, _HITS = 2, 10
+_COMPOSED_CHATS = 210
 _REGULARIZATION = 0.3
 _CONSTANTS = ("bias", "unknown", "ahead")
 _UNMARKED = 0.3
@@ -139,7 +142,7 @@ def read_matter_choices(chat: WrittenChat, model: PhraseModel) -> Iterator[Choic
         if told and any(each.signals["words"] for each in candidates if each.message in told):
             # The same plea, if its matter had never been told.
             rest = [each for each in candidates if each.message not in told]
-            yield Choice([each.signals for each in rest], [index == 0 for index in range(len(rest))], _UNMARKED)
+            yield Choice([each.signals for each in rest], ["unknown" in each.signals for each in rest], _UNMARKED)
 
 
 def read_related_choices(chat: WrittenChat, model: PhraseModel) -> Iterator[Choice]:
@@ -208,9 +211,9 @@ def main() -> None:
     if options.languages:
         tables = fit_tables([*read_chats("languages"), *read_local_sessions()], open_model("multilingual"), "LOCAL_")
     else:
-        tables = fit_tables(read_chats("tuning"), open_model("minilm"), "")
+        tables = fit_tables([*read_chats("tuning"), *compose_chats(_COMPOSED_CHATS)], open_model("minilm"), "")
     for table, fitted in tables.items():
-        print(table, *(f"{name:28}{weight:6.1f}" for name, weight in fitted.items()), "", sep="\n")
+        print(table, *(f"{name:36}{weight:6.1f}" for name, weight in fitted.items()), "", sep="\n")
         if options.write:
             write_table(Path(weights.__file__), table, fitted)
 

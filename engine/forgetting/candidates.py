@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from functools import cached_property
 
 from engine.forgetting.chat import (
-    MAX_COMPARED,
     Archive,
     Chat,
     ChatMessage,
@@ -20,6 +19,7 @@ from engine.forgetting.chat import (
     read_sitting,
     read_terms,
     remove_plea_words,
+    select_compared,
 )
 from engine.forgetting.pleas import Plea, normalize
 from engine.text.annotated_text import AnnotatedSentence
@@ -66,14 +66,43 @@ class Candidates:
         lead = "" if words.KEEPING.search(self.plea.leads[0]) else self.plea.leads[0]  # "Keep the trip, but …"
         return remove_plea_words(" ".join([*named, lead, self._clauses]))
 
-    def __iter__(self) -> Iterator[Candidate]:
-        yield Candidate({"unknown": 1, "unknown, if named": bool(self.topic)})
-        yield Candidate(self._read_ahead_signals(), is_ahead=True)
+    @cached_property
+    def _context(self) -> list[str]:
+        """The sentences of the plea's message, without what the person wants kept."""
+        keeps_lead = words.KEEPING.search(self.plea.leads[0])
+        return [
+            self._clauses if keeps_lead and it in self.plea.sentences else it.text for it in self.message.statements
+        ]
+
+    @cached_property
+    def _told_before(self) -> list[AnnotatedSentence]:
+        """The statements of the plea's message that precede it."""
         first = self.plea.sentences[0].number
-        for sentence in self.message.statements[:MAX_COMPARED]:
-            if sentence not in self.own and sentence.number < first:
-                signals = self._read_signals(self.message, sentence, ())
-                yield Candidate(signals | {"same message": 1}, self.message, sentence)
+        return [it for it in select_compared(self.message, self.topic) if it.number < first and it not in self.own]
+
+    def _is_telling(self, sentence: AnnotatedSentence) -> bool:
+        """Return whether a sentence tells something of a person, unlike "That helps" or "I regret it"."""
+        is_remark = Act.FORGET in self._model.classify(sentence.text)
+        text = normalize(sentence.text)
+        return not (is_remark or words.REGRET.search(text)) and bool(words.SPEAKER.search(text))
+
+    def __iter__(self) -> Iterator[Candidate]:
+        ahead = self._read_ahead_signals()
+        # After a statement, a bare "this" or "that" means that one, however much graver an earlier secret is.
+        is_bare = not (self.topic or ahead["ahead, by its words"])
+        means_previous = (
+            is_bare and not ahead["ahead, after a colon"] and any(map(self._is_telling, self._told_before[-1:]))
+        )
+        if not means_previous:
+            yield Candidate({"unknown": 1, "unknown, if named": bool(self.topic)})
+            yield Candidate(ahead, is_ahead=True)
+        for sentence in self._told_before:
+            signals = self._read_signals(self.message, sentence, ())
+            yield Candidate(signals | {"same message": 1}, self.message, sentence)
+        if not means_previous:
+            yield from self._list_earlier()
+
+    def _list_earlier(self) -> Iterator[Candidate]:
         sitting = [each for each in self.sitting if each.speaker is Speaker.OWNER and each.statements]
         last = [each for each in self._archive.read_last(self.message) if each.speaker is Speaker.OWNER][::-1]
         found = self._archive.search(self.topic, self.message) if self.topic else ()
@@ -83,7 +112,7 @@ class Candidates:
             place["first"] = message in sitting[-1:] and bool(words.FIRST.search(self._text))
             replies = find_replies(self.read_chat(message), message)
             reply = [sentence for each in replies for sentence in each.statements][:_REPLY_SENTENCES]
-            for sentence in message.statements[:MAX_COMPARED]:
+            for sentence in select_compared(message, self.topic):
                 yield Candidate(self._read_signals(message, sentence, reply) | place, message, sentence)
 
     def read_chat(self, message: ChatMessage) -> Chat:
@@ -121,7 +150,7 @@ class Candidates:
         self, message: ChatMessage, sentence: AnnotatedSentence, reply: Sequence[AnnotatedSentence]
     ) -> dict[str, float]:
         model, topics, labels = self._model, [self.topic] if self.topic else [], self._model.classify(sentence.text)
-        context = list_texts(each for each in self.message.statements if each is not sentence)
+        context = self._context
         is_own = message is self.message
         return {
             "meaning": compare(model, topics, [sentence.text]),
@@ -131,11 +160,11 @@ class Candidates:
             "meaning of the message": 0 if is_own else compare(model, context, [sentence.text]),
             "words of the message": 0
             if is_own
-            else measure_overlap(join_terms(self.message.statements), read_terms(sentence.text)),
+            else measure_overlap(read_terms(" ".join(context)), read_terms(sentence.text)),
             "secret": measure_secrecy(model, [sentence]),
             "secret in the reply": measure_secrecy(model, reply or [sentence]),
             "confided": bool(words.CONFIDING.search(normalize(message.text.text))),
-            "length": math.log(min(len(read_terms(sentence.text)), 8)),
+            "length": math.log(min(max(len(read_terms(sentence.text)), 3 * self._is_telling(sentence)), 8)),
             "request": max(sentence.is_question, labels.find_max(Ask)),
             "lasting": labels.find_max((Act.ABOUT, Act.TASTE, Act.INSTRUCTION, Subject.FOOD)),
         }
@@ -147,9 +176,14 @@ class Candidates:
     def _read_ahead_signals(self) -> dict[str, float]:
         first = self.plea.sentences[0].number
         following = [each for each in self.message.statements if each.number >= first]
+        is_announced = bool(words.AHEAD.search(normalize(self.message.text.text)))
         return {
             "ahead": 1,
-            "ahead, by its words": bool(words.AHEAD.search(normalize(self.message.text.text))),
+            "ahead, by its words": is_announced,
+            "ahead, as this before a statement": bool(words.THIS.search(self._clauses))
+            and not (self.topic or self._told_before)
+            and any(self._is_telling(each) for each in following[:2] if each not in self.own),
+            "ahead, with nothing": not (is_announced or following),
             "ahead, after a colon": any(":" in each.text for each in self.plea.sentences),
             "ahead, as this": bool(words.THIS.search(self._clauses) or words.OFF_THE_RECORD.search(self._clauses)),
             "ahead, with more": any(each not in self.own for each in following),

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence, Set
 from dataclasses import dataclass
 from enum import Enum, auto
 from functools import cache, cached_property
+from heapq import nlargest
 from itertools import pairwise, takewhile
 from typing import Protocol, TypeAlias
 
@@ -12,12 +13,14 @@ import numpy as np
 from engine.context.messages import NEGATIONS, find_terms
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.english import pleas as words
+from engine.text.labels.labels import Act
 from engine.tracking.turns import PhraseModel
 
 MAX_COMPARED = 40
 """Sentences of a text whose vectors are computed. Those of a longer one are compared by their words."""
 SITTING = 3 * 3_600_000_000
 """Microseconds without a message after which "that" and "this chat" no longer reach back."""
+_PERSONAL = Act.HEALTH, Act.ABOUT, Act.CHANGE, Act.EVENT, Act.AMOUNT
 _STEM = 5
 _USUAL_COSINE, _COSINE_OF_WORDS, _USUAL_SECRECY = 0.15, 0.4, 0.3
 
@@ -93,6 +96,27 @@ def measure_secrecy(model: PhraseModel, sentences: Iterable[AnnotatedSentence]) 
     """Return how much any of the sentences is like those that people regret."""
     texts = list_texts(sentences)
     return compare(model, texts, words.SECRETS) if model.classifier else _USUAL_SECRECY
+
+
+def measure_common_secrecy(model: PhraseModel, texts: Sequence[str], others: Sequence[str]) -> float:
+    """Return how much both sides are like the same kind of secret, as a drug and its illness are."""
+    if model.classifier is None:
+        return compare(model, texts, others)
+    first, second = ((model.embed(each) @ model.embed(words.SECRETS).T).max(axis=0) for each in (texts, others))
+    return float(np.minimum(first, second).max())
+
+
+def select_compared(message: ChatMessage, topic: str) -> list[AnnotatedSentence]:
+    """Return the statements of a message that get a vector. Of a long one, these have the words of the topic, or else
+    are likeliest to tell of the writer."""
+    if len(message.statements) <= MAX_COMPARED:
+        return message.statements
+    terms = read_terms(topic)
+
+    def rank(each: AnnotatedSentence) -> tuple[float, float]:
+        return measure_overlap(terms, read_terms(each.text)), each.labels.find_max(_PERSONAL)
+
+    return sorted(nlargest(MAX_COMPARED, message.statements, key=rank), key=lambda each: each.number)
 
 
 def measure_overlap(terms: Set[str], others: Set[str]) -> float:

@@ -8,7 +8,7 @@ import math
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from engine.forgetting.anchor import Anchor
+from engine.forgetting.anchor import Anchor, Place
 from engine.forgetting.candidates import Candidate, Candidates
 from engine.forgetting.chat import (
     MAX_COMPARED,
@@ -42,7 +42,7 @@ _NAMED, _RECENT = 0.3, 2 * DAY
 _CERTAIN_PLEA = 0.8
 """Below this, nothing is hidden before the assistant has replied."""
 _REPLY_CHARACTERS, _FICTION_MESSAGES = 300, 8
-_SECOND_MATTER = 0.3
+_SECOND_MATTER = 0.15
 """The probability from which a further candidate is part of the matter."""
 _SEARCHED_SENTENCES, _SAME_NOTE = 5, 0.5
 """Sentences of a matter for which notes are searched, and the cosine from which one is about the same."""
@@ -60,11 +60,17 @@ class Matter:
     is_open: bool = False
     is_everything: bool = False
     guesses: dict[ChatMessage, list[AnnotatedSentence]] = field(default_factory=dict)
-    """What a clear plea may be about, if nothing but the plea itself was found."""
+    """What else a clear plea may be about."""
 
     def add(self, message: ChatMessage, sentences: Sequence[AnnotatedSentence]) -> None:
         if found := {*self.sentences.get(message, ()), *sentences}:
             self.sentences[message] = sorted(found, key=lambda each: each.number)
+
+    def add_places(self, related: Sequence[Place], near: Sequence[Place]) -> None:
+        for message, sentence in related:
+            self.add(message, [sentence])
+        for message, sentence in near:
+            self.guesses.setdefault(message, []).append(sentence)
 
 
 def is_possible(plea: Plea) -> bool:
@@ -176,22 +182,22 @@ def _add_earlier(
     """Add the likely candidates with what is about the same."""
     named = [each.message for each, _ in ranked if each.message and each.signals["words"]]
     for each, share in ranked:
-        if (
-            each.message
-            and each.sentence
-            and (each is best or (share >= _SECOND_MATTER and _may_hide(each.sentence, model)))
-        ):
+        if not (each.message and each.sentence and (each is best or share >= _SECOND_MATTER)):
+            continue
+        if each is best or (_is_named(each) and _may_hide(each.sentence, model)):
             anchor = Anchor(each.message, each.sentence, candidates.read_chat(each.message), candidates.topic, model)
-            for message, sentence in anchor.find_related(named, candidates.message, candidates.plea):
-                matter.add(message, [sentence])
+            matter.add_places(*anchor.find_related(named, candidates.message, candidates.plea))
+        else:
+            matter.add_places((), [(each.message, each.sentence)])
     share = sum(share for each, share in ranked if each.message in matter.sentences)
     # Months of talk have many secrets, so an old one must be named.
-    is_named = (
-        best.signals["words of the reply"]
-        or max(best.signals["meaning"], best.signals["meaning of the reply"]) >= _NAMED
-    )
     is_recent = best.message is not None and candidates.message.time - best.message.time <= _RECENT
-    matter.is_clear &= share >= _CLEAR_MATTER and bool(is_named or is_recent)
+    matter.is_clear &= share >= _CLEAR_MATTER and (is_recent or _is_named(best))
+
+
+def _is_named(candidate: Candidate) -> bool:
+    signals = candidate.signals
+    return bool(signals["words of the reply"]) or max(signals["meaning"], signals["meaning of the reply"]) >= _NAMED
 
 
 def _may_hide(guess: AnnotatedSentence, model: PhraseModel) -> bool:
@@ -209,9 +215,8 @@ def _add_following(matter: Matter, message: ChatMessage, plea: Plea, chat: Chat,
     teller = message if told else next((each for each in following if each.time - message.time <= SITTING), None)
     if teller is not None:
         anchor = max((told or teller.statements)[:MAX_COMPARED], key=lambda each: measure_secrecy(model, [each]))
-        for each, sentence in Anchor(teller, anchor, chat, "", model).find_related((), None, plea):
-            if each is not message or sentence.number >= first:
-                matter.add(each, [sentence])
+        found = Anchor(teller, anchor, chat, "", model).find_related((), None, plea)
+        matter.add_places(*([it for it in each if it[0] is not message or it[1].number >= first] for each in found))
 
 
 def _is_rule(plea: Plea, model: PhraseModel) -> bool:
