@@ -13,6 +13,8 @@ from engine.embedding.contract import Embedder
 from engine.environment import Environment
 from engine.lifecycle.insights.reconciliation import InsightChange
 from engine.lifecycle.insights.updater import InsightUpdater
+from engine.lifecycle.themes.communities import find_communities
+from engine.lifecycle.themes.memory_graph import MemoryGraph
 from engine.lifecycle.themes.theme_text import find_quotes, informative_words
 from engine.lifecycle.themes.theme_title import select_title_phrases
 from engine.limits import Limits
@@ -332,3 +334,9 @@ def test_the_worker_updates_themes_after_enough_memories(open_world: Callable[..
     for text in SUBJECTS["choir"][:7]:
         world.write(RetireItem(id=ids[text]))
     wait_until(lambda: subjects(world.themes()) == ["boat", "greenhouse", "telescope"])
+
+
+def test_community_may_have_fallen_apart():
+    """The first two nodes were a community, and are now connected only by the third."""
+    graph = MemoryGraph(3, np.array([0, 1]), np.array([2, 2]), np.ones(2))
+    assert find_communities(graph, np.array([7, 8, 9]), np.array([7, 7, 0])).tolist() == [7, 7, 7]

@@ -47,7 +47,9 @@ def _optimize(graph: MemoryGraph, communities: Numbers) -> Numbers:
     resolution = 1 + (graph.count / _RESOLUTION_COUNT) ** 0.5
     quality = modularity(graph, communities, resolution)
     for _ in range(_MAX_ROUNDS):
-        start = dict(zip(map(str, connected.tolist()), communities[connected].tolist(), strict=True))
+        start = dict(
+            zip(map(str, connected.tolist()), _split_disconnected(graph, communities)[connected].tolist(), strict=True)
+        )
         _, result = leiden(edges, starting_communities=start, resolution=resolution, seed=_SEED)
         new_communities = np.arange(graph.count) + graph.count  # Nodes without edges are alone.
         new_communities[connected] = [result[str(node)] for node in connected.tolist()]
@@ -57,6 +59,18 @@ def _optimize(graph: MemoryGraph, communities: Numbers) -> Numbers:
             break
         communities, quality = new_communities, new_quality
     return communities
+
+
+def _split_disconnected(graph: MemoryGraph, communities: Numbers) -> Numbers:
+    """Return the connected parts of the communities. One falls apart if a memory in its middle is forgotten, and the
+    library panics if it has to start from that."""
+    is_inside = communities[graph.sources] == communities[graph.targets]
+    sources, targets, parts = graph.sources[is_inside], graph.targets[is_inside], np.arange(graph.count)
+    while (parts[sources] != parts[targets]).any():
+        np.minimum.at(parts, sources, parts[targets])
+        np.minimum.at(parts, targets, parts[sources])
+        parts = parts[parts]
+    return _normalize(parts)
 
 
 def _normalize(communities: Numbers) -> Numbers:
