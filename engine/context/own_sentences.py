@@ -18,6 +18,7 @@ from engine.text.english.statements import HEALTH
 from engine.text.gazetteer import ORGANIZATION
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import MIN_PROBABILITY, Act
+from engine.text.speakers import Authorship, judge_authorship, list_user_names
 
 _MAX_SENTENCES = 100
 """The likeliest sentences with a label that are read. More would fit into no prompt."""
@@ -41,20 +42,12 @@ def read_own_sentences(
 ) -> list[Sentence]:
     """Return those of the sentences in these rows that are the user's own, and meant as said. With an `act`, that
     label must not come from a quotation in them."""
-    entity = profile.entity.properties if profile else {}
-    aliases = entity.get("aliases")
-    # An import has the ID of its user as the author.
-    names = [
-        None,
-        history.corpus.view.scope.principal.id,
-        entity.get("name"),
-        *(aliases if isinstance(aliases, list) else ()),
-    ]
+    names = list_user_names(profile.entity if profile else None)
     return [
         sentence
         for sentence in history.read_sentences(rows)
         if sentence and sentence.message.item.domain != ORGANIZATION
-        if sentence.message.item.properties.get("author") in names and _is_stated(sentence, act)
+        if judge_authorship(sentence.message.item, names) is Authorship.OWN and _is_stated(sentence, act)
     ]
 
 

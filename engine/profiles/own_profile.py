@@ -4,8 +4,11 @@ Parts of this profile go into every prompt, whatever the question. So it has onl
 alias that somebody else chose makes an entity the principal's: others could otherwise write into these prompts.
 """
 
+from dataclasses import replace
+
 import numpy as np
 
+from engine.model.commands import Principal
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
 from engine.profiles.own_names import choose_own_entities, find_authored_events, find_own_names
@@ -14,18 +17,28 @@ from engine.projections.columns.visibility import Numbers
 from engine.read.lookup import find_entities
 from engine.read.read_view import ReadView
 from engine.text.gazetteer import to_entity_ref
-from engine.text.speakers import THE_USER, find_speaker, is_from_other, is_from_person
+from engine.text.speakers import THE_USER, find_speaker, is_from_other, is_from_person, list_user_names
 
 
 def read_own_profile(view: ReadView) -> Profile | None:
     """Return the profile of the principal; None if no entity is known to stand for it."""
+    entities = _find_user_entities(view)
+    return read_profile(view, entities, owner=view.scope.principal.id) if entities else None
+
+
+def find_user_names(view: ReadView, owner: str) -> list[str]:
+    """Return the names by which the profile knows an owner, for `judge_authorship`."""
+    own_view = replace(view, scope=replace(view.scope, principal=Principal(owner)))
+    return [name for entity in _find_user_entities(own_view) for name in list_user_names(entity)]
+
+
+def _find_user_entities(view: ReadView) -> list[ItemState]:
     principal = view.scope.principal.id
     # The second name is that of the same speaker in the organization's streams.
     unnamed = [*_find_own_entities(view, THE_USER), *_find_own_entities(view, f"{THE_USER} ({principal})")]
     events = find_authored_events(view, principal)
     own = {entity.root: entity for entity in (*_find_by_own_names(view, find_own_names(view, events)), *unnamed)}
-    entities = list(own.values()) or _find_only_author(view, events) or _find_named_entities(view, principal)
-    return read_profile(view, entities, owner=principal) if entities else None
+    return list(own.values()) or _find_only_author(view, events) or _find_named_entities(view, principal)
 
 
 def _find_by_own_names(view: ReadView, names: list[str]) -> list[ItemState]:

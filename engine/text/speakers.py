@@ -2,26 +2,64 @@
 
 import json
 import re
+from collections.abc import Collection, Mapping
+from enum import Enum, auto
 
 from engine.model.documents import (
     is_section,
 )
+from engine.model.events import ItemRecorded
+from engine.model.message_keys import is_client_key
 from engine.model.state import ItemState
+from engine.model.transcript import is_transcript_only
 from engine.text.english import read_words
 from engine.text.roles import ROLE_NAMES, read_role
 from memql.text.attachments import read_fields
+from memql.types.values import Value
 
 THE_USER = "the user"
 """The name of an owner's entity until they tell another one, and its alias afterwards."""
 
-_GENERIC_AUTHORS = read_words("words.speakers.generic_authors") | {*ROLE_NAMES, THE_USER}
+_STRANGERS = read_words("words.speakers.strangers")
+_GENERIC_AUTHORS = read_words("words.speakers.generic_authors") | _STRANGERS | {*ROLE_NAMES, THE_USER}
 _MIN_ACCOUNT_DIGITS = 3
 """Digits from which an author in one word is an account number."""
-_CLIENT_KEY = re.compile(r"[0-9a-f]{20}[-=][0-9a-f]{20}|own-[0-9a-f]{32}")
-"""The external keys that the clients give to the messages of `db.user`: see memql/client/event_keys.py."""
 _IS_USER_FIELD = "memql_is_user"
 """See memql/client/messages.py."""
+_GROUP_MEMBER = "no: a member of the group"
+"""What the server writes in place of that field's false: see engine/write/decide/group_members.py."""
 _UNNAMED = re.compile(rf"{THE_USER}(?: \(.+\))?", re.IGNORECASE)
+
+
+class Authorship(Enum):
+    OWN = auto()
+    OTHER = auto()
+    """Another person, an assistant or a tool."""
+    UNKNOWN = auto()
+    """A person with a name, of whom nobody has said whether it is the user."""
+
+
+def judge_authorship(message: ItemState, user_names: Collection[str] = ()) -> Authorship:
+    """Return whether an event or its memory is its owner's own message. Profiles, contexts, tracking and requests to
+    forget all ask this. `user_names` are those of `list_user_names`; without them, only the message itself counts."""
+    if not is_from_person(message) or is_from_other(message):
+        return Authorship.OTHER
+    author = str(message.properties.get("author") or "")
+    # A memory lacks the client's mark, by which "Guest" may be somebody else.
+    is_marked = is_from_owner(message) if message.kind == "Event" else not author
+    is_named = author.casefold() == message.owner.casefold() or author in user_names
+    is_account = bool(_read_author(message)) and find_speaker(message) in user_names
+    return Authorship.OWN if is_marked or is_named or is_account else Authorship.UNKNOWN
+
+
+def list_user_names(entity: ItemState | None) -> list[str]:
+    """Return the names of the entity that stands for a user."""
+    aliases = entity.properties.get("aliases") if entity else None
+    return (
+        list(map(str, [entity.properties.get("name"), *(aliases if isinstance(aliases, list) else ())]))
+        if entity
+        else []
+    )
 
 
 def find_author_name(event: ItemState) -> str | None:
@@ -44,9 +82,21 @@ def find_speaker(event: ItemState) -> str | None:
     return f"{THE_USER} ({account})" if account else THE_USER
 
 
-def is_from_person(event: ItemState) -> bool:
+def is_from_person(event: ItemState | ItemRecorded) -> bool:
     """Return whether a person speaks in an event. Some applications put the role into the field of the author."""
     return read_role(event.properties.get("role") or event.properties.get("author")) == "user"
+
+
+def is_kept_out(event: ItemState) -> bool:
+    """Return whether an event has words of a person or an assistant, but is only part of the transcript."""
+    role = read_role(event.properties.get("role") or event.properties.get("author"))
+    return role in ("user", "assistant") and is_transcript_only(event) and bool(event.properties.get("content"))
+
+
+def is_by_product(event: ItemState) -> bool:
+    """Return whether an event is the call of a tool, its result, or a discarded answer."""
+    role = read_role(event.properties.get("role") or event.properties.get("author"))
+    return role in ("assistant", "tool") and (event.retired or is_transcript_only(event))
 
 
 def is_from_owner(event: ItemState) -> bool:
@@ -59,12 +109,12 @@ def is_from_owner(event: ItemState) -> bool:
         return False
     if not _read_author(event):
         return True
-    message = _read_message(event)
+    message = _read_message(event.properties)
     if message is None or _IS_USER_FIELD in message:
         return bool(message and message[_IS_USER_FIELD] is True)
     fields = (message, read_fields(message))
     is_named = any(each.get("author") or each.get("name") for each in fields)
-    return not is_named and _CLIENT_KEY.fullmatch(str(event.properties.get("external_key"))) is not None
+    return not is_named and is_client_key(event.properties.get("external_key"))
 
 
 def is_from_other(event: ItemState) -> bool:
@@ -73,12 +123,27 @@ def is_from_other(event: ItemState) -> bool:
     author = find_author_name(event)
     if author is None or author.casefold() == event.owner.casefold():
         return False
-    return (_read_message(event) or {}).get(_IS_USER_FIELD) is False
+    return _read_mark(event.properties) in (False, _GROUP_MEMBER)
 
 
-def _read_message(event: ItemState) -> dict[str, object] | None:
+def has_doubtful_name(properties: Mapping[str, Value]) -> bool:
+    """Return whether a message has a name such as "User", although the client knows the user by another one."""
+    return _fold_author(properties) in _GENERIC_AUTHORS and _read_mark(properties) is False
+
+
+def mark_as_other(payload: str) -> str:
+    """Replace the mark, which the clients write last, and leave the other characters as they are."""
+    before, mark, after = payload.rpartition(f'"{_IS_USER_FIELD}":false')
+    return f'{before}"{_IS_USER_FIELD}":"{_GROUP_MEMBER}"{after}' if mark else payload
+
+
+def _read_mark(properties: Mapping[str, Value]) -> object:
+    return (_read_message(properties) or {}).get(_IS_USER_FIELD)
+
+
+def _read_message(properties: Mapping[str, Value]) -> dict[str, object] | None:
     try:
-        message = json.loads(str(event.properties.get("payload", "{}")))
+        message = json.loads(str(properties.get("payload", "{}")))
     except (ValueError, RecursionError):
         return None
     return message if isinstance(message, dict) else None
@@ -90,6 +155,14 @@ def is_unnamed_speaker(name: str) -> bool:
 
 
 def _read_author(event: ItemState) -> str:
+    """Return the author, unless it is a word for the user. Nobody calls a user "Guest" whose name they know."""
+    if (name := _fold_author(event.properties)) in _GENERIC_AUTHORS:
+        mark = _read_mark(event.properties)
+        if mark != _GROUP_MEMBER and not (mark is False and name in _STRANGERS):
+            return ""
     author = event.properties.get("author")
-    is_name = isinstance(author, str) and " ".join(author.casefold().split()) not in _GENERIC_AUTHORS
-    return str(author) if is_name else ""
+    return author if isinstance(author, str) else ""
+
+
+def _fold_author(properties: Mapping[str, Value]) -> str:
+    return " ".join(str(properties.get("author") or "").casefold().split())

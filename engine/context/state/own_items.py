@@ -13,6 +13,7 @@ from engine.model.state import ItemState
 from engine.model.time_zones import to_zone
 from engine.profiles.profile import Profile
 from engine.read.tracked_items import SentenceLink, find_linked_memories, list_own_versions, read_tracked_items
+from engine.text.speakers import list_user_names
 from memql.syntax.quoting import quote_string
 
 
@@ -22,9 +23,7 @@ class OwnItems:
     def __init__(self, corpus: Corpus, profile: Profile | None, now: int) -> None:
         self.corpus, self.view, self.now, self.zone = corpus, corpus.view, now, corpus.zone
         self.owner = corpus.view.scope.principal.id
-        entity = profile.entity.properties if profile else {}
-        aliases = entity.get("aliases")
-        self._names = [None, entity.get("name"), *(aliases if isinstance(aliases, list) else ())]
+        self._names = [None, *list_user_names(profile.entity if profile else None)]
         self.filtered_sorts: set[str] = set()
         """Those of which the filter of the search has left out an item."""
 
