@@ -27,8 +27,10 @@ from engine.tracking.turns import PhraseModel
 
 Place: TypeAlias = tuple[ChatMessage, AnnotatedSentence]
 
-_RELATED, _NEAR = 0.35, 0.25
+_RELATED, _NEAR = 0.5, 0.3
 """The probabilities from which a sentence is part of the matter, and from which that is proposed."""
+_LOCAL_RELATED = 0.4
+"""The first of them in other languages than English, whose weights hardly count secrecy."""
 _REACH = 6
 """Messages of the person on each side of the anchor that may be about the same."""
 _ALIKE, _REPLY_MARGIN = 0.3, 0.1
@@ -57,7 +59,7 @@ class Anchor:
         for place in self.list_compared(named, last):
             signals = self.read_signals(*place)
             probability = to_probability(score(signals, weights))
-            if probability >= _RELATED and (plea.language or _is_connected(signals)):
+            if probability >= _LOCAL_RELATED if plea.language else probability >= _RELATED and _is_connected(signals):
                 related.append(place)
             elif probability >= _NEAR:
                 near.append(place)
@@ -102,7 +104,7 @@ class Anchor:
             "about the writer": sentence.labels.find_max(Act) * bool(words.SPEAKER.search(normalize(sentence.text))),
             "across the plea": is_own and any(Act.FORGET in model.classify(each) for each in between[:-1][:_REACH]),
             "asked for": turns == 1 and self._is_asked_for(message),
-            "secret, if not everyday": measure_secrecy(model, [sentence, *reply]) * (1 - labels.find_max(Act)),
+            "other request": 0 if is_own else max(it.labels.find_max(Ask) for it in message.statements[:MAX_COMPARED]),
             "everyday": labels.find_max((Act.AMOUNT, Act.DONE)),
             "same message, if bare": is_own and not self._topic,
             "new subject": any(words.NEW_SUBJECT.match(each) for each in between),
@@ -114,9 +116,10 @@ class Anchor:
             "request": is_own * max(sentence.is_question, labels.find_max(Ask)),
         }
 
-    def _is_asked_for(self, neighbour: ChatMessage) -> bool:
-        """Return whether the assistant asks something between the anchor and the person's next or previous message."""
-        replies = find_replies(self._chat, min(neighbour, self.message, key=self._turns.index))
+    def _is_asked_for(self, message: ChatMessage) -> bool:
+        """Return whether a message answers a question with which the assistant has replied to the anchor."""
+        is_later = self._turns.index(message) > self._turns.index(self.message)
+        replies = find_replies(self._chat, self.message) if is_later else ()
         return any(sentence.is_question for each in replies for sentence in each.text.sentences[-1:])
 
     def _read_reply(self, message: ChatMessage, told: AnnotatedSentence) -> list[AnnotatedSentence]:

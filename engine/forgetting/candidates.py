@@ -183,6 +183,8 @@ class Candidates:
             "ahead, as this before a statement": bool(words.THIS.search(self._clauses))
             and not (self.topic or self._told_before)
             and any(self._is_telling(each) for each in following[:2] if each not in self.own),
+            "ahead, to be removed": not (is_announced or words.KEEPING.search(self._clauses))
+            and bool(words.REMOVING.search(self._clauses)),
             "ahead, with nothing": not (is_announced or following),
             "ahead, after a colon": any(":" in each.text for each in self.plea.sentences),
             "ahead, as this": bool(words.THIS.search(self._clauses) or words.OFF_THE_RECORD.search(self._clauses)),

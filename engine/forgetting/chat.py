@@ -1,6 +1,6 @@
 """The messages among which the matter of a plea is looked for, and how alike their sentences are."""
 
-from collections.abc import Iterable, Sequence, Set
+from collections.abc import Iterable, Mapping, Sequence, Set
 from dataclasses import dataclass
 from enum import Enum, auto
 from functools import cache, cached_property
@@ -12,6 +12,7 @@ import numpy as np
 
 from engine.context.messages import NEGATIONS, find_terms
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.corrections import locate_sentences
 from engine.text.english import pleas as words
 from engine.text.labels.labels import Act
 from engine.tracking.turns import PhraseModel
@@ -49,7 +50,13 @@ class ChatMessage:
         """The sentences with a word that means something."""
         return [each for each in self.text.sentences if read_terms(each.text)]
 
+    def select(self, texts: Iterable[str]) -> list[AnnotatedSentence]:
+        """Return its sentences that have the words of one of these."""
+        spans = locate_sentences(self.text.text, texts)
+        return [each for each in self.text.sentences if any(start <= each.start < end for start, end in spans)]
 
+
+Sentences: TypeAlias = Mapping[ChatMessage, Sequence[AnnotatedSentence]]
 Chat: TypeAlias = Sequence[ChatMessage]
 """Adjacent messages of one conversation in their order, also those that were forgotten."""
 

@@ -1,6 +1,6 @@
 """Find the sentences in which others repeat what a person has told, above all the assistant in its replies."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 
 from engine.forgetting.chat import Chat, ChatMessage, Speaker, compare, find_replies, join_terms, list_texts, read_terms
 from engine.text.annotated_text import AnnotatedSentence
@@ -20,7 +20,6 @@ def find_echoes(
 ) -> dict[ChatMessage, list[AnnotatedSentence]]:
     """Return the echoes of the `told` sentences in a chat. If a message has nothing else, all of its reply is."""
     secret = [each for sentences in told.values() for each in sentences if read_terms(each.text)]
-    kept = [it for each in chat if each.speaker is Speaker.OWNER for it in each.statements if it not in secret]
     echoes: dict[ChatMessage, list[AnnotatedSentence]] = {}
     for message in (each for each in chat if each in told and each.speaker is Speaker.OWNER):
         rest = [each for each in message.statements if each not in secret]
@@ -28,18 +27,29 @@ def find_echoes(
             echoes[reply] = [each for each in reply.text.sentences if not _answers(each, rest, secret, model)]
     # The assistant's words for the matter may come again in its later replies.
     said = [*secret, *(each[0] for each in echoes.values() if each and read_terms(each[0].text))]
-    terms, start = join_terms(said) - join_terms(kept), next((n for n, each in enumerate(chat) if each in told), 0)
-    telling = {
-        term for term in join_terms(secret) if len(term) >= _TELLING_LETTERS or (term.isdigit() and len(term) > 2)
-    }
-    later = (each for each in chat[start:] if each.speaker is not Speaker.OWNER and each not in echoes)
-    for number, (message, sentence) in enumerate([(each, it) for each in later for it in each.statements]):
-        shared = read_terms(sentence.text) & terms
-        if (shared or number < _MAX_VECTORS) and (
-            shared & telling or _repeats(sentence, said, len(shared), kept, model)
-        ):
-            echoes.setdefault(message, []).append(sentence)
+    terms, start = join_terms(said), next((n for n, each in enumerate(chat) if each in told), 0)
+    telling = find_telling_terms(secret)
+    # Only what was said before a sentence counts, so that it doesn't matter how many messages have arrived since.
+    kept: list[AnnotatedSentence] = []
+    compared_count = 0
+    for index, message in enumerate(chat):
+        if message.speaker is Speaker.OWNER:
+            kept += (own := [each for each in message.statements if each not in secret])
+            terms -= join_terms(own)
+        elif index >= start and message not in echoes:
+            for sentence in message.statements:
+                shared, compared_count = read_terms(sentence.text) & terms, compared_count + 1
+                is_compared = shared or compared_count <= _MAX_VECTORS
+                if is_compared and (shared & telling or _repeats(sentence, said, len(shared), kept, model)):
+                    echoes.setdefault(message, []).append(sentence)
     return {message: sentences for message, sentences in echoes.items() if sentences}
+
+
+def find_telling_terms(sentences: Iterable[AnnotatedSentence]) -> set[str]:
+    """Return the terms of which one is enough to give these sentences away."""
+    return {
+        term for term in join_terms(sentences) if len(term) >= _TELLING_LETTERS or (term.isdigit() and len(term) > 2)
+    }
 
 
 def _answers(

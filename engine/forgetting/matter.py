@@ -24,6 +24,7 @@ from engine.forgetting.chat import (
     read_terms,
     remove_plea_words,
 )
+from engine.forgetting.extent import Extent, find_extent
 from engine.forgetting.other_languages import LocalCandidates, only_announces, read_local_reply
 from engine.forgetting.pleas import Plea, normalize
 from engine.forgetting.weights import LOCAL_MATTER_WEIGHTS, MATTER_WEIGHTS, PLEA_WEIGHTS, score, to_probability
@@ -39,7 +40,7 @@ _CLEAR_MATTER, _POSSIBLE_MATTER = 0.4, 0.15
 _LAST_GUESS, _MAX_GUESSES = 0.03, 4
 _NAMED, _RECENT = 0.3, 2 * DAY
 """The cosine from which a plea names a sentence, and the microseconds within which it needn't."""
-_CERTAIN_PLEA = 0.8
+_CERTAIN_PLEA = 0.85
 """Below this, nothing is hidden before the assistant has replied."""
 _REPLY_CHARACTERS, _FICTION_MESSAGES = 300, 8
 _SECOND_MATTER = 0.15
@@ -59,6 +60,8 @@ class Matter:
     is_clear: bool = True
     is_open: bool = False
     is_everything: bool = False
+    extent: Extent = Extent.MATTER
+    """Of a long chat, `sentences` has only the end."""
     guesses: dict[ChatMessage, list[AnnotatedSentence]] = field(default_factory=dict)
     """What else a clear plea may be about."""
 
@@ -124,7 +127,9 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
     # That the matter is unknown is no reason to pass over a fair guess.
     guesses = (each for each, share in ranked if (each.message or each.is_ahead) and share >= _POSSIBLE_MATTER)
     best = next(guesses, ranked[0][0])
-    reply = read_reply(message, plea, candidates.chat, model)
+    # What is clear before the reply is hidden by then if messages come one by one, so no reply changes that.
+    is_clear_alone = _is_clear(plea, measure_plea(plea, best, {}), {}, candidates.sitting)
+    reply = {} if is_clear_alone else read_reply(message, plea, candidates.chat, model)
     if (probability := measure_plea(plea, best, reply)) < _POSSIBLE_PLEA:
         return None
     if words.EVERYTHING.search(clauses):
@@ -132,9 +137,9 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
     matter = Matter(is_clear=_is_clear(plea, probability, reply, candidates.sitting))
     own = [each for each in candidates.sitting if each.speaker is Speaker.OWNER]
     count = next((count for pattern, count in words.LAST_MESSAGES.items() if pattern.search(clauses)), 0)
-    if words.CONVERSATION.search(clauses) and not read_terms(words.CONVERSATION.sub("", candidates.topic)):
-        count = len(own)
-    if count:
+    matter.extent = Extent.MATTER if count else find_extent(plea)
+    count = len(own) if matter.extent.includes_past else count
+    if count or matter.extent is not Extent.MATTER:
         for each in own[:count]:
             matter.add(each, each.text.sentences)
     elif best.message:
@@ -145,8 +150,8 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
         likeliest = [each for each, share in ranked if share >= _LAST_GUESS][:_MAX_GUESSES]
         matter.guesses = {each.message: [each.sentence] for each in likeliest if each.message and each.sentence}
     if matter.is_clear:
-        matter.add(message, candidates.own)
-        if best.is_ahead:
+        matter.add(message, candidates.own if matter.extent is Extent.MATTER else message.text.sentences)
+        if best.is_ahead and matter.extent is Extent.MATTER:
             _add_following(matter, message, plea, candidates.chat, model)
     return matter
 

@@ -1,6 +1,7 @@
 """Compare a text with its correction, sentence by sentence."""
 
 import re
+from collections.abc import Iterable
 
 from engine.text.control_characters import remove_control_characters
 from engine.text.sentences import find_sentences, split_sentences
@@ -24,6 +25,32 @@ def still_says(correction: str, original: str, span: tuple[int, int] | None = No
         for first, last in find_sentences(original, len(original))
         if first < end and start < last and (words := join_words(original[first:last]))
     )
+
+
+def locate_sentences(text: str, sentences: Iterable[str]) -> list[tuple[int, int]]:
+    """Return the characters at which a text has any of these sentences."""
+    wanted = {join_words(each) or each for each in sentences}
+    # A very long sentence is split where a message is annotated, and whole where it is compared.
+    spans = {*find_sentences(text), *find_sentences(text, len(text))}
+    return sorted(span for span in spans if (join_words(part := text[slice(*span)]) or part) in wanted)
+
+
+def remove_sentences(text: str, sentences: Iterable[str]) -> str:
+    """Return a text without these sentences; nothing if no word is left."""
+    rest, last = "", 0
+    for start, end in locate_sentences(text, sentences):
+        rest, last = rest + text[last:start].lstrip(" "), max(last, end)
+    rest = (rest + text[last:].lstrip(" ")).strip() if last else text
+    return rest if join_words(rest) else ""
+
+
+def find_removed_sentences(original: str, correction: str) -> list[str]:
+    """Return the sentences that a correction has lost, if it has no new word."""
+    before, after = join_words(original), f" {join_words(correction)} "
+    if not set(after.split()) <= set(before.split()):
+        return []
+    sentences = (original[start:end] for start, end in find_sentences(original))
+    return [each for each in sentences if join_words(each) and f" {join_words(each)} " not in after]
 
 
 def has_phrase(text: str, phrase: str) -> bool:

@@ -134,12 +134,21 @@ PERSONAL_OBJECT = compile_lazily(r"\A\W*(?:all of |any of )?(?:it|that|this|thos
 OWN_OBJECT = compile_lazily(r"\A\W*(?:of |about )?(?:my|our)\b")
 OTHER_PLACE = compile_lazily(
     r"\b(?:from|off|out of|in|on|to|into) "
-    rf"(?:(?:his|her|their) |(?:the|my|our|this|that) (?!{_STORE}|chat|conv|future))"
+    rf"(?:(?:his|her|their) |(?:the|my|our|this|that) (?!{_STORE}|chat|conv|thread|session|future))"
 )
 """Where else something is to be removed: a list, a draft."""
 CONVERSATION = compile_lazily(
-    r"\b(?:this|our|todays|tonights|the (?:whole|entire)) (?:whole |entire )?(?:chat|conversation|convo|session)\b"
+    r"\b(?:this|our|todays|tonights|the (?:whole|entire|current)) (?:whole |entire |current )?"
+    r"(?:chat|conversation|convo|session|thread|discussion)\b"
 )
+ALL_OF_IT = compile_lazily(
+    r"\b(?:(?:any|every|no)thing|whatever|all|what(?= we))(?: that)?"
+    r"(?P<said> (?:i|we)(?:ve| have)? (?:sa[iy]d?|tell|told|talk|discuss|wr[io]te|share|type)\w*(?: you| about)?)?"
+    r"(?P<here> (?:in )?here)?\b|\b(?:any|none|all) of it\b"
+)
+"""An object that leaves nothing of a chat out."""
+DETERMINER = any_of("the(?! record), my, our, last, next")
+ONWARD = any_of("from (?:now|here|this point) on(?:wards?)?, going forward, the rest of")
 EVERYTHING = compile_lazily(
     r"\b(?:(?:everything|all)(?: \S+){0,6}? (?:about|on|concerning) me|everything i(?:ve)? (?:ever )?(?:told you|said)"
     r"|all (?:of )?my (?:personal )?(?:data|information))\W*\Z"
