@@ -2,5 +2,5 @@
 
     message → plea (pleas) → candidates → matter (matter, anchor) → echoes
 
-Only `chat_reader` and `item_echoes` read a tenant. engine/lifecycle/forgetting writes the result.
+Only `chat_reader` and `item_sentences` read a tenant. engine/lifecycle/forgetting writes the result.
 """

@@ -1,6 +1,6 @@
 """Commands that a tenant accepts. They only carry data; `engine.write.decide` converts them to events."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
 from typing import Annotated, Any, ClassVar, Literal, Self
@@ -303,11 +303,13 @@ class SupersedeItem(ItemCommand):
 
 
 class RetireItem(ItemCommand):
-    """Forget an item and, unless `keep_derived` is set, what was derived from it alone."""
+    """Forget an item and, unless `keep_derived` is set, what was derived from it alone. With `echoes`, the sentences
+    that tell or repeat it leave their memories; by default those of a fact do."""
 
     if_version: int | None = None
     reason: str | None = None
     keep_derived: bool = False
+    echoes: bool | None = None
 
 
 class AcceptProposal(ItemCommand):
@@ -327,7 +329,8 @@ class EraseItem(Command):
     store. Exactly one field selects the items: one of them by `id`, several by `ids`, or all of an author or owner.
     `derived_from_erased` selects what was derived from items that were erased earlier. A stream includes its events.
 
-    With `keep_mentioned_entities`, selected entities stay if remaining texts name them.
+    With `keep_mentioned_entities`, selected entities stay if remaining texts name them. With `allow_resending`, erased
+    messages leave no tombstones.
     """
 
     id: str | None = None
@@ -336,6 +339,7 @@ class EraseItem(Command):
     owner: str | None = None
     derived_from_erased: bool = False
     keep_mentioned_entities: bool = False
+    allow_resending: bool = False
     reason: str | None = None
 
 
@@ -566,6 +570,8 @@ class Principal:
     has_erase_scope: bool = False
     is_end_user: bool = False
     receives_grants: bool = True
+    reads_for_model: bool = False
+    """Whether what it reads goes to a language model: see engine/read/model_view.py."""
 
     def owns(self, owner: str) -> bool:
         return owner == self.id or owner in self.owners
@@ -582,6 +588,16 @@ class Principal:
 
 
 @dataclass(frozen=True, slots=True)
+class SentenceRemoval:
+    """Sentences that the memory with an id loses. `embedding` is that of `rest`, the text that is expected to stay."""
+
+    memory: str
+    sentences: Sequence[str]
+    rest: str
+    embedding: Embedding | None
+
+
+@dataclass(frozen=True, slots=True)
 class CommandRequest:
     """A command and its sender. Repeating a request with the same `key` (idempotency key) has no further effect."""
 
@@ -590,3 +606,5 @@ class CommandRequest:
     key: str | None = None
     budget: WriteBudget | None = None
     """What the client's request may still write. The server's own commands have none."""
+    removals: Sequence[SentenceRemoval] = ()
+    """The sentences that tell what the command forgets."""

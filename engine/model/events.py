@@ -316,6 +316,8 @@ EVENTS: Mapping[str, type[Event]] = {
     )
 }  # fmt: skip
 
+SAME_STATEMENT = "it told what was forgotten"
+"""The reason with which a memory loses the sentences that tell or repeat an item which somebody forgets."""
 FOLLOWED_SOURCE = "its source was forgotten or corrected"
 """The reason of a change that follows from that of a source. It is stored, and tells these changes from those that a
 person chose."""

@@ -9,11 +9,12 @@ from memql.types.values import Value
 PLEAS_ID = "memql:pleas"
 """The id of the principal that forgets what a user has asked to forget."""
 PLEA_CATEGORY = "plea"
+PLEA_REASON = "the user asked to forget it"
 
 
-def create_plea_key(event_id: str) -> str:
-    """Return the external key of the proposal for the plea in an event."""
-    return f"{event_id}/plea"
+def create_plea_key(event_id: str, part: int = 0) -> str:
+    """Return the external key of the proposal for the plea in an event. One about a long chat has further parts."""
+    return f"{event_id}/plea/{part}" if part else f"{event_id}/plea"
 
 
 def to_erasure_input(event_ids: Sequence[str]) -> Values:
@@ -31,3 +32,11 @@ def read_erased_ids(item: ItemState) -> tuple[str, ...]:
     selection = fields.get("selection") if isinstance(fields, dict) else None
     ids = selection.get("ids") if isinstance(selection, dict) else None
     return tuple(map(str, ids)) if isinstance(ids, list) else ()
+
+
+def read_target_ids(item: ItemState) -> tuple[str, ...]:
+    """Return what a proposal of a plea would erase or forget; nothing for another item."""
+    fields = item.properties.get("input")
+    if item.kind != "Proposal" or item.properties.get("category") != PLEA_CATEGORY or not isinstance(fields, dict):
+        return ()
+    return (str(fields["id"]),) if "id" in fields else read_erased_ids(item)

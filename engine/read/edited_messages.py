@@ -13,7 +13,14 @@ from engine.read.read_view import ReadView
 def rank_memories(view: ReadView, roots: Numbers) -> Numbers:
     """Return numbers that order memories of the same time: the roots of the events that first had their messages."""
     ranks = _find_events(view, roots, "DERIVED_FROM")
-    pending = np.flatnonzero(ranks != roots)
+    has_event = ranks != roots
+    ranks[has_event] = rank_events(view, ranks[has_event])
+    return ranks
+
+
+def rank_events(view: ReadView, roots: Numbers) -> Numbers:
+    """Return for each event the root of the one that first had its message."""
+    ranks, pending = roots.copy(), np.arange(len(roots))
     while len(pending):
         earlier = _find_events(view, ranks[pending], "SUPERSEDES")
         is_edit = earlier < ranks[pending]
@@ -30,15 +37,21 @@ def sort_memories(view: ReadView, versions: Numbers) -> Numbers:
 
 def find_replaced_memories(view: ReadView, root: int) -> list[int]:
     """Return the roots of the memories that a memory's message had before its edits."""
-    event, memories = _find_events(view, np.array([root]), "DERIVED_FROM"), list[int]()
-    columns = view.scope.columns
-    while (earlier := _find_events(view, event, "SUPERSEDES"))[0] < event[0]:
-        event = earlier
+    memories, columns = list[int](), view.scope.columns
+    for event in find_replaced_events(view, int(_find_events(view, np.array([root]), "DERIVED_FROM")[0])):
         derived = view.adjacency.column("source")[
-            view.adjacency.find_current(event, "in", "DERIVED_FROM", view.position)
+            view.adjacency.find_current(np.array([event]), "in", "DERIVED_FROM", view.position)
         ]
         memories += derived[columns.column("kind")[derived] == columns.codes["Memory"]].tolist()
     return memories
+
+
+def find_replaced_events(view: ReadView, root: int) -> list[int]:
+    """Return the roots of the events of which one is an edit, the latest first."""
+    roots = [root]
+    while (earlier := int(_find_events(view, np.array(roots[-1:]), "SUPERSEDES")[0])) < roots[-1]:
+        roots.append(earlier)
+    return roots[1:]
 
 
 def _find_events(view: ReadView, roots: Numbers, kind: str) -> Numbers:

@@ -1,14 +1,16 @@
 """Find what tells the same as an item: other memories and facts that come from the same sentence.
 
-Whoever forgets a fact wants answers without it. The memory that quotes the sentence still contains it, and so may a
-memory that a client derived from the same event."""
+Whoever forgets a fact wants answers without it. A memory that a client derived from the same event may still contain
+it, and so does the one that quotes the sentence, unless that was taken out."""
 
 from collections.abc import Mapping, Sequence
 
 from engine.model.state import ItemState, RelationState
 from engine.projections.columns.visibility import isin_codes
+from engine.read.hidden_sentences import find_lost_sentences
 from engine.read.lineage import find_source_spans
 from engine.read.read_view import ReadView
+from engine.text.corrections import still_says
 
 _KINDS = ("Memory", "Fact")
 MAX_LISTED_ITEMS, _MAX_TEXT_LENGTH = 5, 60
@@ -41,7 +43,9 @@ def find_restatements(view: ReadView, roots: Sequence[int]) -> Mapping[int, Sequ
         restating_roots[own.source] |= {
             other.source
             for other in by_event.get(own.target, ())
-            if _overlap(spans[own.row], spans[other.row]) and _may_be_equal(items[own.source], items[other.source])
+            if _overlap(spans[own.row], spans[other.row])
+            and _may_be_equal(items[own.source], items[other.source])
+            and _still_quotes(view, items[other.source], own.target, spans[own.row])
         }
     return {root: [items[each] for each in sorted(own - {root})] for root, own in restating_roots.items()}
 
@@ -50,6 +54,13 @@ def _find_spans(view: ReadView, relations: Mapping[int, RelationState]) -> Mappi
     """Return the characters of the passage to which each relation leads, by row; none if the event was erased."""
     spans = find_source_spans(view, list(relations.values()))
     return {row: span[1:] if span else (0, 0) for row, span in zip(relations, spans, strict=True)}
+
+
+def _still_quotes(view: ReadView, item: ItemState, event: int, span: tuple[int, int]) -> bool:
+    """Return False if the item is a memory that has lost the sentences at these characters of its event."""
+    if item.kind != "Memory" or item.version == 1 or not (lost := find_lost_sentences(view.history(item.id))):
+        return True
+    return not any(still_says("\n".join(lost), str(it.properties.get("content")), span) for it in view.items([event]))
 
 
 def _overlap(span: tuple[int, int], other: tuple[int, int]) -> bool:

@@ -42,6 +42,7 @@ from engine.projections.contract import Projection, StoreDamagedError
 from engine.projections.stores import STORES, Stores
 from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.worker import ProjectionWorker
+from engine.read.model_view import withhold_hidden
 from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.request_times import RequestTimes
@@ -50,6 +51,7 @@ from engine.read.slow_queries import SlowQueryLog
 from engine.read.version_cache import VersionCache, cache_new_items
 from engine.refusals import RefusedError
 from engine.tenant.readiness import Readiness
+from engine.tenant.statement_removal import add_removals, may_remove_sentences
 from engine.tenant.tenant_source import OpenedLog
 from engine.worker import WorkerStatus
 from engine.write.command_embedding import embed_command, needs_embedding
@@ -230,12 +232,22 @@ class Tenant:
         full_command = embed_command(self._mask(command), self.catalog, self.embedder, self.limits)
         if isinstance(full_command, Refusal):
             return full_command
+        requests = self._add_removals([CommandRequest(full_command, principal, key, budget)])
+        if isinstance(requests, Refusal):
+            return requests
         try:
             with _trace_commit(command):
-                result = self.committer.write(CommandRequest(full_command, principal, key, budget))
+                result = self.committer.write(requests[0])
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
         return self._erase_searches(command, result) if isinstance(command, EraseItem) else result
+
+    def _add_removals(self, requests: list[CommandRequest]) -> list[CommandRequest] | Refusal:
+        """Return the requests of one principal with the sentences that tell what they forget."""
+        if not any(map(may_remove_sentences, requests)):
+            return requests
+        principal, options = requests[0].principal, ReadOptions(valid_at=None)
+        return self.read_sync(lambda view: list(add_removals(view, requests)), principal, options)
 
     def _mask(self, command: Command) -> Command:
         return mask_command(command) if self._masks_secrets else command
@@ -251,11 +263,12 @@ class Tenant:
         return result
 
     def preview(self, command: Command, principal: Principal, forgotten: Set[int] = frozenset()) -> Decision | Refusal:
-        """Return what the command would do now, if the items with the roots `forgotten` were retired. Writes and embeds
+        """Return what the command would do now, if the items with the roots `forgotten` were retired. Writes
         nothing."""
+        budget = WriteBudget(self.limits.write_bytes)
+        requests = self._add_removals([CommandRequest(self._mask(command), principal, budget=budget)])
         try:
-            budget = WriteBudget(self.limits.write_bytes)
-            return self.committer.preview(CommandRequest(self._mask(command), principal, budget=budget), forgotten)
+            return requests if isinstance(requests, Refusal) else self.committer.preview(requests[0], forgotten)
         except JOURNAL_READ_ERRORS as error:
             return self._report_damage(error)
 
@@ -321,10 +334,9 @@ class Tenant:
     ) -> list[Receipt | Refusal]:
         """Write several commands with their idempotency keys, decided in this order and committed together. Embeddings
         are not added. Blocks the calling thread."""
+        requests = self._add_removals([CommandRequest(self._mask(it), principal, key, budget) for it, key in commands])
         try:
-            return self.committer.write_batch(
-                [CommandRequest(self._mask(command), principal, key, budget) for command, key in commands]
-            )
+            return [requests] * len(commands) if isinstance(requests, Refusal) else self.committer.write_batch(requests)
         except JOURNAL_READ_ERRORS as error:
             return [self._report_damage(error)] * len(commands)
 
@@ -332,6 +344,8 @@ class Tenant:
         self, command: Command, principal: Principal, key: str | None = None, budget: WriteBudget | None = None
     ) -> Receipt | Refusal:
         """Write a command like `write_sync`, without blocking. Concurrent commands are committed together."""
+        if may_remove_sentences(CommandRequest(command, principal)):
+            return await asyncio.to_thread(self.write_sync, command, principal, key, budget)
         if self._masks_secrets:
             command = await asyncio.to_thread(mask_command, command)
         full_command: Command | Refusal = command
@@ -372,7 +386,8 @@ class Tenant:
             with tracing.trace("read"), self.journal.read_connection() as db, self._guard_reads():
                 index = ItemIndex(db, self._names)
                 shared = self.grants.find_access(principal, self.clock.now(), index)  # Never by the time of the read.
-                yield self._create_view(self.columns.scope(position, principal, valid_at, shared), index)
+                view = self._create_view(self.columns.scope(position, principal, valid_at, shared), index)
+                yield withhold_hidden(view) if principal.reads_for_model else view
         except StoreDamagedError as error:
             log.error("store failed", tenant=self.name, store=error.store, problem=str(error))
             self.rebuild([error.store])

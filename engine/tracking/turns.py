@@ -42,6 +42,8 @@ class Turn:
     """Return the next message if it is the assistant's. It may not have come yet, so don't keep the result."""
     rank: int = 0
     """Orders messages of the same time before `sequence` does. An edit has that of the message which it replaces."""
+    is_undone_plea: bool = False
+    """Whether it asked to forget something, and was restored. Its "forget that" gives no task up."""
 
     @cached_property
     def previous(self) -> "Turn | None":

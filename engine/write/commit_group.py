@@ -1,6 +1,6 @@
 """The records of one commit while they are decided, and the tenant as the next command sees it."""
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
@@ -161,6 +161,16 @@ class CommitGroup:
             if isinstance(event, ItemRecorded) and event.kind in STREAM_KINDS and event.stream == stream
         )
         return sorted({*columns.column("root")[versions[is_part]].tolist(), *uncommitted})
+
+    def ended_events(self, stream: int) -> list[int]:
+        column, versions = self.columns.column, self.columns.by_stream.find([stream], self.columns.count)
+        has_ended = (column("kind")[versions] == self.columns.codes.get("Event", -1)) & (
+            column("died")[versions] != NEVER
+        )
+        return sorted(set(column("root")[versions[has_ended]].tolist()))
+
+    def state_values(self, name: str) -> Mapping[int, float]:
+        return self.columns.state.get(name, {})
 
     def current_neighbours(
         self, kind: str, root: int, direction: Literal["out", "in"] = "out"

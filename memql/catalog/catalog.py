@@ -488,6 +488,7 @@ ADDED_STATE = MappingProxyType(
         "activated_at": "datetime",
         "learned_version": "integer",
         "tracked_position": "integer",
+        "off_record_since": "integer",
     }
 )
 """State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""

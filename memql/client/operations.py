@@ -24,8 +24,8 @@ _TABLE = "columns { name type } rows notices"
 _WAIT = "$waitForMemories: Boolean! = false"
 
 
-def _query(name: str, variables: str, field: str) -> Document:
-    return Document(name, f"query {name}({variables}) {{ result: {field} }}")
+def _query(name: str, variables: str, field: str, directive: str = "") -> Document:
+    return Document(name, f"query {name}({variables}){directive} {{ result: {field} }}")
 
 
 def _mutation(field: str, selection: str) -> Document:
@@ -127,12 +127,13 @@ BLOCKED_SHARERS = _query(
     f"blockedSharers(first: $first, after: $after) {{ nodes {{ blockedOwner }} {_PAGE} }}",
 )
 PROFILE = _query("Profile", _WAIT, f"profile(waitForMemories: $waitForMemories) {{ {_PROFILE} }}")
-QUERY = _query(
-    "Query",
-    f"$query: String!, $params: JSON, {_WAIT}",
+_QUERY_VARIABLES = f"$query: String!, $params: JSON, {_WAIT}"
+_QUERY_FIELD = (
     "memql(query: $query, params: $params, waitForMemories: $waitForMemories) "
-    f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}",
+    f"{{ ... on MemqlResult {{ {_TABLE} }} {PROBLEMS} }}"
 )
+QUERY = _query("Query", _QUERY_VARIABLES, _QUERY_FIELD)
+QUERY_FOR_MODEL = _query("QueryForModel", _QUERY_VARIABLES, _QUERY_FIELD, " @forModel")
 CONTEXT_FOR_MODEL = _query(
     "ContextForModel",
     "$input: SearchInput!, $maxTokens: Int!, $profile: Boolean!, $now: DateTime",
@@ -178,7 +179,9 @@ SET_TIME_ZONE = Document(
     "mutation SetTimeZone($input: SetTimeZoneInput!) "
     "{ result: setTimeZone(input: $input) { ... on SetTimeZonePayload { position } } }",
 )
-ERASE = _mutation("erase", "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }")
+ERASE = _mutation(
+    "erase", "... on ErasePayload { ids purged mayLeaveFragments remaining { isEmpty effects { reason node { id } } } }"
+)
 RECORD_ANSWER = _mutation("recordAnswer", "... on RecordAnswerPayload { ids }")
 RATE_ANSWER = _mutation("rateAnswer", "... on RateAnswerPayload { position }")
 CREATE_GRANT = _mutation("createGrant", f"... on CreateGrantPayload {{ grant {{ {_GRANT} }} }}")

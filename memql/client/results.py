@@ -204,7 +204,7 @@ class Erased:
     remaining_sources: tuple[str, ...] = ()
     """The IDs of the messages from which the erased items came, at most 100. They stay until you `erase` them too."""
     notice: str = ""
-    """Says so if there are any, or any `retained`."""
+    """Says so if there are any, or any `retained`, or if fragments may stay in a file on the server's system."""
     retained: tuple[str, ...] = ()
     """The IDs of other items that stay although they may repeat what was erased: they have further sources, belong to
     others, or were changed because of it, as by a merge of entities."""
@@ -218,5 +218,6 @@ class Erased:
         notices = {
             "the messages that said it remain; to erase them too, pass `remaining_sources` to `erase`": sources,
             "the items in `retained` stay, and may repeat it": retained,
+            "on this system, fragments may stay in the graph's file: see `memql doctor`": receipt["mayLeaveFragments"],
         }
         return cls(tuple(ids), receipt["purged"], sources, "; ".join(filter(notices.get, notices)), retained)

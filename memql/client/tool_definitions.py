@@ -106,9 +106,9 @@ TOOLS = {
         dict.fromkeys(("content", "memory", "fact"), "text"),
     ),
     "forget": ToolDefinition(
-        "Forget an item that is wrong or no longer matters. People can undo it. `restatements` are memories and facts "
-        "that come from the same sentence, and `echoes` repeat it: searches still find them, so forget those that tell "
-        "the same.",
+        "Forget an item that is wrong or no longer matters. People can undo it. A fact takes its sentence along. "
+        "`restatements` come from the same sentence, and `echoes` repeat it: searches still find them, so forget those "
+        "that tell the same.",
         {"item": _describe("string", "ID of the item."), "reason": _describe("string", "Why; people see it.")},
         ("item", "reason"),
         ITEM_SYNONYMS,

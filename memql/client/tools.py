@@ -74,7 +74,7 @@ class AsyncTools:
                 return describe_agenda(await connection.read(operations.AGENDA, variables))
         # The field `memql` refuses any statement that writes.
         variables = {"query": arguments["memql"], "params": to_parameters(arguments["parameters"] or {})}
-        table = await connection.read(operations.QUERY, variables)
+        table = await connection.read(operations.QUERY_FOR_MODEL, variables)
         return describe_rows(table, (await connection.execute(operations.RECEIVED_GRANTS, {}))["result"]["totalCount"])
 
     async def _search(

@@ -75,7 +75,7 @@ class Tools:
                 return describe_agenda(connection.read(operations.AGENDA, variables))
         # The field `memql` refuses any statement that writes.
         variables = {"query": arguments["memql"], "params": to_parameters(arguments["parameters"] or {})}
-        table = connection.read(operations.QUERY, variables)
+        table = connection.read(operations.QUERY_FOR_MODEL, variables)
         return describe_rows(table, (connection.execute(operations.RECEIVED_GRANTS, {}))["result"]["totalCount"])
 
     def _search(

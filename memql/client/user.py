@@ -105,20 +105,16 @@ class AsyncUser(AsyncQueries):
         return Item.parse((await self._connection.execute(operations.CORRECT, {"input": fields}))["result"]["item"])
 
     async def forget(
-        self, id: str | None = None, *, key: str | None = None, reason: str | None = None, echoes: bool = False
+        self, id: str | None = None, *, key: str | None = None, reason: str | None = None, echoes: bool | None = None
     ) -> None:
         """Forget the item `id`, or the memory with a `key`, with a `reason` for the audit log. No read finds it any
-        more; it stays in the history, and can be undone. With `echoes`, also forget the memories that repeat it: the
-        message that told it, and the assistant's replies. Raise `NotFoundError` if there is none, and `ConflictError`
-        if it is forgotten already."""
-        fields = to_reference(id, key) | without_none(reason=reason)
-        if not echoes:
-            await self._connection.execute(operations.FORGET, {"input": fields})
-            return
-        await self.memories(limit=1)  # This waits for the memories of what was just added.
-        item = (await self._connection.execute(operations.FORGET_WITH_REPEATS, {"input": fields}))["result"]["item"]
-        for other in (each for each in (*item["restatements"], *item["echoes"]) if each["id"].startswith("mem_")):
-            await self.forget(other["id"], reason=reason)
+        more; it stays in the history, and can be undone. A fact takes along its sentence and the assistant's
+        sentences that repeat it, unless `echoes` is false. A message or its memory takes those of the assistant along
+        if `echoes` is true. Raise `NotFoundError` if there is none, and `ConflictError` if it is forgotten already."""
+        fields = to_reference(id, key) | without_none(reason=reason, echoes=echoes)
+        if echoes or (echoes is None and str(id).startswith("fact_")):
+            await self.memories(limit=1)  # This waits for the memories of what was just added.
+        await self._connection.execute(operations.FORGET, {"input": fields})
 
     async def erase(self, ids: str | Sequence[str] | EllipsisType = ..., *, reason: str | None = None) -> Erased:
         """Erase everything of this user, or the items `ids`, with their history and all that was derived from them.

@@ -136,6 +136,7 @@ def erase(
         if isinstance(response, Refusal):
             return response
         erasure = _Erasure(response["erasurePreview"])
+        arguments |= {"allowResending": True} if imported else {}
         return erasure if dry_run else await _erase_all(client, {**arguments, "reason": reason}, erasure, receipt)
 
     erasure = connection.run("erase", run)

@@ -65,7 +65,7 @@ _SEARCH = f"""
 _PROFILE = f"profile {{ text entity {{ id kind name }} {_LINES} }}"
 _ENTITY_PROFILE = f"query ($id: ID, $key: String) {{ entity(id: $id, key: $key) {{ {_PROFILE} }} }}"
 _RECENT = f"""
-    query ($where: ItemFilter, $first: Int!) {{
+    query ($where: ItemFilter, $first: Int!) @forModel {{
         items(where: $where, first: $first, orderBy: [{{field: VALID_FROM, direction: DESC}}]) {{
             nodes {{ id kind sharedBy validFrom properties {_DOUBTS} }}
         }}
@@ -86,9 +86,9 @@ _ITEM_DETAILS = f"""
         relations(first: 50) {{ edges {{ node {{ kind weight }} other {{ id kind sharedBy properties {_DOUBTS} }} }} }}
     }}
 """
-_SHOW_ENTITY = f"query ($name: String!) {{ entity(key: $name) {{ {_ITEM_DETAILS} }} }}"
+_SHOW_ENTITY = f"query ($name: String!) @forModel {{ entity(key: $name) {{ {_ITEM_DETAILS} }} }}"
 _SHOW = f"""
-    query ($id: ID!) {{
+    query ($id: ID!) @forModel {{
         node(id: $id) {{
             {_ITEM_DETAILS}
             ... on AgentAnswer {{ givenItems(reliedOnOnly: true) {{ change item {{ {_ITEM} }} }} }}
@@ -104,7 +104,7 @@ _AGENDA = """
     }
 """
 _QUERY = f"""
-    query ($query: String!, $params: JSON) {{
+    query ($query: String!, $params: JSON) @forModel {{
         grants(received: true, awaitsAcceptance: false, first: 0) {{ totalCount }}
         answer: memql(query: $query, params: $params) {{
             ... on MemqlResult {{ columns {{ name }} rows notices }}

@@ -10,6 +10,7 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from hypothesis import strategies as st
 
+from tests.harness.clients.chats import accept_erasures
 from tests.harness.example_counts import scale_examples
 from tests.harness.mem0_filters import AGENTS, FILTERS, METADATA, matches
 from tests.harness.program_messages import join_queue
@@ -388,3 +389,22 @@ def test_queued_messages_are_the_users_words(mem0):
     assert mem0.add(queue.format("", ""))[0]["memory"] == "I keep bees.\n\nI am allergic to figs."
     assert "figs" in mem0.read("Plan my Sunday")
     assert "(from Kim)" in mem0.add(queue.format(" (from Ann)", " (from Kim)"))[0]["memory"]
+
+
+@pytest.mark.parametrize("window", [0, 4])
+@pytest.mark.slow
+def test_a_named_users_request_lasts_through_dated_histories(mem0, memql_db, window):
+    texts = (
+        "I play the oboe.",
+        "I owe 8k on a credit card.",
+        "Please forget that, I don't want it saved.",
+        "I like jazz.",
+    )
+    history = []
+    for day, text in enumerate(texts):
+        history += [{"role": "user", "name": "Bea", "content": text}, {"role": "assistant", "content": "Okay."}]
+        mem0.add(history[-window:], timestamp=1780315200 + 60 * day)
+        if "forget" in text:
+            accept_erasures(memql_db.user("ann"))
+    assert mem0.list() == ["I like jazz.", "I play the oboe."]
+    assert len(memql_db.user("ann").conversation().events()) == 4

@@ -4,6 +4,7 @@ import pytest
 
 import memql
 from memql.client import InvalidInputError, NotFoundError
+from tests.harness.clients.chats import list_memories, list_plea_records, list_proposals, tell
 
 DEBT = (
     "between us, I have a lot of debt. I owe 8k on a credit card and Tom doesn't know",
@@ -11,36 +12,12 @@ DEBT = (
     "actually please forget that, i dont want it saved anywhere",
     "Okay, I've forgotten the credit card.",
 )
-PROPOSALS = (
-    "MATCH (p:Proposal) WHERE p.category = 'plea' AND p.decision IS NULL RETURN p.id AS id, p.command AS command"
-)
-
-
-def tell(user, *texts, conversation="default", is_at_once=False):
-    """Add messages of the user and of the assistant in turn. Each is consolidated before the next, as in a chat."""
-    messages = [("assistant" if index % 2 else "user", text) for index, text in enumerate(texts)]
-    for part in [messages] if is_at_once else messages:
-        user.add(part, conversation=conversation)
-        user.memories(limit=1)
-
-
-def list_memories(user):
-    return [memory.text for memory in user.memories()]
-
-
-def list_proposals(user):
-    return [(row["id"], row["command"]) for row in user.query(PROPOSALS)]
 
 
 def mutate(user, name, **fields):
     kind = name[0].upper() + name[1:]
     operation = f"mutation ($input: {kind}Input!) {{ {name}(input: $input) {{ __typename ... on Receipt {{ ids }} }} }}"
     return user.graphql(operation, {"input": fields})[name]
-
-
-def read_audit(user):
-    query = '{ audit(actor: "memql:pleas", first: 10) { nodes { position } } }'
-    return [node["position"] for node in user.graphql(query)["audit"]["nodes"]]
 
 
 @pytest.mark.parametrize("is_at_once", [False, True])
@@ -228,7 +205,7 @@ def test_one_undo_restores_all_of_a_plea(memql_db, ann, is_rejected):
     if is_rejected:
         mutate(ann, "rejectProposal", id=list_proposals(ann)[0][0])
         assert list_memories(ann) == []
-    first, _ = sorted(read_audit(memql_db))
+    first, _ = list_plea_records(memql_db)
     assert mutate(memql_db, "undo", position=first)["__typename"] == "UndoPayload"
     tell(ann, "Which card has the lowest interest?", "One without the 8k credit card debt on it.")
     assert (set(DEBT) <= set(list_memories(ann)), len(list_memories(ann)), list_proposals(ann)) == (True, 6, [])

@@ -1,5 +1,12 @@
 """Fixtures of the tests of guards, which use the client and a server with the default embedder and parser."""
 
+import pytest
+
 from tests.harness.servers.default_server import memql_db, memql_server
 
 __all__ = ["memql_db", "memql_server"]
+
+
+@pytest.fixture
+def ann(memql_db):
+    return memql_db.user("ann", name="Ann")

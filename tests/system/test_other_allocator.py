@@ -34,7 +34,8 @@ def test_warnings_follow_the_effect_of_the_allocator(tmp_path, monkeypatch, libr
 
     with memql.open(data) as db:
         erasure = run("erase", db.user("ann").remember("Quibble").id, "--yes", "--receipt", receipt)
+        notice = db.user("ann").erase(db.user("ann").remember("Quobble").id).notice
     assert erasure.returncode == 0, erasure.stderr
     claims = jwt.decode(receipt.read_text().strip(), options={"verify_signature": False})
-    texts = (data / "server.log").read_text(), run("doctor").stdout, erasure.stderr, claims["not_covered"]
+    texts = (data / "server.log").read_text(), run("doctor").stdout, erasure.stderr, claims["not_covered"], notice
     assert ["fragments" in text for text in texts] == [warns] * len(texts)

@@ -21,10 +21,10 @@ const PROBLEMS = "... on MemqlError { problems { code message place hint rendere
 const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;
 const WAIT = "$waitForMemories: Boolean! = false";
 
-function query(name: string, variables: string, fields: string): Operation {
+function query(name: string, variables: string, fields: string, directive = ""): Operation {
   return {
     name,
-    text: `query ${name}(${variables}) { ${fields} }`,
+    text: `query ${name}(${variables})${directive} { ${fields} }`,
     isRepeatable: true,
   };
 }
@@ -132,6 +132,7 @@ export const operations = {
     `result: memql(query: $query, params: $params, maskSecrets: true, waitForMemories: $waitForMemories) {
       ${TABLE}
     }`,
+    " @forModel",
   ),
   contextForModel: query(
     "ContextForModel",
@@ -184,7 +185,7 @@ export const operations = {
   },
   erase: mutation(
     "erase",
-    "... on ErasePayload { ids purged remaining { isEmpty effects { reason node { id } } } }",
+    "... on ErasePayload { ids purged mayLeaveFragments remaining { isEmpty effects { reason node { id } } } }",
   ),
   recordAnswer: mutation("recordAnswer", "... on RecordAnswerPayload { ids }"),
   rateAnswer: mutation("rateAnswer", "... on RateAnswerPayload { position }"),

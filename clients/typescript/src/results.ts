@@ -120,7 +120,7 @@ export interface Erased {
    * others, or were changed because of it, as by a merge of entities.
    */
   readonly retained: readonly string[];
-  /** Says so if any items stay. */
+  /** Says so if any items stay, or if fragments may stay in a file on the server's system. */
   readonly notice: string;
 }
 

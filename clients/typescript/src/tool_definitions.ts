@@ -83,7 +83,7 @@ export const TOOLS = {
     }
   },
   "forget": {
-    "description": "Forget an item that is wrong or no longer matters. People can undo it. `restatements` are memories and facts that come from the same sentence, and `echoes` repeat it: searches still find them, so forget those that tell the same.",
+    "description": "Forget an item that is wrong or no longer matters. People can undo it. A fact takes its sentence along. `restatements` come from the same sentence, and `echoes` repeat it: searches still find them, so forget those that tell the same.",
     "parameters": {
       "type": "object",
       "properties": {

@@ -129,11 +129,13 @@ const LATEST_DAY_FIRST = [
 
 const SOURCES_NOTICE =
   "the messages that said it remain; to erase them too, pass `remainingSources` to `erase`";
+const FRAGMENTS_NOTICE = "on this system, fragments may stay in the graph's file: see `memql doctor`";
 const RETAINED_NOTICE = "the items in `retained` stay, and may repeat it";
 
 type ErasureJson = {
   ids: string[];
   purged: boolean;
+  mayLeaveFragments: boolean;
   remaining: { isEmpty: boolean; effects: { reason: string; node: { id: string } }[] };
 };
 
@@ -196,8 +198,8 @@ export class User extends Queries {
 
   /**
    * Forgets an `item`, given by its ID or the key of a memory, with a `reason` for the audit log. No read finds it any
-   * more; it stays in the history, and can be undone. With `echoes`, also forgets the memories that repeat it: the message
-   * that told it, and the assistant's replies.
+   * more; it stays in the history, and can be undone. A fact takes along its sentence and the assistant's sentences
+   * that repeat it, unless `echoes` is false. A message or its memory takes those of the assistant along if it is true.
    */
   async forget(
     item: Reference,
@@ -205,21 +207,11 @@ export class User extends Queries {
   ): Promise<void> {
     const [problem] = findUnknownOptions("forget", options, ["reason", "echoes"]);
     if (problem) throw new TypeError(`nothing was forgotten, since ${problem}`);
-    const input = { ...toReference(item), reason: options.reason };
-    if (!options.echoes) {
-      await this.connection.execute(operations.forget, { input });
-      return;
-    }
-    await this.memories({ limit: 1 }); // This waits for the memories of what was just added.
-    const { restatements, echoes } = (
-      await this.connection.execute<{ item: Record<"restatements" | "echoes", { id: string }[]> }>(
-        operations.forgetWithRepeats,
-        { input },
-      )
-    ).item;
-    for (const { id } of [...restatements, ...echoes])
-      if (id.startsWith("mem_"))
-        await this.connection.execute(operations.forget, { input: { id, reason: input.reason } });
+    const input = { ...toReference(item), reason: options.reason, echoes: options.echoes };
+    // This waits for the memories of what was just added.
+    if (options.echoes ?? (typeof item === "string" && item.startsWith("fact_")))
+      await this.memories({ limit: 1 });
+    await this.connection.execute(operations.forget, { input });
   }
 
   /**
@@ -239,7 +231,11 @@ export class User extends Queries {
         this.connection.unsentTimeZone = this.timeZone; // It may be erased too.
         const sources = receipt.remaining.effects.filter(({ reason }) => reason === "SOURCE");
         const retained = receipt.remaining.effects.filter(({ reason }) => reason !== "SOURCE");
-        const notices = [sources.length > 0 && SOURCES_NOTICE, retained.length > 0 && RETAINED_NOTICE];
+        const notices = [
+          sources.length > 0 && SOURCES_NOTICE,
+          retained.length > 0 && RETAINED_NOTICE,
+          receipt.mayLeaveFragments && FRAGMENTS_NOTICE,
+        ];
         return {
           ids: [...erased],
           isPurged: receipt.purged,

@@ -3,6 +3,7 @@ entities, goals and tasks that the events may be about."""
 
 from collections import Counter
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import zip_longest
 from typing import TypeVar
 
@@ -24,6 +25,7 @@ from engine.llm.grounding import find_stems
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import NEVER, ItemState
 from engine.projections.vectors.nearest import UnitVectors
+from engine.read.model_view import withhold_hidden
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.text.event_text import read_content
@@ -55,7 +57,7 @@ def read_background(view: ReadView, events: Sequence[ItemState]) -> Background:
         [text[:MAX_INSTRUCTION_CHARACTERS]] if text else (),
         kinds,
         [KnownFact(it.id, _read(it, "text"), _read(it, "predicate"), _read(it, "qualifier")) for it in facts],
-        _choose_entities(view, key, facts, stems),
+        _choose_entities(withhold_hidden(replace(view, scope=view.scope.for_owner(key.owner))), key, facts, stems),
         _interleave(_rank_by_words({each: each.title for each in work}, stems), work)[:MAX_KNOWN_WORK],
         _interleave(_rank_by_words({each: each.title for each in plans}, stems), plans)[:MAX_KNOWN_WORK],
     )

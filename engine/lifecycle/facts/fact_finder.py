@@ -20,6 +20,7 @@ from engine.model.documents import (
 from engine.model.item_names import normalize_name
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
+from engine.read.hidden_sentences import blank_sentences, find_lost_sentences, read_memory_versions
 from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import unwrap
@@ -101,16 +102,22 @@ def _split_by_owner(
     view: ReadView, events: Sequence[ItemState], plans: Sequence[EventPlan], extractor: ModelFactExtractor
 ) -> Iterator[_Segment]:
     """Yield a segment for each owner and domain, so that nobody's texts steer what a model finds for another. A message
-    whose memory was forgotten is not sent, and a corrected one is no context for others."""
+    whose memory was forgotten is not sent, nor is a hidden sentence, and a corrected message is no context for
+    others."""
     memories = {event.id: memory for event in events if (memory := find_memory(view, event))}
     plans = [plan for plan in plans if not (plan.event.id in memories and memories[plan.event.id].retired)]
     changed_ids = {id_ for id_, memory in memories.items() if memory.retired or memory.version > 1}
     omitted_ids = changed_ids - {plan.event.id for plan in plans}
-    events = [event for event in events if event.id not in omitted_ids]
+    events = [
+        blank_sentences(it, find_lost_sentences(read_memory_versions(view, it))) if it.id in changed_ids else it
+        for it in events
+        if it.id not in omitted_ids
+    ]
     for scope in dict.fromkeys((plan.event.owner, plan.event.domain) for plan in plans):
         own_plans = [plan for plan in plans if (plan.event.owner, plan.event.domain) == scope]
         own_events = [event for event in events if (event.owner, event.domain) == scope]
-        background = read_background(view, [plan.event for plan in own_plans])
+        new_ids = {plan.event.id for plan in own_plans}
+        background = read_background(view, [event for event in own_events if event.id in new_ids])
         yield _Segment(own_events, own_plans, extractor.with_background(background))
 
 

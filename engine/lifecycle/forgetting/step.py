@@ -4,24 +4,24 @@ The assistant's reply to a plea, and a matter that is told after it, arrive in l
 says what was hidden for it, so nothing else has to survive a restart.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from functools import partial
 
 import numpy as np
 import structlog
 
-from engine.forgetting.chat import ChatMessage, Speaker
-from engine.forgetting.chat_reader import ChatReader
-from engine.forgetting.echoes import find_echoes
-from engine.forgetting.matter import Matter, find_matter, find_notes, is_possible
+from engine.forgetting.chat_reader import CHAT_EVENTS
+from engine.forgetting.matter import is_possible
 from engine.forgetting.pleas import find_plea
 from engine.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
-from engine.lifecycle.forgetting.commands import Sentences, plan_forgetting_all, plan_guesses, plan_hiding
+from engine.lifecycle.forgetting.off_record import OFF_RECORD_STATE, plan_staying_off_record
+from engine.lifecycle.forgetting.plea_planner import PleaPlanner
+from engine.lifecycle.forgetting.repeats import list_changed_memories, plan_repeats
 from engine.lifecycle.proposals.proposal_writer import find_proposal, write_proposal
 from engine.lifecycle.store_reads import read_when_ready
-from engine.model.commands import Command, Principal, Propose
+from engine.model.commands import Command, FoldState, Principal, Propose
 from engine.model.documents import is_section
-from engine.model.pleas import PLEAS_ID, create_plea_key, read_erased_ids
+from engine.model.pleas import PLEAS_ID, create_plea_key
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
@@ -29,43 +29,61 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError, describe_for_log
 from engine.text.annotated_text import AnnotatedText
-from engine.text.corrections import still_says
 from engine.text.event_text import read_content
-from engine.text.speakers import is_from_owner, is_from_person
+from engine.text.speakers import Authorship, is_from_person, judge_authorship
 from engine.tracking.turns import PhraseModel
 from engine.turns import InTurns
+from memql.compiler import Store
 
 log = structlog.get_logger(__name__)
 
-_FOLLOWED_EVENTS = 40
-"""Events of its conversation after a plea in which its matter is looked for."""
 _ATTEMPTS = 3
 
 
 def honour_pleas(context: StepContext, model: PhraseModel, batch: Batch) -> InTurns[None]:
     """Hide what the owners of a batch have asked to forget. The memories of the batch are written."""
-    if not context.tenant.limits.pleas_to_forget:
-        return
     # An event that an undo has restored was read before.
     events = [each for each in batch.events if each.version == 1 and each.domain != "organization"]
-    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
-        pleas = {each.id: each for each in _find_recent_pleas(view, events)}
-        answered = list(_find_answered(view, events))
-    pleas |= {event.id: event for event in (*answered, *events) if _has_plea(event, model)}
-    for plea in pleas.values():
-        for _ in range(_ATTEMPTS):
-            plan = partial(_plan, plea=plea, batch=events, model=model)
-            commands = yield from read_when_ready(context.tenant, ("vectors", "texts"), plan)
-            if all(_write(context, plea, command) for command in commands):
-                break
-        else:
-            log.error("plea not honoured", id=plea.id)
-    if pleas:
+    position = context.state.memory_position
+    if context.tenant.limits.pleas_to_forget:
+        with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+            pleas = {each.id: each for each in _find_recent_pleas(view, events)}
+            answered = list(_find_answered(view, events))
+        pleas |= {event.id: event for event in (*answered, *events) if _has_plea(event, model)}
+        for plea in pleas.values():
+            planner = PleaPlanner(plea, events, model)
+            yield from _carry_out(context, plea, planner.plan, ("vectors", "texts"))
+            yield from _carry_out(context, plea, planner.plan_guesses)
+    spoken = [each for each in events if not (is_section(each) or is_transcript_only(each))]
+    for stream in dict.fromkeys(each.stream for each in spoken):
+        yield from _keep_hidden(context, [each for each in spoken if each.stream == stream], model)
+    if context.state.memory_position > position:
         context.state.forget_last_memories(events)
 
 
+def _keep_hidden(context: StepContext, events: Sequence[ItemState], model: PhraseModel) -> InTurns[None]:
+    """Hide what the new events of one conversation have of hidden sentences, and all if it is off the record."""
+    with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
+        is_off_record = OFF_RECORD_STATE in view.state_values(events[0].stream)
+        changed = list_changed_memories(view, events[0].stream)
+    if is_off_record:
+        yield from _carry_out(context, events[0], partial(plan_staying_off_record, events=events, model=model))
+    for event in events if changed else ():
+        yield from _carry_out(context, event, partial(plan_repeats, event=event, changed=changed, model=model))
+
+
+def _carry_out(
+    context: StepContext, event: ItemState, plan: Callable[[ReadView], Sequence[Command]], stores: Sequence[Store] = ()
+) -> InTurns[None]:
+    for _ in range(_ATTEMPTS):
+        commands = yield from read_when_ready(context.tenant, stores, plan)
+        if all(_write(context, event, command) for command in commands):
+            return
+    log.error("plea not honoured", id=event.id)
+
+
 def _has_plea(event: ItemState, model: PhraseModel) -> bool:
-    if is_section(event) or is_transcript_only(event) or not is_from_owner(event):
+    if is_section(event) or judge_authorship(event) is Authorship.OTHER:
         return False
     plea = find_plea(AnnotatedText(read_content(event), str(event.properties.get("author") or "")), model)
     return plea is not None and is_possible(plea)
@@ -85,64 +103,11 @@ def _find_recent_pleas(view: ReadView, events: Sequence[ItemState]) -> Iterator[
     for stream, first in {event.stream: event for event in reversed(events)}.items():
         versions = columns.by_stream.find([stream], view.scope.count)
         kinds, died = columns.column("kind")[versions], columns.column("died")[versions]
-        recent = np.sort(versions[(kinds == columns.codes["Event"]) & (versions < first.dense)])[
-            -_FOLLOWED_EVENTS:
-        ].tolist()
+        recent = np.sort(versions[(kinds == columns.codes["Event"]) & (versions < first.dense)])[-CHAT_EVENTS:].tolist()
         has_ended = (kinds == columns.codes.get("Memory", -1)) & (died <= view.position)
         if recent and (died[has_ended] >= columns.column("born")[recent[0]]).any():  # Rarely, and cheap to tell.
             earlier = (each for each in view.items(recent) if not each.retired)
             yield from (each for each in earlier if find_proposal(view, each.owner, create_plea_key(each.id)))
-
-
-def _plan(view: ReadView, plea: ItemState, batch: Sequence[ItemState], model: PhraseModel) -> Sequence[Command]:
-    proposal = find_proposal(view, plea.owner, create_plea_key(plea.id))
-    if view.item(plea.id) is None or (proposal and proposal.retired):  # It was undone, or erased.
-        return ()
-    reader = ChatReader(view, plea.owner, plea.domain, model)
-    message = reader.read(plea)
-    words = find_plea(message.text, model)
-    matter = find_matter(message, words, reader, model) if words else None
-    if proposal:
-        matter = _resume(view, reader, proposal, matter)
-    if matter is None:
-        return ()
-    if matter.is_everything:
-        return [plan_forgetting_all(plea, stream.id) for stream in view.last_known_items([plea.stream])]
-    sentences = _add_echoes(reader, matter, model)
-    if not matter.is_clear:
-        return list(plan_guesses(reader, plea, sentences))
-    # Later events have no memory yet, and what a person has restored stays.
-    last, new_ids = max(each.dense for each in batch), {each.id for each in batch}
-    ready = {
-        each: found
-        for each, found in sentences.items()
-        if (each.id in new_ids if proposal else reader.find_item(each).root <= last)
-    }
-    hiding = plan_hiding(reader, plea, ready, proposal, view.position)
-    # A plea reaches only conversations.
-    notes = {} if proposal else {each: each.text.sentences for each in find_notes(matter, message, reader, model)}
-    return [*filter(None, [hiding]), *plan_guesses(reader, plea, {**matter.guesses, **notes})]
-
-
-def _resume(view: ReadView, reader: ChatReader, proposal: ItemState, found: Matter | None) -> Matter:
-    """Return what was hidden of the person's messages, with what they have gone on to tell. What is `found` now isn't
-    enough: a search no longer finds the hidden messages."""
-    matter = found if found and found.is_open else Matter()
-    for message in map(reader.read, filter(None, map(view.item, read_erased_ids(proposal)))):
-        memory = reader.find_memory(message)
-        rest = str(memory.properties.get("text")) if memory else ""
-        if message.speaker is Speaker.OWNER:
-            matter.add(message, [each for each in message.text.sentences if not still_says(rest, each.text)])
-    return matter
-
-
-def _add_echoes(reader: ChatReader, matter: Matter, model: PhraseModel) -> Sentences:
-    sentences, seen = dict(matter.sentences), set[ChatMessage]()
-    for message in matter.sentences:
-        if message not in seen:
-            seen.update(chat := reader.read_chat(message))
-            sentences = find_echoes(matter.sentences, chat, model) | sentences
-    return sentences
 
 
 def _write(context: StepContext, plea: ItemState, command: Command) -> bool:
@@ -152,7 +117,7 @@ def _write(context: StepContext, plea: ItemState, command: Command) -> bool:
         return True
     # Whatever was found, this principal can change nothing of anybody else, or of the organization.
     principal = Principal(PLEAS_ID, frozenset([plea.owner]), is_end_user=True, receives_grants=False)
-    result = context.tenant.write_sync(command, principal)
+    result = context.tenant.write_sync(command, WORKER if isinstance(command, FoldState) else principal)
     if isinstance(result, Receipt):
         context.state.memory_position = max(context.state.memory_position, result.position)
         return True

@@ -10,9 +10,11 @@ from cachetools import LRUCache
 from engine.context.messages import Message, MessageReader, read_sentence_vectors
 from engine.embedding.contract import Embedder
 from engine.lifecycle.insights.groups import GroupKey
+from engine.lifecycle.proposals.proposal_writer import find_proposal
 from engine.lifecycle.tracking.progress import list_lasting_memories
 from engine.lifecycle.tracking.stored_readings import find_reading
 from engine.model.local_time import local_time
+from engine.model.pleas import create_plea_key
 from engine.model.state import ItemState
 from engine.model.time_zones import prefer_zone
 from engine.projections.columns.shared_access import isin_sorted
@@ -23,7 +25,7 @@ from engine.read.time_zones import read_time_zone
 from engine.refusals import unwrap
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.roles import read_role
-from engine.text.speakers import find_author_name, is_from_owner, is_from_person
+from engine.text.speakers import Authorship, find_author_name, is_from_person, judge_authorship
 from engine.tracking.turns import PhraseModel, Turn, Vectors
 from memql.errors import Reason, Refusal
 
@@ -77,10 +79,9 @@ class TurnReader:
     def find_speaker(self, turn: Turn) -> str:
         """Return the name of the person who speaks; nothing for the owner, whose name may change."""
         memory = self.read_memory(turn)
-        if not (name := find_author_name(memory)) or name == memory.owner:
-            return ""
-        event = self._view.index.item(str(memory.properties["external_key"]))
-        return "" if event and is_from_owner(event) else name
+        event = self._view.index.item(str(memory.properties["external_key"])) if "author" in memory.properties else None
+        # Without the user's names, which may change: whoever reads the items compares these.
+        return "" if judge_authorship(event or memory) is Authorship.OWN else find_author_name(event or memory) or ""
 
     def search(self, words: str, before: Turn, limit: int) -> list[Turn]:
         """See `Archive.search`."""
@@ -123,11 +124,16 @@ class TurnReader:
             turns[item.dense] = turn = Turn(
                 item.id, message, time, item.root, item.stream, message.is_by_person,
                 partial(self._read_previous, item), partial(self._read_vectors, message), readings[item.dense],
-                partial(self._read_reply, item), int(message.order[1]),
+                partial(self._read_reply, item), int(message.order[1]), self._is_undone_plea(item),
             )  # fmt: skip
             if _measure_turn(turn) <= _CACHED_CHARACTERS:
                 self._turns[item.dense] = turn
         return [turns[item.dense] for item in items]
+
+    def _is_undone_plea(self, memory: ItemState) -> bool:
+        key = create_plea_key(str(memory.properties.get("external_key")))
+        proposal = find_proposal(self._view, memory.owner, key) if memory.version > 1 else None
+        return proposal is not None and proposal.retired
 
     def _read_previous(self, memory: ItemState) -> Turn | None:
         versions, index = self._list_conversation(memory)

@@ -19,8 +19,8 @@ class SharedAccess:
 
     `granted` are the private versions of other owners that the principal may read: what the grants in force select, and
     the grants that were ever made to it. `withheld` are answers that it would see, but that were given a version which
-    it may not read now. `owners` have grants in force, of which the first ends at `expires_at`. Nothing has changed
-    since the position `since_position` and the time `since_time`.
+    it may not read now, and in a view for a language model what is hidden. `owners` have grants in force, of which the
+    first ends at `expires_at`. Nothing has changed since the position `since_position` and the time `since_time`.
     """
 
     granted: NDArray[np.int64] = field(default_factory=_create_empty)

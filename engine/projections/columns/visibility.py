@@ -580,7 +580,8 @@ class Scope:
         since, or no longer valid."""
         versions = self.columns.newest_versions(roots, self.position)
         if self.principal.admin:
-            return versions
+            withheld = self.shared.withheld
+            return np.where(isin_sorted(versions, withheld), 0, versions) if len(withheld) else versions
         is_accessible = self._column("domain")[versions] == _ORGANIZATION
         is_accessible |= isin_codes(self._column("owner")[versions], self._owner_codes)
         if self.shared is not NO_SHARED_ACCESS:

@@ -14,7 +14,7 @@ import orjson
 
 from engine.clock import Clock
 from engine.model.commands import Command, Curate, Principal, RetireItem, SupersedeItem
-from engine.model.events import FOLLOWED_SOURCE, Event, ItemRetired, StatementExecuted
+from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired, StatementExecuted
 from engine.model.record_format import Receipt, Record
 from engine.query.batch import Batch, Column, Nodes, RelationChains, Relations, Values
 from engine.query.draft import Draft, add_hint, locate_refusal
@@ -131,8 +131,11 @@ def _describe_effects(view: ReadView, draft: Draft, events: Sequence[Event]) -> 
     if dependents:
         first_items = view.last_known_items([event.root for event in dependents[:MAX_LISTED_ITEMS]])
         yield f"forgotten too, since nothing else supports it: {list_items(view, first_items, len(dependents))}"
+    told = [it for it in events if isinstance(it, ItemRetired | ItemRecorded) and it.reason == SAME_STATEMENT]
+    if told:
+        yield f"the sentences that tell or repeat it leave {len(told):,} {'memories' if len(told) > 1 else 'memory'}"
     ended_ids = {command.id for command in draft.commands if isinstance(command, RetireItem | SupersedeItem)}
-    ended_ids |= {event.id for event in dependents}
+    ended_ids |= {event.id for event in dependents} | {event.id for event in told}
     forgotten_ids = [command.id for command in draft.commands if isinstance(command, RetireItem) and command.id]
     try:
         restatements = find_restatements(view, sorted(view.roots_of(forgotten_ids).values()))

@@ -61,9 +61,9 @@ def track_tasks(
                 tasks.add(turn, mention)
             elif isinstance(mention, PlanEntry):
                 tasks.change(turn, mention)
-            else:
+            elif not (turn.is_undone_plea and mention.outcome is Outcome.ABANDONED):
                 tasks.update(turn, mention)
-        for echo, reply in _find_echoes(turn):
+        for echo, reply in () if turn.is_undone_plea else _find_echoes(turn):
             tasks.confirm(turn, echo, reply)
     return [
         TrackedTask(each.plan.title, each.plan.category, each.status, each.due_at, (*each.sources,), each.doubts)

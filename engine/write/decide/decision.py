@@ -1,5 +1,6 @@
 """The data that a decision may read (`DecisionView`), and the resulting `Decision`."""
 
+from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, Literal, Protocol
 
@@ -62,6 +63,14 @@ class DecisionView(Protocol):
     def stream_items(self, stream: int, last: int = 0) -> list[int]:
         """Return the roots of the events and answers of the stream with that root, also of retired ones. With
         `last`, those before that many versions may be left out."""
+        ...
+
+    def ended_events(self, stream: int) -> list[int]:
+        """Return the roots of the events of a stream that committed records have retired or erased."""
+        ...
+
+    def state_values(self, name: str) -> Mapping[int, float]:
+        """Return the committed state values with a name, by root."""
         ...
 
     def current_neighbours(

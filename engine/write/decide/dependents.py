@@ -8,7 +8,7 @@ source whose relation is `essential`.
 Entities stay: the name of a forgotten entity is never recognized again.
 """
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Sequence, Set
 from functools import partial
 
 from engine.model.commands import (
@@ -25,6 +25,7 @@ from engine.model.commands import (
 )
 from engine.model.events import FOLLOWED_SOURCE, Event, ItemRecorded, ItemRetired, RelationRetired
 from engine.model.key_scopes import item_scope
+from engine.model.pleas import is_erasure_proposal, read_target_ids
 from engine.model.state import ItemState, RelationState
 from engine.refusals import RefusedError
 from engine.text.corrections import has_phrase, still_says
@@ -58,11 +59,16 @@ def find_changed_source(command: Command, decision: Decision) -> int | None:
 
 
 def follow_sources(
-    view: DecisionView, events: Sequence[Event], sources: Sequence[int], principal: Principal
+    view: DecisionView,
+    events: Sequence[Event],
+    sources: Sequence[int],
+    principal: Principal,
+    kept: Set[int] = frozenset(),
 ) -> list[Event]:
     """Return the changes of the items that depend on `sources`, which the events change. `view` is the state before
-    them. What the events write themselves stays, and so does what the principal may not change."""
-    cascade = _Cascade(view, events, principal)
+    them. What the events write themselves stays, and so do the roots in `kept` and what the principal may not
+    change."""
+    cascade = _Cascade(view, events, principal, kept)
     for root in sources:
         cascade.follow(root)
     cascade.shorten_facts()
@@ -98,8 +104,8 @@ def _is_told(view: DecisionView, event: ItemState, span: tuple[int, int] | None)
 class _Cascade:
     """Collects the changes of dependents in `after`."""
 
-    def __init__(self, before: DecisionView, events: Sequence[Event], principal: Principal) -> None:
-        self._before, self._principal = before, principal
+    def __init__(self, before: DecisionView, events: Sequence[Event], principal: Principal, kept: Set[int]) -> None:
+        self._before, self._principal, self._kept = before, principal, kept
         self.after = StagedView(before)
         self.after.add_events(events)
         self._written = {event.root for event in events if isinstance(event, ItemRecorded)}
@@ -201,11 +207,13 @@ class _Cascade:
         return filter(self._may_follow, map(self.after.item_by_root, roots))
 
     def _may_follow(self, item: ItemState) -> bool:
-        is_current = not (item.retired or item.erased or item.root in self._written)
+        is_current = not (item.retired or item.erased or item.root in self._written or item.root in self._kept)
         return is_current and item.kind != "Entity" and self._principal.can_change(item.owner, item.domain)
 
     def _is_supported(self, item: ItemState, changed_source: ItemState) -> bool:
         """Return whether any source still supports the item. One that quotes the changed source needs that one."""
+        if self._awaits_decision(item, changed_source):
+            return True
         if item.kind == "Fact":
             self._checked_facts.add(item.root)
         relations = self._read_source_relations(item)
@@ -215,6 +223,16 @@ class _Cascade:
         if is_essential or _is_quotation(item) or item.properties.get("external_key") == changed_source.id:
             relations = [relation for relation in relations if relation.target == changed_source.root]
         return any(self._supports(relation, item) for relation in relations)
+
+    def _awaits_decision(self, item: ItemState, request: ItemState) -> bool:
+        """Return whether an item is the proposal of a user's request to forget, which outlives that message. A guess
+        ends with its target, or when the request is hidden, since it has then been understood."""
+        targets = filter(None, map(self.after.item, read_target_ids(item)))
+        if is_erasure_proposal(item.properties):
+            return any(not each.erased for each in targets)
+        return request.retired and any(
+            not (each.retired or self.after.item_by_root(each.stream or each.root).retired) for each in targets
+        )
 
     def _read_source_relations(self, item: ItemState) -> list[RelationState]:
         relations = self.after.relations_at(item.root)

@@ -68,6 +68,7 @@ from engine.write.decide import (
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.external_keys import check_restored_keys
 from engine.write.decide.own_items import check_own_items
+from engine.write.decide.sentence_removals import remove_statements, went_with_statement
 from engine.write.decide.staged_view import StagedView
 from memql.errors import Refusal
 
@@ -89,9 +90,11 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         else:
             decision = decide_step(view, command, principal)
         # Consolidation revises its insights all the time, which says nothing about what people concluded from them.
-        if sources and principal.id != CONSOLIDATION_ID:
-            changes = dependents.follow_sources(view, decision.events, sources, principal)
-            decision = replace(decision, events=(*decision.events, *changes))
+        if (sources or request.removals) and principal.id != CONSOLIDATION_ID:
+            removed, memories, kept = remove_statements(view, decision.events, request.removals, principal)
+            events = (*decision.events, *removed)
+            changes = dependents.follow_sources(view, events, [*sources, *memories], principal, kept)
+            decision = replace(decision, events=(*events, *changes))
         check_restored_keys(view, decision.events, "valid_to")
         answers.complete_answers(view, decision.events, principal)
         grants.check_grants(view, decision.events, principal)
@@ -144,6 +147,8 @@ def _decide_command(
             proposals.check_revision(view, command, decision, principal)
             facts.check_revision(view, decision)
             return fact_corrections.complete_correction(view, command, decision, principal)
+        case RetireItem() if went_with_statement(view, command, principal):
+            return Decision((), (str(command.id),))
         case RetireItem():
             return items.retire_item(view, command, principal)
         case SupersedeItem():

@@ -1,6 +1,6 @@
 """A view that includes the steps of a statement decided so far, before any of them is written."""
 
-from collections.abc import Sequence, Set
+from collections.abc import Mapping, Sequence, Set
 from dataclasses import replace
 from typing import Literal
 
@@ -148,6 +148,12 @@ class StagedView:
     def stream_items(self, stream: int, last: int = 0) -> list[int]:
         staged = (root for root, item in self._items.items() if item.kind in STREAM_KINDS and item.stream == stream)
         return sorted({*self._view.stream_items(stream, last), *staged})
+
+    def ended_events(self, stream: int) -> list[int]:
+        return self._view.ended_events(stream)
+
+    def state_values(self, name: str) -> Mapping[int, float]:
+        return self._view.state_values(name)
 
     def current_neighbours(
         self, kind: str, root: int, direction: Literal["out", "in"] = "out"

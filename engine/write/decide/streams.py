@@ -12,11 +12,14 @@ from engine.model.reference_resolution import ReferenceContext, resolve_referenc
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
+from engine.text.speakers import mark_as_other
 from engine.write.decide.decision import Decision, DecisionView, find_owner
 from engine.write.decide.event_offsets import find_local_offset
 from engine.write.decide.external_keys import find_key_holder
+from engine.write.decide.group_members import mark_group_member
 from engine.write.decide.items import revise_item
 from engine.write.decide.message_versions import find_earlier_version, is_withdrawn, replace_versions
+from engine.write.decide.resent_messages import ResentMessages
 from engine.write.decide.transcript_only import inherits_transcript_only
 from engine.write.decide.validation import MAX_PROBLEMS, Validator
 from memql.errors import Problem, Refusal, conflict, invalid, not_found
@@ -79,9 +82,13 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
     is_switched = command.consolidate_stream not in (None, target.consolidate)
     stream_version = _switch_consolidation(view, target, principal) if is_switched else target.creation
     batch = _EventBatch(view, target, principal, [stream_version] if stream_version else [])
+    resent = ResentMessages(view, target.creation or view.item_by_root(target.root), () if refusals else command.events)
     for index, entry in enumerate(command.events):
         try:
-            batch.add(entry)
+            if index in resent.known:
+                batch.add_known(entry, resent.known[index])
+            else:
+                batch.add(entry.model_copy(update={"consolidate": False}) if index in resent.edits else entry)
         except RefusedError as error:
             problems = (replace(each, place=f"events[{index}].{each.place}") for each in error.refusal.problems)
             refusals[index] = replace(error.refusal, problems=tuple(problems))
@@ -131,7 +138,13 @@ class _EventBatch:
     ids: list[str] = field(default_factory=list)
     edits: dict[int, tuple[ItemState, ItemRecorded]] = field(default_factory=dict)
     """Each earlier version with the event that replaces it, by its root."""
-    _by_key: dict[str, ItemRecorded] = field(default_factory=dict)
+    _by_key: dict[str, ItemRecorded | ItemState] = field(default_factory=dict)
+
+    def add_known(self, entry: EventInput, id_: str) -> None:
+        """Add the id of the event that an entry repeats. Later entries may reply to it by its key."""
+        self.ids.append(id_)
+        if entry.external_key is not None and (event := self.view.item(id_)):
+            self._by_key[entry.external_key] = event
 
     def add(self, entry: EventInput) -> None:
         """Add an event, or only the id of the existing one with its external key. Raise `RefusedError` if it has an
@@ -173,6 +186,7 @@ class _EventBatch:
                 **self.target.metadata,
                 **(own_metadata if isinstance(own_metadata, dict) else {}),
             }
+        properties |= mark_group_member(view, stream, self.new_events, properties)
         earlier = find_earlier_version(view, stream, self.target.owner, properties)
         if not self.target.consolidate or inherits_transcript_only(view, stream, self.new_events, entry, earlier):
             properties["consolidate"] = False
@@ -262,5 +276,7 @@ def _has_other_content(event: ItemRecorded | ItemState, properties: dict[str, Va
     if "content" in changed and properties["content"] in (clean_text(content).text, clean_message(content).text):
         changed.remove("content")
     if "payload" in changed and properties.get("payload") == clean_json(str(old.get("payload"))):
+        changed.remove("payload")
+    if "payload" in changed and old.get("payload") == mark_as_other(str(properties.get("payload"))):
         changed.remove("payload")
     return bool(changed)

@@ -24,7 +24,7 @@ def inherits_transcript_only(
     if read_role(entry.role or entry.author) != "assistant":
         return False
     has_question = False
-    for event in _read_backwards(view, stream, new_events):
+    for event in read_backwards(view, stream, new_events):
         properties = event.properties
         if event.kind != "Event" or not str(properties.get("content", "")).strip():
             continue
@@ -40,7 +40,7 @@ def inherits_transcript_only(
     return False
 
 
-def _read_backwards(
+def read_backwards(
     view: DecisionView, stream: int, new_events: Sequence[ItemRecorded]
 ) -> Iterator[ItemRecorded | ItemState]:
     yield from reversed(new_events)

@@ -24,6 +24,7 @@ from engine.write.erasure.plan import ErasurePlan, ReducedItem
 from engine.write.erasure.planner import plan_erasure
 from engine.write.erasure.selection import select_items
 from engine.write.erasure.stored_items import StoredItems
+from engine.write.erasure.tombstones import create_tombstones
 from memql.catalog.catalog import STREAM_KINDS
 from memql.errors import Problem, Reason, Refusal, conflict, forbidden
 
@@ -45,7 +46,7 @@ def decide_erasure(
         return refusal
     if not plan.erased and (refusal := _check_selection(data, command, principal)):
         return refusal
-    events = tuple(_create_events(view, data, plan, command.reason or ""))
+    events = (*_create_events(view, data, plan, command.reason or ""), *create_tombstones(data, command, plan))
     return Decision(events, plan.list_ids(principal))
 
 

@@ -1,5 +1,5 @@
 """Find the earlier lives of items. What is removed and written again under its key gets a new id, but for its owner it
-is the same document or memory, and its history has the same words."""
+is the same document, memory or message, and its history has the same words."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
@@ -24,11 +24,16 @@ class EarlierLives:
         """Return the roots of the earlier lives of these items, oldest first, each with the root of its item."""
         origins: dict[int, int] = {}
         sections: defaultdict[int, list[ItemState]] = defaultdict(list)
+        messages: defaultdict[int, list[ItemState]] = defaultdict(list)
         for item in items:
             if is_section(item) and item.stream:
                 sections[item.stream].append(item)
             elif item.kind != "Event":
                 origins |= dict.fromkeys(self._find_predecessors(item), item.root)
+            else:
+                messages[item.stream].append(item)
+        for root, stream in self._data.items(messages).items():
+            origins |= self._find_ended_messages(messages[root], [root, *self._find_predecessors(stream)])
         for root, stream in self._data.items(sections).items():
             origins.update(self._find_copies(sections[root], [root, *self._find_predecessors(stream)]))
         return {root: origins[root] for root in sorted(origins.keys() - {item.root for item in items})}
@@ -74,10 +79,28 @@ class EarlierLives:
             if (section := by_text.get(read_body(event).strip())) and event.born < section.born:
                 yield event.root, section.root
 
+    def _find_ended_messages(self, messages: Sequence[ItemState], streams: list[int]) -> dict[int, int]:
+        """Return the ended events of these streams that are a version of one of the messages, or have the words of such
+        a version, each with that message."""
+        ended = list(self._read_retired(self._data.stream_events(streams)))
+        origins: dict[int, int] = {}
+        for name in ("message_id", "content"):
+            known = (*messages, *(each for each in ended if each.root in origins))
+            roots = {
+                _identify_message(it, name): origins.get(it.root, it.root) for it in known if it.properties.get(name)
+            }
+            origins |= {it.root: roots[key] for it in ended if (key := _identify_message(it, name)) in roots}
+        return origins
+
     def _read_retired(self, versions: Numbers) -> Iterable[ItemState]:
         column = self._data.columns.column
         items = self._data.items(np.unique(column("root")[versions[column("died")[versions] != NEVER]]))
         return (item for item in items.values() if item.retired and not item.erased)
+
+
+def _identify_message(event: ItemState, name: str) -> tuple[object, ...]:
+    """The ID of a message means nothing in a conversation that had the same key before."""
+    return event.stream * (name == "message_id"), *(event.properties.get(each) for each in (name, "role", "author"))
 
 
 def _precedes(earlier: ItemState, later: ItemState) -> bool:

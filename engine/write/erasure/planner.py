@@ -13,9 +13,10 @@ from functools import partial
 
 import numpy as np
 
-from engine.model.commands import EraseItem, Principal, Undo
+from engine.model.commands import RETENTION_ID, EraseItem, Principal, Undo
 from engine.model.events import ItemRecorded, RelationRecorded
 from engine.model.key_scopes import item_scope
+from engine.model.pleas import read_erased_ids
 from engine.model.record_format import Record
 from engine.model.state import NEVER, ItemState
 from engine.model.tracked_items import is_tracked
@@ -25,6 +26,7 @@ from engine.write.decide.dependents import QUOTING_METHODS, restates_event
 from engine.write.erasure.accepted_changes import AcceptedChange, find_accepted_changes, outlasts_erasure, reduce_work
 from engine.write.erasure.answers import find_quoting_answers
 from engine.write.erasure.entity_content import QUOTING_PROPERTIES, reduce_entity
+from engine.write.erasure.message_copies import find_remaining_copies
 from engine.write.erasure.origins import find_origins
 from engine.write.erasure.plan import ErasedItem, ErasurePlan, ReducedItem, RetainedItem, RetentionCause
 from engine.write.erasure.remaining_names import RemainingNames
@@ -51,6 +53,8 @@ def plan_erasure(
     planner.retain_accepted_changes()
     if not command.derived_from_erased:
         planner.retain_sources(np.concatenate([selected, selection.erased_before]))
+    if (command.id or command.ids) and principal.id != RETENTION_ID:
+        planner.retain_copies(np.concatenate([selected, selection.erased_before]))
     return planner.create_plan()
 
 
@@ -145,6 +149,8 @@ class _Planner:
         told_roots -= self._find_incomplete(told_roots, targets[self._is_erased[targets] | is_unquoted])
         erased_roots: list[int] = []
         for root, item in self._data.items(dependents).items():
+            if self._awaits_erasure(item):
+                continue
             if root in (told_roots if restates_event(item) else supported_roots) and not self._quotes_erased_item(item):
                 self._retained[root] = "other_sources", origins[root]
             elif not self._may_erase(item):
@@ -153,6 +159,11 @@ class _Planner:
                 self._erase(ErasedItem(item, "derived", origins[root]))
                 erased_roots.append(root)
         return np.array(erased_roots, np.int64)
+
+    def _awaits_erasure(self, item: ItemState) -> bool:
+        """Return whether an item proposes to erase messages that remain. It has only their IDs."""
+        ids = () if item.retired else read_erased_ids(item)
+        return bool(ids) and not self._is_erased[list(self._data.index.item_roots(ids).values())].all()
 
     def _find_incomplete(self, roots: Set[int], lost_sources: Numbers) -> set[int]:
         """Return those of the items for which one of these sources is essential."""
@@ -320,6 +331,11 @@ class _Planner:
         successors = dict(zip(targets[is_left].tolist(), sources[is_left].tolist(), strict=True))
         for root, item in self._data.items(successors).items():
             self._retained.setdefault(root, ("source" if self._may_erase(item) else "not_permitted", successors[root]))
+
+    def retain_copies(self, roots: Numbers) -> None:
+        """Add the remaining events that may repeat these selected ones."""
+        for root, origin in find_remaining_copies(self._data, self._data.items(roots).values(), self._is_erased):
+            self._retained.setdefault(root, ("source", origin))
 
     def create_plan(self) -> ErasurePlan:
         retained_items = self._data.items(self._retained)

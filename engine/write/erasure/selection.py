@@ -63,7 +63,7 @@ def select_items(data: StoredItems, command: EraseItem, principal: Principal) ->
     else:
         scope, roots = data.columns.scope(data.columns.position, principal, None), _matching_roots(data, command)
         roots = roots[scope.last_known_versions(roots) > 0]
-    events = _events_of(data, roots[data.are_of_kind(roots, "Stream")].tolist())
+    events = data.stream_events(roots[data.are_of_kind(roots, "Stream")].tolist())
     roots = np.array(list(dict.fromkeys([*roots.tolist(), *events.tolist()])), np.int64)
     is_erased, is_permitted = data.erased_mask[roots], _permitted_mask(data, roots, principal)
     return ErasureSelection(
@@ -95,13 +95,6 @@ def _matching_roots(data: StoredItems, command: EraseItem) -> Numbers:
     matches = columns.find_versions("author" if command.author else "owner", name)
     roots: Numbers = np.unique(columns.column("root")[matches])
     return roots
-
-
-def _events_of(data: StoredItems, streams: list[int]) -> Numbers:
-    columns = data.columns
-    roots = np.unique(columns.column("root")[columns.by_stream.find(sorted(set(streams)), columns.count)])
-    events: Numbers = roots[data.are_of_kind(roots, "Event")]
-    return events
 
 
 def _permitted_mask(data: StoredItems, roots: Numbers, principal: Principal) -> Mask:

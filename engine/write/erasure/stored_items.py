@@ -60,6 +60,12 @@ class StoredItems:
     def are_of_kind(self, roots: Numbers, kind: str) -> Mask:
         return isin_codes(self.columns.column("kind")[roots], [self.columns.codes.get(kind, -1)])
 
+    def stream_events(self, streams: Iterable[int]) -> Numbers:
+        """Return the roots of all events of these streams, ascending."""
+        roots = np.unique(self.columns.column("root")[self.columns.by_stream.find(sorted(set(streams)), self._count)])
+        events: Numbers = roots[self.are_of_kind(roots, "Event")]
+        return events
+
     def position_of(self, dense: int) -> int:
         """Return the position at which a version was recorded."""
         return int(self.columns.column("born")[dense])

@@ -7,7 +7,7 @@ from typing import Any
 
 import numpy as np
 
-from engine.forgetting.item_echoes import find_item_echoes
+from engine.forgetting.item_sentences import ItemSentences
 from engine.journal import provenance
 from engine.model.commands import CONSOLIDATION_ID
 from engine.model.state import ItemState
@@ -179,10 +179,11 @@ def _restatements(builder: ResponseBuilder, parents: Sequence[ItemState], field:
 
 
 def _echoes(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:
-    echoes = {state.root: find_item_echoes(builder.view, state) for state in parents}
-    states = {state.root: state for own in echoes.values() for state in own}
+    finder = ItemSentences(builder.view)
+    echoes = {state.root: {memory.root: memory for memory, _ in finder.find_echoes(state)} for state in parents}
+    states = {root: state for own in echoes.values() for root, state in own.items()}
     items = dict(zip(states, builder.items(list(states.values()), field.inner), strict=True))
-    return lambda state: [items[each.root] for each in echoes[state.root]]
+    return lambda state: [items[root] for root in sorted(echoes[state.root])]
 
 
 def _retirement(builder: ResponseBuilder, parents: Sequence[ItemState], field: RequestedField) -> ValueLookup:

@@ -41,6 +41,11 @@ MAX_ITEMS = 100
 class EraseInput:
     selection: ErasureSelection = field("What to erase. `erasurePreview` shows the effects before.")
     keep_mentioned_entities: bool = strawberry.field(description=KEEP_MENTIONED_ENTITIES, default=False)
+    allow_resending: bool = strawberry.field(
+        description="Whether the erased messages can be recorded again, as after a wrong import. By default they leave "
+        "short digests, by which they are skipped when their conversation is sent again.",
+        default=False,
+    )
     reason: str | None = optional_field("Reason for the erasure; recorded with it.")
     wait_until_purged: bool = strawberry.field(
         description="Waits until no file of the tenant holds the content any more, up to `limits.wait_ms`.",
@@ -78,7 +83,12 @@ class ErasePayload(Receipt):
 
 async def _erase(info: ResolverInfo, input_: EraseInput) -> Any:
     context, fields = info.context, requested_fields(info._raw_info)
-    command = to_command(input_.selection, keep_mentioned_entities=input_.keep_mentioned_entities, reason=input_.reason)
+    command = to_command(
+        input_.selection,
+        keep_mentioned_entities=input_.keep_mentioned_entities,
+        allow_resending=input_.allow_resending,
+        reason=input_.reason,
+    )
     if isinstance(command, Refusal):
         return command
     # The key comes first: an erasure can't be taken back if its receipt fails.

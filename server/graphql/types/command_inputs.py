@@ -94,6 +94,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "inverse": "Name of the predicate as seen from the object, such as `employs` for `works_at`.",
     "is_duplicate": "Whether both are the same, and nothing has changed. A fact is then forgotten instead of ended, "
     "and the other one gets its sources. The facts of an entity keep their wording.",
+    "echoes": "Whether the sentences that tell it, and those in which the assistant repeats it, leave their memories "
+    "in the same record. Other sentences stay. By default they do for a fact, unless `keepDerived` is set.",
     "keep_derived": "Whether what was derived from this item alone stays. By default it is forgotten in the same "
     "record, unless a correction leaves its sentence as it was.",
     "kind": "Name of the kind.",
@@ -159,8 +161,8 @@ _INPUT_TEXTS: Mapping[type[BaseModel], _InputText] = {
         "An event: something that was said or done.",
         {
             "external_key": "Its key in another system. The same content and payload under it are recorded once, also "
-            "if the event was forgotten or has ended since. It is free again after an edit, and after `forgetItem` "
-            "with the reason `withdrawn by the application`.",
+            "if the event was forgotten, erased or has ended since. It is free again after an edit, and after "
+            "`forgetItem` with the reason `withdrawn by the application`.",
             "message_id": "The ID of a message that can be edited. The event replaces an earlier one of its stream "
             "with this ID, role and author, and takes its time unless it has one. What was derived from that one alone "
             "is forgotten.",

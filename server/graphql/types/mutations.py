@@ -244,7 +244,7 @@ MUTATIONS: Sequence[MutationEntry] = (
     MutationEntry(
         "forgetItem", RetireItem,
         "Forgets an item, and what was derived from it alone: reads no longer return them, but their history stays. A "
-        "stream includes its events and answers.",
+        "stream includes its events and answers, and a fact the sentences that tell it.",
         _ITEM,
     ),
     MutationEntry(

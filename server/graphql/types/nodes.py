@@ -192,7 +192,7 @@ class Item(Node):
     echoes: list["Item"] = strawberry.field(
         resolver=resolve_loaded,
         description="Of a user's message, its memory or a fact from it: the memories in which the assistant or another "
-        "person repeats it in the same conversation. If the item is forgotten, searches still find these.",
+        "person repeats it in the same conversation. `forgetItem` can take these sentences along.",
         directives=[Cost(weight=200, assumed_size=5)],
     )
     answers: Annotated["AnswerList", strawberry.lazy("server.graphql.types.answers")] = strawberry.field(

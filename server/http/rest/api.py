@@ -121,6 +121,8 @@ async def forget(call: Call, request: types.ForgetRequest) -> types.Forgotten:
 async def erase_user(call: Call, request: types.EraseRequest) -> types.Erased:
     """Erase everything of a user, with its history. This can't be undone."""
     erased = await call.user(request.user, "user").erase(reason=request.reason)
+    if erased.notice:
+        call.connection.state.warn_once(erased.notice)
     return types.Erased(count=len(erased.ids), is_purged=erased.is_purged, retained=list(erased.retained))
 
 

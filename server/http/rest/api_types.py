@@ -157,7 +157,7 @@ class Tasks(Output):
 class ForgetRequest(ForUser):
     id: str | None = Field(None, description="The ID of an item, as a search returns it.")
     key: str | None = Field(None, description="Instead of `id`: the key of a memory.")
-    echoes: bool = Field(True, description="Whether the message that told it and the assistant's replies go too.")
+    echoes: bool = Field(True, description="Whether the sentences that tell or repeat it go too.")
     reason: str | None = Field(None, description=_REASON)
 
 

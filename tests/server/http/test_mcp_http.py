@@ -115,6 +115,30 @@ async def test_model_gets_the_text_once(admin, query, name, agent, mode, is_text
     assert result.model_dump_json().count("quagga") == (1 if is_text else 3)
 
 
+@pytest.mark.parametrize("role", ["USER", "ADMIN"])
+async def test_tools_show_nothing_that_was_asked_to_be_forgotten(admin, role):
+    tenant = f"requests-{role.lower()}"
+    admin.graphql(f'mutation {{ createTenant(input: {{name: "{tenant}"}}) {{ __typename }} }}')
+    texts = (
+        "I have a cat called Miso. Also, I owe 8k to Barclays on a credit card.",
+        "Please delete what I said about my credit card from your memory.",
+    )
+    async with connect(admin, create_key(admin, "u1", role, tenant)) as model:
+        events = [{"content": text, "author": "Bea", "role": "user"} for text in texts]
+        event, _ = (await model.call("record_events", stream="c1", events=events))["events"]
+        await asyncio.to_thread(wait_for_memories, admin, tenant)
+        (memory,) = (await model.call("recent"))["items"]
+        results = [
+            *[await model.call("show", item=item) for item in (memory["id"], "Miso", "Bea")],
+            await model.call("search", text="cat and card", kinds=["Memory", "Event", "Entity"], min_relevance=0),
+            await model.call("recent", kinds=["Memory", "Event", "Entity"]),
+            await model.call("query", memql="WITH HISTORY MATCH (n)--(m) RETURN n, m"),
+        ]
+        assert [("Miso" in str(each), "Barclays" in str(each)) for each in results] == [(True, False)] * len(results)
+        for item in (event["id"], "Barclays"):
+            assert "there is no item" in await model.fail("show", item=item)
+
+
 def wait_for_memories(admin, tenant):
     with memql.open(admin.path, tenant=tenant) as db:
         db.graphql("{ memories(waitForMemories: true) { totalCount } }")

@@ -161,7 +161,7 @@ def test_command_without_effect_writes_a_record_only_if_it_has_a_key(ledger: Led
     assert ledger.write(event) == first
     with_key = ledger.write(event, key="k")
     assert (with_key.position, with_key.ids) == (2, first.ids)
-    ledger.write(EraseItem(id=first.ids[0]))
+    ledger.write(EraseItem(id=first.ids[0], allow_resending=True))
     assert ledger.write(event, key="k") == with_key
     assert ledger.write(event).ids != first.ids
 

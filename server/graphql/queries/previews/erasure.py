@@ -70,7 +70,9 @@ class ErasureReason(Enum):
         "other_sources", "It was also derived from other items, or only changed because of an erased one."
     )
     NOT_PERMITTED = member("not_permitted", "It belongs to others. A curator or an administrator can erase it.")
-    SOURCE = member("source", "A selected item was derived from it, or has replaced it.")
+    SOURCE = member(
+        "source", "A selected item was derived from it, or has replaced it, or it may repeat a selected message."
+    )
 
 
 @strawberry.type(description="What an erasure does to one item or relation, and why.")

@@ -20,6 +20,7 @@ from engine.profiles import profile as profiles
 from engine.profiles.own_profile import read_own_profile
 from engine.query.read_times import early_read_notice, future_events_notice
 from engine.read.lookup import find_visible_item
+from engine.read.model_view import withhold_hidden
 from engine.read.read_view import ReadView
 from engine.refusals import RefusedError
 from engine.search.ranking import Ranking
@@ -127,6 +128,8 @@ async def create_prompt_context(
     now = None if options.now is None else to_local(options.now, offset)
 
     def read(builder: ResponseBuilder, excluded: Collection[int] = ()) -> tuple[PromptContext, WrittenContext]:
+        if input_.kinds:  # Events and entities have what the memories have lost.
+            builder = context.response_builder(withhold_hidden(builder.view))
         view = builder.view
         if options.max_tokens < 1:
             raise RefusedError(invalid("INVALID_VALUE", "`maxTokens` is at least 1", "maxTokens", "2000"))

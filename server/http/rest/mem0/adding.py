@@ -125,6 +125,8 @@ async def _withdraw_deleted(
     events = await conversation.events(len(messages))
     if [event.role for event in events] != [each.role for each in messages]:
         return False
+    if not all((event.key or "").startswith(each.digest) for event, each in zip(events, messages, strict=True)):
+        return False  # The turn was erased, and this is the one before it.
     if any(event.role == "user" and event.properties.get("consolidate") is False for event in events):
         return False  # It never had a memory.
     if await _read_memories(connection, [event.id for event in events if event.role == "user"]):

@@ -1,0 +1,122 @@
+"""The read view for what a language model gets: without anything that could show a hidden sentence.
+
+People see transcripts, histories and sources, so that they can review and undo. For a model, these versions are taken
+out of the scope, which covers each way to an item at once. What is hidden now is so at every position.
+"""
+
+from collections.abc import Iterator, Set
+from dataclasses import replace
+
+import numpy as np
+
+from engine.model.pleas import read_erased_ids
+from engine.model.state import NEVER
+from engine.model.transcript import is_transcript_only
+from engine.projections.columns.shared_access import unite
+from engine.projections.columns.visibility import Numbers, isin_codes
+from engine.read.hidden_sentences import find_lost_sentences, read_versions
+from engine.read.read_view import ReadView
+from engine.text.corrections import has_phrase
+from engine.text.gazetteer import is_extracted
+from engine.text.noise_filter import Noise
+from engine.text.speakers import is_kept_out
+from memql.catalog.catalog import ANSWER_KIND
+
+
+def withhold_hidden(view: ReadView) -> ReadView:
+    """Return the view without the messages that are forgotten, partly hidden or kept out of memory, and without the
+    versions of other items that may repeat them. The rest of a partly hidden message is in its memory."""
+    scope = view.scope
+    if not len(hidden := _HiddenVersions(view).find()):
+        return view
+    shared = replace(scope.shared, withheld=unite(scope.shared.withheld, hidden))
+    return replace(view, scope=replace(scope, shared=shared))
+
+
+class _HiddenVersions:
+    """All methods but `find` take and return roots."""
+
+    def __init__(self, view: ReadView) -> None:
+        self._view, self._columns, self._column = view, view.scope.columns, view.scope.columns.column
+        latest = replace(view.scope, position=self._columns.position)
+        versions = latest.list_versions(latest.accessible_mask)
+        self._versions = versions[~self._column("erased")[versions]]
+        self._roots = self._column("root")[self._versions]
+        self._has_ended = self._column("died")[self._versions] != NEVER
+
+    def find(self) -> Numbers:
+        changed = self._select(np.unique(self._roots[self._has_ended]), "Memory", "Event")
+        changed = changed[self._column("stream")[changed] > 0]
+        forgotten = np.setdiff1d(changed, self._list_current(changed))
+        revised = self._select(np.setdiff1d(changed, forgotten), "Memory").tolist()
+        shortened = np.array([it for it in revised if find_lost_sentences(read_versions(self._view, it))], np.int64)
+        messages = unite(forgotten, shortened)
+        events = unite(self._select(forgotten, "Event"), self._find_quoted(self._select(messages, "Memory")))
+        events = unite(events, np.fromiter(self._find_kept_out(set(events.tolist())), np.int64))
+        messages = unite(messages, events)
+        derived = self._follow(messages, "target", "DERIVED_FROM")
+        entities = self._select(unite(derived, self._follow(messages, "source", "MENTIONS")), "Entity")
+        unnamed = np.array([it for it in entities.tolist() if not self._is_named(it, events, shortened)], np.int64)
+        past = unite(messages, np.setdiff1d(derived, entities))
+        past = unite(past, self._follow(past, "target", "DERIVED_FROM"))
+        is_past = self._has_ended & np.isin(self._roots, past)
+        answers = self._select(self._follow(unite(events, self._roots[is_past]), "target"), ANSWER_KIND)
+        hidden: Numbers = self._versions[is_past | np.isin(self._roots, unite(events, unnamed, answers))]
+        return hidden
+
+    def _find_quoted(self, memories: Numbers) -> Numbers:
+        """Return the events that these memories quote. A program's note may be derived from an event too."""
+        keys = (str(each.properties.get("external_key")) for each in self._view.items(memories))
+        return np.fromiter(
+            self._view.index.item_roots(key for key in keys if key.startswith("evt_")).values(), np.int64
+        )
+
+    def _find_kept_out(self, hidden: Set[int]) -> Iterator[int]:
+        """Yield the messages that are only in the transcript, and the calls of tools that follow these or the `hidden`
+        events. Other calls stay: an agent may look up what a tool has returned."""
+        view, state = self._view, self._columns.state
+        proposals = view.items(self._select(self._versions[~self._has_ended], "Proposal"))
+        yield from view.index.item_roots(id_ for each in proposals for id_ in read_erased_ids(each)).values()
+        noise, progress = state.get("noise", {}), state.get("consolidated", {})
+        events = self._select(np.unique(self._roots), "Event")
+        streams = dict(zip(events.tolist(), self._column("stream")[events].tolist(), strict=True))
+        unread = (it for it in streams if noise.get(it) == Noise.TRANSCRIPT_ONLY or it > progress.get(streams[it], 0))
+        kept_out = {each.root: each for each in view.items(unread) if is_transcript_only(each)}
+        follows_hidden: dict[int, bool] = {}
+        for root, stream in streams.items() if kept_out else ():
+            if (event := kept_out.get(root)) is None:
+                follows_hidden[stream] = root in hidden
+                continue
+            if follows_hidden.get(stream) or is_kept_out(event):
+                follows_hidden[stream] = True
+                yield root
+
+    def _is_named(self, root: int, events: Numbers, shortened: Numbers) -> bool:
+        """Return whether an entity is known from anything else than hidden sentences."""
+        (entity,), roots = self._view.items([root]), np.array([root])
+        ends = np.setdiff1d(
+            self._list_current(unite(self._follow(roots, "source"), self._follow(roots, "target"))), events
+        )
+        if not is_extracted(entity) or len(np.setdiff1d(ends, shortened)):
+            return True
+        memories = (read_versions(self._view, each)[-1].properties for each in ends.tolist())
+        return any(has_phrase(f"{it.get('author')} {it['text']}", str(entity.properties["name"])) for it in memories)
+
+    def _list_current(self, roots: Numbers) -> Numbers:
+        current: Numbers = roots[
+            self._column("died")[self._columns.newest_versions(roots, self._columns.position)] == NEVER
+        ]
+        return current
+
+    def _select(self, roots: Numbers, *kinds: str) -> Numbers:
+        codes = [self._columns.codes.get(kind, -1) for kind in kinds]
+        return roots[isin_codes(self._column("kind")[roots], codes)]
+
+    def _follow(self, roots: Numbers, end: str, kind: str | None = None) -> Numbers:
+        """Return the other ends of the relations, also retired ones, that have one of the roots as their `end`."""
+        column, rows = self._view.adjacency.column, self._view.adjacency.rows_at(roots)
+        rows = rows[np.isin(column(end)[rows], roots)]
+        if kind:
+            rows = rows[column("kind")[rows] == self._columns.codes.get(kind, -1)]
+        ends: Numbers = np.unique(column("source" if end == "target" else "target")[rows])
+        return ends[ends < self._view.scope.count]

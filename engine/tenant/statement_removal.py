@@ -1,0 +1,82 @@
+"""Complete the requests that forget something by hand with the sentences that tell it."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from engine.embedding.passage_embedding import embed_accepted_texts
+from engine.forgetting.item_sentences import ItemSentences
+from engine.model.command_parsing import parse_command
+from engine.model.commands import (
+    CONSOLIDATION_ID,
+    RETENTION_ID,
+    AcceptProposal,
+    Command,
+    CommandRequest,
+    Curate,
+    RememberFact,
+    RetireItem,
+    SentenceRemoval,
+)
+from engine.model.key_scopes import item_scope
+from engine.model.state import ItemState
+from engine.read.read_view import ReadView
+from engine.text.corrections import remove_sentences
+from memql.errors import Refusal
+from memql.types.values import to_json
+
+
+def may_remove_sentences(request: CommandRequest) -> bool:
+    """Return whether `add_removals` may find any. What the server forgets, as by a retention rule, takes none along."""
+    return request.principal.id not in (CONSOLIDATION_ID, RETENTION_ID) and any(
+        isinstance(step, AcceptProposal) or _takes_sentences(step) for step in _list_steps(request.command)
+    )
+
+
+def add_removals(view: ReadView, requests: Sequence[CommandRequest]) -> Iterator[CommandRequest]:
+    """Yield the requests of the view's principal with their `removals`. They will be decided in this order."""
+    finder, texts = ItemSentences(view), dict[str, str]()
+    for request in requests:
+        sentences: dict[str, list[str]] = {}
+        for item, has_echoes in _find_forgotten(view, request.command):
+            for memory, own in (*finder.find_all(item), *(finder.find_notes(item) if has_echoes else ())):
+                texts.setdefault(memory.id, str(memory.properties["text"]))
+                sentences.setdefault(memory.id, []).extend(own)
+        texts |= {id_: remove_sentences(texts[id_], own) for id_, own in sentences.items()}
+        yield replace(request, removals=[_create_removal(view, id_, own, texts[id_]) for id_, own in sentences.items()])
+
+
+def _create_removal(view: ReadView, memory: str, sentences: Sequence[str], rest: str) -> SentenceRemoval:
+    """An embedder that fails doesn't prevent forgetting: the rest gets its vector when the tenant is next opened."""
+    results = embed_accepted_texts(view.embedder, [rest]) if view.embedder and rest else [None]
+    embedding = results if isinstance(results, Refusal) else results[0]
+    return SentenceRemoval(memory, sentences, rest, None if isinstance(embedding, Refusal) else embedding)
+
+
+def _find_forgotten(view: ReadView, command: Command) -> Iterator[tuple[ItemState, bool]]:
+    """Yield the items whose sentences go, each with whether the command asks for that."""
+    # Whoever records a fact in place of another one has nothing against its sentence.
+    replaces_facts = any(isinstance(step, RememberFact) for step in _list_steps(command))
+    for step in _list_steps(command):
+        target = _read_proposed(view, step) if isinstance(step, AcceptProposal) else step
+        if isinstance(target, RetireItem) and _takes_sentences(target) and (target.echoes or not replaces_facts):
+            scope = item_scope(target.kind or "Memory", target.owner or view.scope.principal.id)
+            root = view.root_of(target.id) if target.id else view.index.root_by_key(scope, target.key or "")
+            yield from ((item, bool(target.echoes)) for item in view.last_known_items([root]) if not item.retired)
+
+
+def _read_proposed(view: ReadView, command: AcceptProposal) -> Command | Refusal | None:
+    proposal = view.item(command.id) if command.id else None
+    if proposal is None or proposal.properties.get("command") != RetireItem.__name__:
+        return None
+    return parse_command(RetireItem.__name__, to_json(proposal.properties.get("input")))
+
+
+def _takes_sentences(command: Command) -> bool:
+    if not isinstance(command, RetireItem):
+        return False
+    is_fact = str(command.id).startswith("fact_") or command.kind == "Fact"
+    return is_fact and not command.keep_derived if command.echoes is None else command.echoes
+
+
+def _list_steps(command: Command) -> Sequence[Command]:
+    return command.steps if isinstance(command, Curate) else (command,)

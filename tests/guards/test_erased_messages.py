@@ -1,0 +1,103 @@
+"""An erasure reaches each copy of a message or names it, and a history that is sent again brings none back."""
+
+import pytest
+
+from tests.harness.clients.chats import accept_erasures, list_memories, read_as_model, tell, to_messages
+from tests.harness.clients.operations import mutate
+
+pytestmark = pytest.mark.slow
+
+DEBT = "I owe 8k to Barclays on a credit card.", "A Barclays debt of 8k is costly."
+PLEA = "Please forget that, I don't want it saved.", "I won't mention the card again."
+BEFORE, AFTER = ("I play the oboe.", "A fine instrument."), ("I spent £5 on coffee.", "It is logged.")
+CALL = {"id": "c1", "type": "function", "function": {"name": "plan", "arguments": '{"bank": "Barclays"}'}}
+TOOL_USE = (
+    {"role": "assistant", "tool_calls": [CALL]},
+    {"role": "tool", "tool_call_id": "c1", "content": "Barclays: 24 %"},
+)
+
+
+def read_history(user):
+    return str(list(user.query("WITH HISTORY MATCH (n) RETURN properties(n) AS n")))
+
+
+@pytest.mark.parametrize("plea_chat", ["a", "b"])
+def test_accepted_request_lasts(ann, plea_chat):
+    tell(ann, *DEBT, conversation="a")
+    tell(ann, "Delete what I said about my credit card debt.", "Okay.", conversation=plea_chat)
+    history = ann.conversation("a").messages()
+    accept_erasures(ann)
+    added = ann.add([*history, "I live in Porto."], conversation="a")
+    assert (len(added.ids), added.known_count, list_memories(ann)) == (1, len(history), ["I live in Porto."])
+    assert "Barclays" not in read_history(ann)
+
+
+@pytest.mark.parametrize("removal", ["erase", "forget"])
+@pytest.mark.parametrize("after", [(), AFTER])
+@pytest.mark.parametrize("start", range(4))
+def test_window_of_the_history_adds_only_what_is_new(ann, start, after, removal):
+    history = to_messages(*BEFORE, *DEBT, *after)
+    for id_ in ann.add(history).ids[2:4]:
+        getattr(ann, removal)(id_)
+    for number, text in enumerate(("I live in Porto.", "I like jazz.")):
+        history += to_messages(text)
+        assert len(ann.add(history[start and start + number :]).ids) == 1
+    assert list_memories(ann) == [*BEFORE, *after, "I live in Porto.", "I like jazz."]
+
+
+def test_erased_conversation_stays_so_until_its_user_is_erased(ann):
+    tell(ann, *DEBT)
+    ann.erase(ann.query("MATCH (s:Stream) RETURN s.id AS id")[0]["id"])
+    for texts in (BEFORE, (*BEFORE, *AFTER)):
+        ann.add(to_messages(*DEBT, *texts))
+        assert list_memories(ann) == list(texts)
+    ann.erase()
+    assert len(ann.add(to_messages(*DEBT)).ids) == 2
+
+
+def test_same_request_can_be_made_again(ann):
+    for secret in (DEBT, ("I have diabetes.", "Diabetes can be managed.")):
+        for turn in (secret, PLEA):
+            assert len(ann.add(to_messages(*turn)).ids) == 2
+        accept_erasures(ann)
+
+
+def test_edit_of_an_erased_message_is_only_in_the_transcript(ann):
+    ann.erase(ann.add({"role": "user", "content": DEBT[0], "id": "m1"}).ids)
+    assert ann.add({"role": "user", "content": DEBT[0].replace("8k", "9k"), "id": "m1"}).ids
+    assert "barclays" not in read_as_model(ann, "What do I owe?")
+
+
+def test_resending_can_be_allowed(ann):
+    mutate(ann, "erase", selection={"ids": ann.add(DEBT[0]).ids}, allowResending=True)
+    assert ann.add(DEBT[0]).ids
+
+
+@pytest.mark.parametrize("copy", ["edit", "answer", "call"])
+def test_accepting_erases_the_copies(ann, copy):
+    question, answer = (each | {"id": f"m{n}"} for n, each in enumerate(to_messages(*DEBT)))
+    tell(ann, *BEFORE)
+    ann.add([question, *(TOOL_USE if copy == "call" else ()), answer])
+    ann.memories()
+    if copy == "edit":
+        ann.add(question | {"content": DEBT[0].replace("8k", "9k")})
+    if copy == "answer":
+        ann.add([question, ("assistant", "Barclays may agree to a plan.")])
+    tell(ann, *PLEA)
+    accept_erasures(ann)
+    assert ann.conversation().messages() == to_messages(*BEFORE)
+    assert "Barclays" not in read_history(ann)
+
+
+@pytest.mark.parametrize("removal", ["pop", "clear"])
+def test_erasure_reaches_a_withdrawn_copy(ann, removal):
+    tell(ann, DEBT[0])
+    getattr(ann.conversation(), removal)()
+    assert ann.erase(ann.add(DEBT[0]).ids).is_purged
+    assert "Barclays" not in read_history(ann)
+
+
+@pytest.mark.filterwarnings("ignore:.*remaining_sources")
+def test_erasure_names_the_copies_that_stay(ann):
+    ids = ann.add([DEBT[0], *TOOL_USE, *to_messages(*BEFORE, DEBT[0])]).ids
+    assert set(ann.erase(ids[0]).remaining_sources) == {ids[1], ids[2], ids[5]}

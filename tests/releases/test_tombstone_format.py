@@ -1,0 +1,21 @@
+"""Messages that were erased with tombstones of format 1 are recognized by later releases."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+
+import memql
+
+EXPORT = Path(__file__).with_name("tombstones-1.jsonl")
+"""Ann has said the same in two conversations. The message was erased in one, and the other was erased whole."""
+
+
+@pytest.mark.slow
+def test_version_1_is_read(tmp_path):
+    subprocess.run([sys.executable, "-m", "memql", "import", EXPORT, "--data", tmp_path], check=True)
+    with memql.open(tmp_path) as db:
+        for key in ("message", "whole"):
+            added = db.user("ann").add(["I owe 8k on a credit card.", "I play the oboe."], conversation=key)
+            assert (added.known_count, len(added.ids)) == (1, 1)
