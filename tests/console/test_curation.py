@@ -53,18 +53,18 @@ def test_forgotten_item_is_restored_from_its_page(page: Page, example_server: Se
 
 
 def test_what_tells_the_same_is_forgotten_too(page: Page, example_server: ServerProcess) -> None:
-    """The dialog offers the memory that quotes the sentence of a fact."""
-    event = {"content": "I live in Aveiro.", "author": "Nuno"}
+    """A fact takes its sentence along, and the rest of the message stays."""
+    event = {"content": "I live in Aveiro. The tide is high.", "author": "Nuno"}
     write(example_server, "recordEvents", stream={"key": "moves"}, events=[event])
     query = (
         '{ search(input: {text: "Aveiro", kinds: ["Memory", "Fact"], waitForMemories: true}) { nodes { id kind } } }'
     )
     ids = {item["kind"]: item["id"] for item in execute(example_server, query)["search"]["nodes"][:2]}
     choose(page, ids["Fact"], "Forget…")
-    page.get_by_role("dialog").get_by_text(event["content"]).click()
+    expect(page.get_by_role("checkbox", name="the sentences that tell or repeat it")).to_be_checked()
     page.get_by_role("button", name="Forget", exact=True).click()
     expect(page.get_by_text("Forgotten.")).to_be_visible()
-    assert read_text(example_server, ids["Memory"]) is None
+    assert read_text(example_server, ids["Memory"]) == "The tide is high."
 
 
 def test_entities_are_merged_and_split(page: Page, example_server: ServerProcess) -> None:

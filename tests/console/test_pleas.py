@@ -53,7 +53,7 @@ def test_forgetting_by_hand_offers_the_echo(page: Page, example_server: ServerPr
     page.goto(f"/item/{find_memories(example_server, 'Quayside')[secret]}?tenant=demo")
     page.get_by_role("button", name="Edit").press("Enter")
     page.get_by_role("menuitem", name="Forget…").press("Enter")
-    page.get_by_role("group", name="These replies repeat it").get_by_text(echo).click()
+    expect(page.get_by_role("checkbox", name="the sentences that repeat it")).to_be_checked()
     page.get_by_role("button", name="Forget", exact=True).click()
     expect(page.get_by_text("Forgotten.")).to_be_visible()
     assert find_memories(example_server, "Quayside") == {}

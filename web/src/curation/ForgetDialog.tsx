@@ -1,6 +1,7 @@
 import { useState } from "react";
 import { useRead } from "../api/hooks";
 import { Restatements } from "../api/operations";
+import { Checkbox } from "../ui/Field";
 import { ItemLink } from "../ui/Item";
 import styles from "./curation.module.css";
 import { ItemChoices } from "./ItemChoices";
@@ -8,16 +9,16 @@ import type { ItemDialogProps } from "./ItemActions";
 import { text } from "./text";
 import { WriteDialog } from "./WriteDialog";
 
-/** Forget an item, and if somebody wants it also what else tells the same, which answers may otherwise still contain. */
+/** Forget an item, and unless somebody objects the sentences that tell it, which answers would otherwise still contain. */
 export function ForgetDialog({ item, onClose }: ItemDialogProps) {
   const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
-  const { restatements: sameSentence = [], echoes = [] } =
-    useRead(Restatements, { id: item.id }).data?.item ?? {};
-  // The facts of an event or a memory are forgotten with it, as the preview shows.
-  const restatements = sameSentence.filter(
-    ({ kind }) => item.kind === "Fact" || (item.kind !== "Event" && kind !== "Fact"),
-  );
-  const others = [...restatements, ...echoes].filter(({ id }) => chosen.has(id));
+  const [takesSentences, setTakesSentences] = useState(true);
+  const { restatements = [], echoes = [] } = useRead(Restatements, { id: item.id }).data?.item ?? {};
+  const isFact = item.kind === "Fact";
+  const hasSentences = isFact || echoes.length > 0;
+  // What is derived from an event, and the facts of a memory, are forgotten with it, as the preview shows.
+  const offered =
+    hasSentences || item.kind === "Event" ? [] : restatements.filter(({ kind }) => kind !== "Fact");
   return (
     <WriteDialog
       title={text.forgetTitle}
@@ -25,26 +26,26 @@ export function ForgetDialog({ item, onClose }: ItemDialogProps) {
       emphasis="danger"
       done={text.forgotten}
       writes={(reason) =>
-        [item, ...others].map(({ id, version }) => ({ forgetItem: { id, ifVersion: version, reason } }))
+        [item, ...offered.filter(({ id }) => chosen.has(id))].map(({ id, version }) => ({
+          forgetItem: { id, ifVersion: version, reason, echoes: hasSentences && takesSentences },
+        }))
       }
       onClose={onClose}
     >
       <ItemLink item={item} />
       <p className={styles.hint}>{text.forgetHint}</p>
-      {[
-        { legend: text.forgetRestatements, items: restatements },
-        { legend: text.forgetEchoes, items: echoes },
-      ].map(
-        ({ legend, items }) =>
-          items.length > 0 && (
-            <ItemChoices
-              key={legend}
-              legend={legend}
-              items={items.map((other) => ({ key: other.id, item: other }))}
-              chosen={chosen}
-              onChange={setChosen}
-            />
-          ),
+      {hasSentences && (
+        <Checkbox isSelected={takesSentences} onChange={setTakesSentences}>
+          {isFact ? text.forgetSentences : text.forgetEchoes}
+        </Checkbox>
+      )}
+      {offered.length > 0 && (
+        <ItemChoices
+          legend={text.forgetRestatements}
+          items={offered.map((other) => ({ key: other.id, item: other }))}
+          chosen={chosen}
+          onChange={setChosen}
+        />
       )}
     </WriteDialog>
   );

@@ -107,7 +107,8 @@ export const text = {
   forgetHint:
     "Searches and queries no longer find it, nor what was derived from it alone. Its history stays, and it can be restored.",
   forgetRestatements: "These come from the same sentence, so answers may still contain it. Forget them too?",
-  forgetEchoes: "These replies repeat it. Forget them too?",
+  forgetSentences: "Also forget the sentences that tell or repeat it",
+  forgetEchoes: "Also forget the sentences that repeat it",
 
   // Undo and restore
   restoreTitle: "Restore",
