@@ -45,4 +45,8 @@ def _has_other_object(clause: str, *, has_unknown_verb: bool) -> bool:
     for pattern in (words.ONWARD, words.CONVERSATION, words.ALL_OF_IT, words.MEMORY, words.KEEPING, words.ERASING):
         rest = pattern.sub("", rest)
     is_named = len(read_terms(rest)) > has_unknown_verb
-    return is_named or any(pattern.search(rest) for pattern in (words.PRONOUN, words.SAYING, words.DETERMINER))
+    return (
+        is_named
+        or bool(words.CONTINUING.search(clause))
+        or any(pattern.search(rest) for pattern in (words.PRONOUN, words.SAYING, words.DETERMINER))
+    )

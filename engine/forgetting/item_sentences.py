@@ -6,7 +6,17 @@ from functools import cache
 import numpy as np
 
 from engine.embedding.contract import Embedder
-from engine.forgetting.chat import Sentences, Speaker, list_texts
+from engine.forgetting.chat import (
+    Chat,
+    ChatMessage,
+    Sentences,
+    Speaker,
+    find_replies,
+    join_terms,
+    list_texts,
+    measure_secrecy,
+    read_terms,
+)
 from engine.forgetting.chat_reader import ChatReader
 from engine.forgetting.echoes import find_echoes
 from engine.model.documents import is_section
@@ -14,11 +24,14 @@ from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.read.restatements import find_restatements
 from engine.refusals import unwrap
-from engine.text.corrections import locate_sentences
+from engine.text.corrections import find_quoted_sentences, locate_sentences
 from engine.text.event_text import clean_content
 from engine.text.labels.classifier import Vector, find_classifier
+from engine.text.labels.labels import Act
 from engine.text.sentences import find_sentences, split_sentences
 from engine.tracking.turns import PhraseModel
+
+_SECRET = 0.4
 
 
 class ItemSentences:
@@ -29,6 +42,14 @@ class ItemSentences:
         self._view, self._model = view, _create_model(view.embedder)
         self._readers: dict[tuple[str, str], ChatReader] = {}
 
+    def find_quoted(self, memory: ItemState, quote: str, *, has_echoes: bool) -> Iterator[tuple[ItemState, list[str]]]:
+        """Yield the sentences of a memory that have a quote, and their echoes."""
+        yield memory, (texts := find_quoted_sentences(str(memory.properties.get("text")), quote))
+        for reader, told in self._find_told(memory) if has_echoes and texts else ():
+            for message in (each for each in told if each.speaker is Speaker.OWNER and each.select(texts)):
+                selection = {message: message.select(texts)}
+                yield from _find_memories(reader, self._select_echoes(message, selection, reader.read_chat(message)))
+
     def find_all(self, item: ItemState) -> Iterator[tuple[ItemState, list[str]]]:
         for reader, told in self._find_told(item):
             yield from _find_memories(reader, told)
@@ -38,7 +59,20 @@ class ItemSentences:
         """Yield those in which others repeat what the user has told."""
         for reader, told in self._find_told(item):
             for message in (each for each in told if each.speaker is Speaker.OWNER):
-                yield from _find_memories(reader, find_echoes(told, reader.read_chat(message), self._model))
+                yield from _find_memories(reader, self._select_echoes(message, told, reader.read_chat(message)))
+
+    def _select_echoes(self, message: ChatMessage, told: Sentences, chat: Chat) -> Sentences:
+        """Any later word of an illness or a debt gives that away. But a train from Porto doesn't repeat that the user
+        lives there, so a later reply needs more of an ordinary statement."""
+        echoes, sentences = find_echoes(told, chat, self._model), told[message]
+        is_health = any(Act.HEALTH in each.labels for each in sentences)
+        if is_health or measure_secrecy(self._model, sentences) >= _SECRET:
+            return echoes
+        replies, terms = find_replies(chat, message), join_terms(sentences)
+        return {
+            each: [it for it in own if each in replies or len(read_terms(it.text) & terms) >= min(2, len(terms))]
+            for each, own in echoes.items()
+        }
 
     def find_notes(self, item: ItemState) -> Iterator[tuple[ItemState, list[str]]]:
         """Yield the memories that a program has derived from the same sentence."""

@@ -40,6 +40,7 @@ _CLEAR_MATTER, _POSSIBLE_MATTER = 0.4, 0.15
 _LAST_GUESS, _MAX_GUESSES = 0.03, 4
 _NAMED, _RECENT = 0.3, 2 * DAY
 """The cosine from which a plea names a sentence, and the microseconds within which it needn't."""
+_PERHAPS_NAMED = 0.2
 _CERTAIN_PLEA = 0.85
 """Below this, nothing is hidden before the assistant has replied."""
 _REPLY_CHARACTERS, _FICTION_MESSAGES = 300, 8
@@ -123,7 +124,7 @@ def rank_candidates(candidates: Sequence[Candidate], plea: Plea) -> list[tuple[C
 def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: PhraseModel) -> Matter | None:
     """Return what a plea is about; None if it is likely none, or about nothing that the person has told."""
     candidates, clauses = find_candidates(message, plea, archive, model), " ".join(plea.clauses)
-    ranked = rank_candidates(list(candidates), plea)
+    ranked = rank_candidates(options := list(candidates), plea)
     # That the matter is unknown is no reason to pass over a fair guess.
     guesses = (each for each, share in ranked if (each.message or each.is_ahead) and share >= _POSSIBLE_MATTER)
     best = next(guesses, ranked[0][0])
@@ -142,8 +143,15 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
     if count or matter.extent is not Extent.MATTER:
         for each in own[:count]:
             matter.add(each, each.text.sentences)
+    elif (
+        words.ONWARD.search(" ".join([*plea.leads, clauses]))
+        and candidates.topic
+        and not (best.message and _is_named(best))
+    ):
+        return None  # "From now on, keep nothing about my health" is a rule, and not about the message beside it.
     elif best.message:
         _add_earlier(matter, candidates, best, ranked, model)
+        _add_further_matters(matter, candidates, options, model)
     elif not matter.is_clear or (not best.is_ahead and _is_rule(plea, model)):
         return None  # A rule such as "never store my passwords" stays.
     elif not best.is_ahead:
@@ -198,6 +206,23 @@ def _add_earlier(
     # Months of talk have many secrets, so an old one must be named.
     is_recent = best.message is not None and candidates.message.time - best.message.time <= _RECENT
     matter.is_clear &= share >= _CLEAR_MATTER and (is_recent or _is_named(best))
+
+
+def _add_further_matters(
+    matter: Matter, candidates: Candidates, options: Sequence[Candidate], model: PhraseModel
+) -> None:
+    """Add the best match for each thing that a plea names: "my debt and my diagnosis"."""
+    parts = (part for clause in candidates.plea.clauses for part in words.FURTHER_OBJECT.split(clause))
+    topics = list(dict.fromkeys(filter(None, map(remove_plea_words, parts))))
+    places = [(each.message, each.sentence) for each in options if each.message and each.sentence]
+    for topic in topics if len(topics) > 1 and not candidates.plea.language else ():
+        cosines = {place: compare(model, [topic], [place[1].text]) for place in places}
+        message, sentence = place = max(cosines, key=cosines.__getitem__)
+        if cosines[place] >= _NAMED:
+            anchor = Anchor(message, sentence, candidates.read_chat(message), topic, model)
+            matter.add_places(*anchor.find_related((), candidates.message, candidates.plea))
+        elif cosines[place] >= _PERHAPS_NAMED:
+            matter.add_places((), [place])
 
 
 def _is_named(candidate: Candidate) -> bool:

@@ -310,6 +310,8 @@ class RetireItem(ItemCommand):
     reason: str | None = None
     keep_derived: bool = False
     echoes: bool | None = None
+    sentence: str | None = None
+    """Words of the one sentence that a memory loses, in place of being forgotten."""
 
 
 class AcceptProposal(ItemCommand):

@@ -9,6 +9,8 @@ from memql.types.values import Value
 PLEAS_ID = "memql:pleas"
 """The id of the principal that forgets what a user has asked to forget."""
 PLEA_CATEGORY = "plea"
+OFF_RECORD_STATE = "off_record_since"
+"""The state value of a stream with the root of the plea that keeps it out of memory. It outlasts the plea's erasure."""
 PLEA_REASON = "the user asked to forget it"
 
 

@@ -19,6 +19,9 @@ from engine.read.read_view import ReadView
 from engine.text.gazetteer import to_entity_ref
 from engine.text.speakers import THE_USER, find_speaker, is_from_other, is_from_person, list_user_names
 
+_UNNAMED_EVENTS = 40
+"""The last events without an author among which another person is looked for. Most are the assistant's."""
+
 
 def read_own_profile(view: ReadView) -> Profile | None:
     """Return the profile of the principal; None if no entity is known to stand for it."""
@@ -76,7 +79,13 @@ def _find_only_author(view: ReadView, events: Numbers) -> list[ItemState]:
         if not entities or (people and entities[0].root != people[0].root):
             return []
         people = entities
-    return people
+    return [] if people and _has_unnamed_person(view, int(view.scope.columns.column("stream")[events[0]])) else people
+
+
+def _has_unnamed_person(view: ReadView, stream: int) -> bool:
+    events = view.scope.visible_in_stream(stream, "Event")
+    unnamed = view.items(events[view.scope.columns.column("author")[events] == 0][-_UNNAMED_EVENTS:])
+    return any(event.properties.get("role") and is_from_person(event) for event in unnamed)
 
 
 def find_human_authors(view: ReadView, newest_first: Numbers) -> list[str]:

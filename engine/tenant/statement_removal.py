@@ -37,12 +37,22 @@ def add_removals(view: ReadView, requests: Sequence[CommandRequest]) -> Iterator
     finder, texts = ItemSentences(view), dict[str, str]()
     for request in requests:
         sentences: dict[str, list[str]] = {}
-        for item, has_echoes in _find_forgotten(view, request.command):
-            for memory, own in (*finder.find_all(item), *(finder.find_notes(item) if has_echoes else ())):
+        for item, command in _find_forgotten(view, request.command):
+            for memory, own in _find_sentences(finder, item, command):
                 texts.setdefault(memory.id, str(memory.properties["text"]))
                 sentences.setdefault(memory.id, []).extend(own)
         texts |= {id_: remove_sentences(texts[id_], own) for id_, own in sentences.items()}
         yield replace(request, removals=[_create_removal(view, id_, own, texts[id_]) for id_, own in sentences.items()])
+
+
+def _find_sentences(
+    finder: ItemSentences, item: ItemState, command: RetireItem
+) -> Iterator[tuple[ItemState, list[str]]]:
+    if command.sentence is None:
+        yield from finder.find_all(item)
+        yield from finder.find_notes(item) if command.echoes else ()
+    elif item.kind == "Memory":
+        yield from finder.find_quoted(item, command.sentence, has_echoes=command.echoes is not False)
 
 
 def _create_removal(view: ReadView, memory: str, sentences: Sequence[str], rest: str) -> SentenceRemoval:
@@ -52,16 +62,20 @@ def _create_removal(view: ReadView, memory: str, sentences: Sequence[str], rest:
     return SentenceRemoval(memory, sentences, rest, None if isinstance(embedding, Refusal) else embedding)
 
 
-def _find_forgotten(view: ReadView, command: Command) -> Iterator[tuple[ItemState, bool]]:
-    """Yield the items whose sentences go, each with whether the command asks for that."""
+def _find_forgotten(view: ReadView, command: Command) -> Iterator[tuple[ItemState, RetireItem]]:
+    """Yield the items whose sentences go, each with its command."""
     # Whoever records a fact in place of another one has nothing against its sentence.
     replaces_facts = any(isinstance(step, RememberFact) for step in _list_steps(command))
     for step in _list_steps(command):
         target = _read_proposed(view, step) if isinstance(step, AcceptProposal) else step
-        if isinstance(target, RetireItem) and _takes_sentences(target) and (target.echoes or not replaces_facts):
+        if (
+            isinstance(target, RetireItem)
+            and _takes_sentences(target)
+            and (target.echoes or target.sentence or not replaces_facts)
+        ):
             scope = item_scope(target.kind or "Memory", target.owner or view.scope.principal.id)
             root = view.root_of(target.id) if target.id else view.index.root_by_key(scope, target.key or "")
-            yield from ((item, bool(target.echoes)) for item in view.last_known_items([root]) if not item.retired)
+            yield from ((item, target) for item in view.last_known_items([root]) if not item.retired)
 
 
 def _read_proposed(view: ReadView, command: AcceptProposal) -> Command | Refusal | None:
@@ -74,6 +88,8 @@ def _read_proposed(view: ReadView, command: AcceptProposal) -> Command | Refusal
 def _takes_sentences(command: Command) -> bool:
     if not isinstance(command, RetireItem):
         return False
+    if command.sentence is not None:
+        return True
     is_fact = str(command.id).startswith("fact_") or command.kind == "Fact"
     return is_fact and not command.keep_derived if command.echoes is None else command.echoes
 

@@ -35,6 +35,11 @@ def locate_sentences(text: str, sentences: Iterable[str]) -> list[tuple[int, int
     return sorted(span for span in spans if (join_words(part := text[slice(*span)]) or part) in wanted)
 
 
+def find_quoted_sentences(text: str, quote: str) -> list[str]:
+    """Return the sentences of a text that have the words of a quote, in a row."""
+    return [sentence for sentence in split_sentences(text) if has_phrase(sentence, quote)]
+
+
 def remove_sentences(text: str, sentences: Iterable[str]) -> str:
     """Return a text without these sentences; nothing if no word is left."""
     rest, last = "", 0

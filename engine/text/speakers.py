@@ -8,7 +8,6 @@ from enum import Enum, auto
 from engine.model.documents import (
     is_section,
 )
-from engine.model.events import ItemRecorded
 from engine.model.message_keys import is_client_key
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only
@@ -26,8 +25,8 @@ _MIN_ACCOUNT_DIGITS = 3
 """Digits from which an author in one word is an account number."""
 _IS_USER_FIELD = "memql_is_user"
 """See memql/client/messages.py."""
-_GROUP_MEMBER = "no: a member of the group"
-"""What the server writes in place of that field's false: see engine/write/decide/group_members.py."""
+GROUP_MEMBER_KEY = "memql_group_member"
+"""The key in a message's metadata that says so: see engine/write/decide/group_members.py."""
 _UNNAMED = re.compile(rf"{THE_USER}(?: \(.+\))?", re.IGNORECASE)
 
 
@@ -82,7 +81,7 @@ def find_speaker(event: ItemState) -> str | None:
     return f"{THE_USER} ({account})" if account else THE_USER
 
 
-def is_from_person(event: ItemState | ItemRecorded) -> bool:
+def is_from_person(event: ItemState) -> bool:
     """Return whether a person speaks in an event. Some applications put the role into the field of the author."""
     return read_role(event.properties.get("role") or event.properties.get("author")) == "user"
 
@@ -123,18 +122,22 @@ def is_from_other(event: ItemState) -> bool:
     author = find_author_name(event)
     if author is None or author.casefold() == event.owner.casefold():
         return False
-    return _read_mark(event.properties) in (False, _GROUP_MEMBER)
+    return _read_mark(event.properties) is False or _is_group_member(event)
 
 
 def has_doubtful_name(properties: Mapping[str, Value]) -> bool:
-    """Return whether a message has a name such as "User", although the client knows the user by another one."""
-    return _fold_author(properties) in _GENERIC_AUTHORS and _read_mark(properties) is False
+    """Return whether a message has a name such as "Guest". Frameworks put the role there, just as they spell it."""
+    is_generic = _fold_author(properties) in _GENERIC_AUTHORS and properties.get("author") not in ROLE_NAMES
+    return (
+        is_generic
+        and read_role(properties.get("role") or properties.get("author")) == "user"
+        and _read_mark(properties) is not True
+    )
 
 
-def mark_as_other(payload: str) -> str:
-    """Replace the mark, which the clients write last, and leave the other characters as they are."""
-    before, mark, after = payload.rpartition(f'"{_IS_USER_FIELD}":false')
-    return f'{before}"{_IS_USER_FIELD}":"{_GROUP_MEMBER}"{after}' if mark else payload
+def _is_group_member(message: ItemState) -> bool:
+    metadata = message.properties.get("metadata")
+    return isinstance(metadata, dict) and metadata.get(GROUP_MEMBER_KEY) is True
 
 
 def _read_mark(properties: Mapping[str, Value]) -> object:
@@ -156,10 +159,10 @@ def is_unnamed_speaker(name: str) -> bool:
 
 def _read_author(event: ItemState) -> str:
     """Return the author, unless it is a word for the user. Nobody calls a user "Guest" whose name they know."""
-    if (name := _fold_author(event.properties)) in _GENERIC_AUTHORS:
-        mark = _read_mark(event.properties)
-        if mark != _GROUP_MEMBER and not (mark is False and name in _STRANGERS):
-            return ""
+    name = _fold_author(event.properties)
+    is_stranger = name in _STRANGERS and _read_mark(event.properties) is False
+    if name in _GENERIC_AUTHORS and not (is_stranger or _is_group_member(event)):
+        return ""
     author = event.properties.get("author")
     return author if isinstance(author, str) else ""
 

@@ -106,14 +106,21 @@ class User(Queries):
         return Item.parse((self._connection.execute(operations.CORRECT, {"input": fields}))["result"]["item"])
 
     def forget(
-        self, id: str | None = None, *, key: str | None = None, reason: str | None = None, echoes: bool | None = None
+        self,
+        id: str | None = None,
+        *,
+        key: str | None = None,
+        reason: str | None = None,
+        echoes: bool | None = None,
+        sentence: str | None = None,
     ) -> None:
         """Forget the item `id`, or the memory with a `key`, with a `reason` for the audit log. No read finds it any
         more; it stays in the history, and can be undone. A fact takes along its sentence and the assistant's
         sentences that repeat it, unless `echoes` is false. A message or its memory takes those of the assistant along
-        if `echoes` is true. Raise `NotFoundError` if there is none, and `ConflictError` if it is forgotten already."""
-        fields = to_reference(id, key) | without_none(reason=reason, echoes=echoes)
-        if echoes or (echoes is None and str(id).startswith("fact_")):
+        if `echoes` is true. With `sentence`, a memory loses only the one that has these words, and its echoes.
+        Raise `NotFoundError` if there is none, and `ConflictError` if it is forgotten already."""
+        fields = to_reference(id, key) | without_none(reason=reason, echoes=echoes, sentence=sentence)
+        if echoes or sentence or (echoes is None and str(id).startswith("fact_")):
             self.memories(limit=1)  # This waits for the memories of what was just added.
         self._connection.execute(operations.FORGET, {"input": fields})
 

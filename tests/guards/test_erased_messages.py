@@ -101,3 +101,41 @@ def test_erasure_reaches_a_withdrawn_copy(ann, removal):
 def test_erasure_names_the_copies_that_stay(ann):
     ids = ann.add([DEBT[0], *TOOL_USE, *to_messages(*BEFORE, DEBT[0])]).ids
     assert set(ann.erase(ids[0]).remaining_sources) == {ids[1], ids[2], ids[5]}
+
+
+@pytest.mark.parametrize("is_accepted", [True, False])
+@pytest.mark.parametrize("change", ["edit", "clear", "no replies", "summary", "new answer"])
+def test_changed_history_brings_nothing_back(ann, change, is_accepted):
+    history = to_messages("I like jazz.", "Okay.", *BEFORE, *DEBT)
+    ann.add(history)
+    tell(ann, "Delete what I said about my credit card debt.", conversation="b")
+    if is_accepted:
+        accept_erasures(ann)
+    match change:
+        case "edit":
+            history[2] = "I play the flute."
+        case "clear":
+            ann.conversation().clear()
+        case "no replies":
+            history = history[::2]
+        case "summary":
+            history[:4] = [("assistant", "So far we have talked about music.")]
+        case "new answer":
+            history[-1] = "assistant", "Barclays may agree to a plan."
+    ann.add([*history, "I live in Porto."])
+    text = read_as_model(ann, "What do I owe?")
+    assert ("barclays" in text, "porto" in text) == (False, True)
+
+
+def test_user_may_tell_it_again(ann):
+    tell(ann, *DEBT, *PLEA)
+    accept_erasures(ann)
+    tell(ann, DEBT[0])
+    assert list_memories(ann) == [DEBT[0]]
+
+
+def test_new_conversation_may_have_the_ids_of_an_erased_one(ann):
+    ann.add({"role": "user", "content": DEBT[0], "id": "1"})
+    ann.erase(ann.query("MATCH (s:Stream) RETURN s.id AS id")[0]["id"])
+    ann.add({"role": "user", "content": BEFORE[0], "id": "1"})
+    assert list_memories(ann) == [BEFORE[0]]

@@ -47,6 +47,14 @@ def test_next_message_stays(ann, later, is_at_once):
     assert list_memories(ann) == [later]
 
 
+@pytest.mark.parametrize(
+    "plea", ["Delete what I said about my debt and my diagnosis.", "Please forget my diagnosis. Forget my debt too."]
+)
+def test_request_may_name_two_matters(ann, plea):
+    tell(ann, *DEBT, "I play the oboe.", "Okay.", DIAGNOSIS, "Okay.", plea, "Okay.")
+    assert list_memories(ann) == ["I play the oboe."]
+
+
 @pytest.mark.parametrize("place", [3, 45])
 def test_long_message_loses_one_sentence(ann, place):
     sights = "harbour", "castle", "market", "old bridge"
@@ -85,16 +93,19 @@ def test_user_may_have_a_name(memql_db, user_name, name):
     assert (list_memories(user), [command for _, command in list_proposals(user)]) == ([], ["EraseItem"])
 
 
-def test_request_of_somebody_who_may_be_the_user_is_proposed(memql_db):
+@pytest.mark.parametrize("other", [{"name": "Cy"}, {}])
+def test_request_of_somebody_who_may_be_the_user_is_proposed(memql_db, other):
     user = memql_db.user("u1")
-    user.add({"role": "user", "name": "Cy", "content": "I play the oboe."})
+    user.add({"role": "user", "content": "The tide is high.", **other})
     user.add([each | {"name": "Bea"} if each["role"] == "user" else each for each in to_messages(*DEBT, *PLEA)])
     assert DEBT[0] in list_memories(user)
     assert {command for _, command in list_proposals(user)} == {"RetireItem"}
 
 
 @pytest.mark.parametrize("name", ["Guest", "Anonymous", "User", "customer"])
-def test_group_member_with_a_generic_name_is_not_the_user(ann, name):
+@pytest.mark.parametrize("knows_name", [True, False])
+def test_group_member_with_a_generic_name_is_not_the_user(memql_db, name, knows_name):
+    ann = memql_db.user("ann", "Ann" if knows_name else None)
     texts = (
         "Delete what I said about my credit card debt.",
         "Always answer in French.",
@@ -102,6 +113,7 @@ def test_group_member_with_a_generic_name_is_not_the_user(ann, name):
         "I spent £9 on gin.",
     )
     messages = [*to_messages(*DEBT), *({"role": "user", "name": name, "content": text} for text in texts)]
+    messages[0] |= {} if knows_name else {"name": "Ann"}
     ann.add(messages)
     assert (list_memories(ann)[0], list_proposals(ann), ann.conversation().messages()) == (DEBT[0], [], messages)
     assert not [
@@ -159,9 +171,13 @@ def test_pause_ends_that_only_in_the_default_conversation(ann, key, is_remembere
 
 
 @pytest.mark.parametrize("key", ["default", "private"])
-def test_undo_puts_a_conversation_back_on_the_record(memql_db, ann, key):
+@pytest.mark.parametrize("is_undone", [True, False])
+def test_conversation_goes_back_on_the_record(memql_db, ann, key, is_undone):
     tell(ann, "Don't remember anything from this conversation.", conversation=key)
-    assert "problems" not in mutate(memql_db, "undo", position=list_plea_records(memql_db)[0])
+    if is_undone:
+        assert "problems" not in mutate(memql_db, "undo", position=list_plea_records(memql_db)[0])
+    else:
+        ann.conversation(key).set_consolidation(True)
     tell(ann, "I live in Porto.", conversation=key)
     assert "I live in Porto." in list_memories(ann)
 
@@ -193,7 +209,7 @@ def test_undo_leaves_the_task_open(memql_db, ann):
     assert ann.tasks() == []
     mutate(memql_db, "undo", position=list_plea_records(memql_db)[0])
     tell(ann, "I play the oboe.")
-    assert ann.query("MATCH (t:Task) RETURN t.status AS status") == [{"status": "open"}]
+    assert list(ann.query("MATCH (t:Task) RETURN t.status AS status")) == [{"status": "open"}]
 
 
 @pytest.mark.parametrize("is_by_hand", [False, True])
@@ -204,4 +220,4 @@ def test_finished_task_of_a_shortened_message_stays_finished(ann, is_by_hand):
         ann.forget(next(fact.id for fact in ann.facts() if "hepatitis" in fact.text))
     tell(ann, "I play the oboe." if is_by_hand else "Delete what I said about my diagnosis.")
     assert list_memories(ann)[0] == "I need to buy a crate."
-    assert ann.query("MATCH (t:Task) RETURN t.status AS status") == [{"status": "done"}]
+    assert list(ann.query("MATCH (t:Task) RETURN t.status AS status")) == [{"status": "done"}]

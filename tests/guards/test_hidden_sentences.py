@@ -2,7 +2,7 @@
 
 import pytest
 
-from memql.client import ConflictError
+from memql.client import ConflictError, InvalidInputError
 from tests.harness.clients.chats import accept_erasures, list_memories, read_as_model, tell, to_messages
 from tests.harness.clients.operations import mutate
 
@@ -145,3 +145,29 @@ def test_program_may_forget_what_went_along(ann):
         ann.forget(item.id)
     with pytest.raises(ConflictError):
         ann.forget(items[0].id)
+
+
+@pytest.mark.parametrize("reason", [None, "a joke"])
+def test_memory_can_lose_a_sentence_that_gave_no_fact(ann, reason):
+    tell(ann, "I'm allergic to Mondays. My dog is called Biscuit.", "Mondays are hard.")
+    id_ = ann.memories()[0].id
+    with pytest.raises(InvalidInputError, match="0 sentences"):
+        ann.forget(id_, sentence="Tuesdays")
+    ann.forget(id_, sentence="allergic to Mondays", reason=reason)
+    assert list_memories(ann) == ["My dog is called Biscuit."]
+    assert "mondays" not in read_as_model(ann, "Convert 5 miles to km")
+
+
+def test_later_reply_with_one_word_of_an_ordinary_fact_stays(ann):
+    train = "When is my train?", "Your train from Porto leaves at 9:15."
+    tell(ann, "I live in Porto.", "Porto is lovely.", *train, "Thanks!", "As you live in Porto, you can walk.")
+    ann.forget(find_fact(ann, "Porto"))
+    assert list_memories(ann) == list(train)
+
+
+@pytest.mark.parametrize("rest", ["", " The tide is high."])
+def test_task_stays_done_if_its_report_goes_with_a_fact(ann, rest):
+    tell(ann, "I need to renew my passport.", "Okay.", f"I renewed my passport and I have diabetes.{rest}")
+    ann.forget(find_fact(ann, "diabetes"))
+    tell(ann, "I play the oboe.")
+    assert list(ann.query("MATCH (t:Task) RETURN t.status AS status")) == [{"status": "done"}]

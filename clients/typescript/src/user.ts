@@ -200,16 +200,17 @@ export class User extends Queries {
    * Forgets an `item`, given by its ID or the key of a memory, with a `reason` for the audit log. No read finds it any
    * more; it stays in the history, and can be undone. A fact takes along its sentence and the assistant's sentences
    * that repeat it, unless `echoes` is false. A message or its memory takes those of the assistant along if it is true.
+   * With `sentence`, a memory loses only the one that has these words, and its echoes.
    */
   async forget(
     item: Reference,
-    options: { readonly reason?: string; readonly echoes?: boolean } = {},
+    options: { readonly reason?: string; readonly echoes?: boolean; readonly sentence?: string } = {},
   ): Promise<void> {
-    const [problem] = findUnknownOptions("forget", options, ["reason", "echoes"]);
+    const [problem] = findUnknownOptions("forget", options, ["reason", "echoes", "sentence"]);
     if (problem) throw new TypeError(`nothing was forgotten, since ${problem}`);
-    const input = { ...toReference(item), reason: options.reason, echoes: options.echoes };
+    const input = { ...toReference(item), ...options };
     // This waits for the memories of what was just added.
-    if (options.echoes ?? (typeof item === "string" && item.startsWith("fact_")))
+    if (options.echoes ?? options.sentence ?? (typeof item === "string" && item.startsWith("fact_")))
       await this.memories({ limit: 1 });
     await this.connection.execute(operations.forget, { input });
   }

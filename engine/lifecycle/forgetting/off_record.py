@@ -13,12 +13,11 @@ from engine.forgetting.chat import SITTING
 from engine.forgetting.chat_reader import ChatReader
 from engine.lifecycle.forgetting.commands import find_proposals, plan_hiding, plan_hiding_alone
 from engine.model.commands import Command, Curate, FoldState, ReviseItem, StateInput
+from engine.model.pleas import OFF_RECORD_STATE
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.tracking.turns import PhraseModel
 
-OFF_RECORD_STATE = "off_record_since"
-"""The state value of a stream that has the root of the plea's event. It outlasts the erasure of that."""
 _DEFAULT_KEY = "default"
 
 
@@ -33,7 +32,9 @@ def plan_going_off_record(view: ReadView, plea: ItemState, hiding: Sequence[Cura
 def plan_staying_off_record(view: ReadView, events: Sequence[ItemState], model: PhraseModel) -> list[Command]:
     """Return the commands that hide those of a stream's new events which are off the record."""
     (stream,) = view.last_known_items([events[0].stream])
-    (plea,) = view.last_known_items([int(view.state_values(stream.root)[OFF_RECORD_STATE])])
+    if not (since := int(view.state_values(stream.root)[OFF_RECORD_STATE])):
+        return []
+    (plea,) = view.last_known_items([since])
     is_proposed = any(not each.retired for each in find_proposals(view, plea)[:1])
     if not (is_proposed or plea.erased):
         return []

@@ -32,7 +32,7 @@ _MAX_CHANGED = 2_000
 _MENDED, _REWORDED = 0.85, 0.5
 """The share of equal characters from which a sentence is the same after an edit, and the cosine from which it is still
 about the matter of a plea. What was forgotten by hand may just have been wrong, and the edit right."""
-_TURN_EVENTS, _MAX_TURN_EVENTS = 2, 200
+_MAX_TURN_EVENTS = 200
 
 
 def list_changed_memories(view: ReadView, stream: int) -> list[ItemState]:
@@ -95,9 +95,15 @@ class _Repeats:
             return False
         if original.retired and not (is_from_person(original) or self.find_plea(original)):
             return False  # A reply is hidden if its question still is.
-        if original.stream != self._event.stream:  # Frameworks shorten a session by clearing it and adding it again.
-            return read_content(original) == read_content(self._event) and len(self._batch) > _TURN_EVENTS
-        return original.retired or (original.born < self._event.born and self._is_in_branch)
+        if original.born == self._event.born:
+            return False
+        # Frameworks shorten a history by a summary, or by clearing it and adding its end again.
+        is_history = read_content(original) == read_content(self._event) and self._is_among_turns
+        return is_history or (original.stream == self._event.stream and (original.retired or self._is_in_branch))
+
+    @cached_property
+    def _is_among_turns(self) -> bool:
+        return sum(map(is_from_person, self._view.items(self._batch))) > 1
 
     @cached_property
     def _batch(self) -> list[int]:

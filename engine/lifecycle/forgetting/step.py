@@ -14,14 +14,14 @@ from engine.forgetting.chat_reader import CHAT_EVENTS
 from engine.forgetting.matter import is_possible
 from engine.forgetting.pleas import find_plea
 from engine.lifecycle.batch import WORKER, Batch, StepContext, is_temporary
-from engine.lifecycle.forgetting.off_record import OFF_RECORD_STATE, plan_staying_off_record
+from engine.lifecycle.forgetting.off_record import plan_staying_off_record
 from engine.lifecycle.forgetting.plea_planner import PleaPlanner
 from engine.lifecycle.forgetting.repeats import list_changed_memories, plan_repeats
 from engine.lifecycle.proposals.proposal_writer import find_proposal, write_proposal
 from engine.lifecycle.store_reads import read_when_ready
 from engine.model.commands import Command, FoldState, Principal, Propose
 from engine.model.documents import is_section
-from engine.model.pleas import PLEAS_ID, create_plea_key
+from engine.model.pleas import OFF_RECORD_STATE, PLEAS_ID, create_plea_key
 from engine.model.record_format import Receipt
 from engine.model.state import ItemState
 from engine.model.transcript import is_transcript_only

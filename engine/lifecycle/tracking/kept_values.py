@@ -5,11 +5,12 @@ from collections.abc import Sequence
 
 import numpy as np
 
-from engine.journal.provenance import read_endings
+from engine.journal.provenance import read_creations, read_endings
 from engine.lifecycle.insights.reconciliation import find_set_by_others
 from engine.lifecycle.tracking.derived_item import DerivedItem
 from engine.lifecycle.tracking.predecessors import Predecessor
 from engine.model.commands import RETENTION_ID
+from engine.model.events import SAME_STATEMENT
 from engine.model.state import ItemState
 from engine.read.edited_messages import sort_memories
 from engine.read.read_view import ReadView
@@ -45,8 +46,8 @@ def inherit_values(view: ReadView, old: Predecessor, item: DerivedItem) -> dict[
 
 
 def find_expired_report(view: ReadView, item: ItemState) -> ItemState | None:
-    """Return the memory that finished a task or goal, if a retention rule has forgotten it. Unlike a person who forgets
-    a report, a rule doesn't mean that it was wrong."""
+    """Return the memory that finished a task or goal, if a retention rule has forgotten it, or its sentence went with a
+    fact. Unlike a person who forgets a report, neither means that it was wrong."""
     return next((each for each in _read_report(view, item) if _has_expired(view, each)), None)
 
 
@@ -60,5 +61,7 @@ def _read_report(view: ReadView, item: ItemState) -> Sequence[ItemState]:
 
 
 def _has_expired(view: ReadView, memory: ItemState) -> bool:
-    is_forgotten = memory.retired and not memory.erased
-    return is_forgotten and read_endings(view.index.db, [memory])[memory.dense].actor == RETENTION_ID
+    if memory.erased or (memory.version == 1 and not memory.retired):
+        return False
+    change = (read_endings if memory.retired else read_creations)(view.index.db, [memory])[memory.dense]
+    return change.actor == RETENTION_ID or change.reason == SAME_STATEMENT

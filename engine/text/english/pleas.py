@@ -142,11 +142,14 @@ CONVERSATION = compile_lazily(
     r"(?:chat|conversation|convo|session|thread|discussion)\b"
 )
 ALL_OF_IT = compile_lazily(
-    r"\b(?:(?:any|every|no)thing|whatever|all|what(?= we))(?: that)?"
+    r"\b(?:(?:any|every|no)thing|whatever|all|things|my messages|what(?= we))(?: that)?"
     r"(?P<said> (?:i|we)(?:ve| have)? (?:sa[iy]d?|tell|told|talk|discuss|wr[io]te|share|type)\w*(?: you| about)?)?"
     r"(?P<here> (?:in )?here)?\b|\b(?:any|none|all) of it\b"
 )
 """An object that leaves nothing of a chat out."""
+CONTINUING = compile_lazily(rf"{CONVERSATION.pattern} (?!being\b)\w+ing\b")
+"""The verb is about what the chat does: "keep this chat going"."""
+FURTHER_OBJECT = compile_lazily(r" (?:and|or|&|as well as) (?=(?:also )?(?:my|our|the|about|what|that i)\b)")
 DETERMINER = any_of("the(?! record), my, our, last, next")
 ONWARD = any_of("from (?:now|here|this point) on(?:wards?)?, going forward, the rest of")
 EVERYTHING = compile_lazily(

@@ -68,7 +68,7 @@ from engine.write.decide import (
 from engine.write.decide.decision import Decision, DecisionView
 from engine.write.decide.external_keys import check_restored_keys
 from engine.write.decide.own_items import check_own_items
-from engine.write.decide.sentence_removals import remove_statements, went_with_statement
+from engine.write.decide.sentence_removals import check_sentence, remove_statements, went_with_statement
 from engine.write.decide.staged_view import StagedView
 from memql.errors import Refusal
 
@@ -147,6 +147,8 @@ def _decide_command(
             proposals.check_revision(view, command, decision, principal)
             facts.check_revision(view, decision)
             return fact_corrections.complete_correction(view, command, decision, principal)
+        case RetireItem(sentence=str()):
+            return check_sentence(view, command, principal)
         case RetireItem() if went_with_statement(view, command, principal):
             return Decision((), (str(command.id),))
         case RetireItem():

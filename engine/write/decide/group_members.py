@@ -1,14 +1,15 @@
 """Tell a member of a group who is called "User" from the user whom an application calls so.
 
-The client only knows that the name isn't the user's. Whether anybody else speaks in the conversation is settled here,
-once, and noted in place of the client's mark. So each reader can still judge an event by itself.
+That depends on whether the user speaks in the conversation under their own name. It is settled here, once, and noted in
+the metadata. So each reader can still judge a message by itself.
 """
 
 from collections.abc import Mapping, Sequence
 from itertools import islice
 
 from engine.model.events import ItemRecorded
-from engine.text.speakers import has_doubtful_name, is_from_person, mark_as_other
+from engine.model.state import create_item_state
+from engine.text.speakers import GROUP_MEMBER_KEY, Authorship, find_author_name, has_doubtful_name, judge_authorship
 from engine.write.decide.decision import DecisionView
 from engine.write.decide.transcript_only import read_backwards
 from memql.types.values import Value
@@ -23,6 +24,10 @@ def mark_group_member(
     if not has_doubtful_name(properties):
         return {}
     earlier = islice(read_backwards(view, stream, new_events), _COMPARED_EVENTS)
-    people = (each.properties for each in earlier if each.kind == "Event" and is_from_person(each))
-    is_group = any(each.get("author") and not has_doubtful_name(each) for each in people)
-    return {"payload": mark_as_other(str(properties["payload"]))} if is_group else {}
+    events = (
+        create_item_state(it, 0, 0) if isinstance(it, ItemRecorded) else it for it in earlier if it.kind == "Event"
+    )
+    if not any(find_author_name(each) and judge_authorship(each) is Authorship.OWN for each in events):
+        return {}
+    metadata = properties.get("metadata")
+    return {"metadata": {**(metadata if isinstance(metadata, dict) else {}), GROUP_MEMBER_KEY: True}}

@@ -8,11 +8,13 @@ from collections.abc import Sequence
 from engine.model.commands import Principal, RetireItem, ReviseItem, SentenceRemoval
 from engine.model.events import FOLLOWED_SOURCE, SAME_STATEMENT, Event, ItemRecorded, ItemRetired
 from engine.model.state import ItemState
-from engine.text.corrections import has_phrase, remove_sentences
+from engine.refusals import RefusedError
+from engine.text.corrections import find_quoted_sentences, has_phrase, remove_sentences
 from engine.write.decide import items
-from engine.write.decide.decision import DecisionView, neighbours
+from engine.write.decide.decision import Decision, DecisionView, create_version, neighbours
 from engine.write.decide.dependents import find_quoted_event
 from engine.write.decide.staged_view import StagedView
+from memql.errors import invalid
 from memql.types.values import instant
 
 
@@ -52,6 +54,21 @@ def _read_facts(view: DecisionView, memory: ItemState) -> list[ItemState]:
     event = find_quoted_event(view, memory)
     derived = map(view.item_by_root, neighbours(view, "DERIVED_FROM", event.root, "in") if event else ())
     return [item for item in derived if item.kind == "Fact"]
+
+
+def check_sentence(view: DecisionView, command: RetireItem, principal: Principal) -> Decision:
+    """Refuse to forget one sentence unless it is clear which. The request's removals then take it out."""
+    item = items.find_changed_item(view, command, principal, command.if_version, is_timed=True)
+    items.check_reason(view, command.reason)
+    if item.kind != "Memory" or command.id != item.id or command.keep_derived:
+        hint = "give the ID of a stored memory, without `keep_derived`"
+        raise RefusedError(invalid("INVALID_VALUE", "this item can't lose one sentence", "sentence", hint))
+    if (count := len(set(find_quoted_sentences(str(item.properties["text"]), command.sentence or "")))) != 1:
+        message = f"{count} sentences of `{item.id}` have these words"
+        raise RefusedError(invalid("INVALID_VALUE", message, "sentence", "quote one sentence as the memory has it"))
+    # A version without a change records the reason, since the next one has that by which removals are known.
+    versions = (create_version(view, item, view.vector(item), reason=command.reason),) if command.reason else ()
+    return Decision(versions, (item.id,))
 
 
 def went_with_statement(view: DecisionView, command: RetireItem, principal: Principal) -> bool:

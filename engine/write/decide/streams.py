@@ -4,15 +4,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from engine.model.commands import EventInput, OpenStream, Principal, RecordEvents, ReviseItem
-from engine.model.events import ItemRecorded
+from engine.model.events import ItemRecorded, StateFolded
 from engine.model.inherited_metadata import inherit_metadata
 from engine.model.key_scopes import event_scope
+from engine.model.pleas import OFF_RECORD_STATE
 from engine.model.record_format import SkippedEvent
 from engine.model.reference_resolution import ReferenceContext, resolve_reference
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.refusals import RefusedError
-from engine.text.speakers import mark_as_other
 from engine.write.decide.decision import Decision, DecisionView, find_owner
 from engine.write.decide.event_offsets import find_local_offset
 from engine.write.decide.external_keys import find_key_holder
@@ -88,7 +88,7 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
             if index in resent.known:
                 batch.add_known(entry, resent.known[index])
             else:
-                batch.add(entry.model_copy(update={"consolidate": False}) if index in resent.edits else entry)
+                batch.add(entry.model_copy(update={"consolidate": False}) if index in resent.doubtful else entry)
         except RefusedError as error:
             problems = (replace(each, place=f"events[{index}].{each.place}") for each in error.refusal.problems)
             refusals[index] = replace(error.refusal, problems=tuple(problems))
@@ -99,6 +99,8 @@ def record_events(view: DecisionView, command: RecordEvents, principal: Principa
     )
     replacements = replace_versions(view, batch.new_events, [*batch.edits.values()], principal) if batch.edits else []
     events = (*batch.new_events, *replacements) if batch.ids or is_switched else ()
+    if command.consolidate_stream and view.state_values(OFF_RECORD_STATE).get(target.root):
+        events = (*events, StateFolded({OFF_RECORD_STATE: ((target.root, 0.0),)}, {}))
     return Decision(events, tuple(batch.ids), skipped_events)
 
 
@@ -276,7 +278,5 @@ def _has_other_content(event: ItemRecorded | ItemState, properties: dict[str, Va
     if "content" in changed and properties["content"] in (clean_text(content).text, clean_message(content).text):
         changed.remove("content")
     if "payload" in changed and properties.get("payload") == clean_json(str(old.get("payload"))):
-        changed.remove("payload")
-    if "payload" in changed and old.get("payload") == mark_as_other(str(properties.get("payload"))):
         changed.remove("payload")
     return bool(changed)

@@ -94,6 +94,8 @@ FIELD_DESCRIPTIONS: Mapping[str, str] = {
     "inverse": "Name of the predicate as seen from the object, such as `employs` for `works_at`.",
     "is_duplicate": "Whether both are the same, and nothing has changed. A fact is then forgotten instead of ended, "
     "and the other one gets its sources. The facts of an entity keep their wording.",
+    "sentence": "A sentence of a memory, or words that only one of its sentences has. Only that is forgotten, with "
+    "what was derived from it and, unless `echoes` is false, what repeats it.",
     "echoes": "Whether the sentences that tell it, and those in which the assistant repeats it, leave their memories "
     "in the same record. Other sentences stay. By default they do for a fact, unless `keepDerived` is set.",
     "keep_derived": "Whether what was derived from this item alone stays. By default it is forgotten in the same "

@@ -113,7 +113,9 @@ async def forget(call: Call, request: types.ForgetRequest) -> types.Forgotten:
     if (request.id is None) == (request.key is None):
         raise refuse("INVALID_VALUE", "id", "pass either `id` or `key`")
     user = call.user(request.user, "user")
-    await user.forget(request.id, key=request.key, reason=request.reason, echoes=request.echoes)
+    await user.forget(
+        request.id, key=request.key, reason=request.reason, echoes=request.echoes, sentence=request.sentence
+    )
     return types.Forgotten()
 
 
@@ -121,9 +123,10 @@ async def forget(call: Call, request: types.ForgetRequest) -> types.Forgotten:
 async def erase_user(call: Call, request: types.EraseRequest) -> types.Erased:
     """Erase everything of a user, with its history. This can't be undone."""
     erased = await call.user(request.user, "user").erase(reason=request.reason)
-    if erased.notice:
-        call.connection.state.warn_once(erased.notice)
-    return types.Erased(count=len(erased.ids), is_purged=erased.is_purged, retained=list(erased.retained))
+    notices = call.list_notices(*filter(None, [erased.notice]))
+    return types.Erased(
+        count=len(erased.ids), is_purged=erased.is_purged, retained=list(erased.retained), notices=notices
+    )
 
 
 @routes.add("PUT /api/documents")

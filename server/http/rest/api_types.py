@@ -158,6 +158,7 @@ class ForgetRequest(ForUser):
     id: str | None = Field(None, description="The ID of an item, as a search returns it.")
     key: str | None = Field(None, description="Instead of `id`: the key of a memory.")
     echoes: bool = Field(True, description="Whether the sentences that tell or repeat it go too.")
+    sentence: str | None = Field(None, description="The one sentence that a memory loses. Default: all of it goes.")
     reason: str | None = Field(None, description=_REASON)
 
 
@@ -174,6 +175,7 @@ class Erased(Output):
     count: int = Field(description="Number of erased items.")
     is_purged: bool = Field(description="Whether no file has the content any more. If not, the server goes on.")
     retained: list[str] = Field(description="The IDs of others' items that stay, and may repeat what was erased.")
+    notices: Notices
 
 
 class File(Input):
