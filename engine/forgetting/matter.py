@@ -154,6 +154,12 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
         _add_further_matters(matter, candidates, options, model)
     elif not matter.is_clear or (not best.is_ahead and _is_rule(plea, model)):
         return None  # A rule such as "never store my passwords" stays.
+    elif (
+        best.is_ahead
+        and words.CONVERSATION.search(clauses)
+        and not (best.signals["ahead, by its words"] or best.signals["ahead, with more"] or _tells_matter(plea))
+    ):
+        return None  # "Don't keep this chat open" is neither about all of it nor about the next message.
     elif not best.is_ahead:
         likeliest = [each for each, share in ranked if share >= _LAST_GUESS][:_MAX_GUESSES]
         matter.guesses = {each.message: [each.sentence] for each in likeliest if each.message and each.sentence}

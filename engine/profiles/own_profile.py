@@ -16,6 +16,7 @@ from engine.profiles.profile import Profile, read_profile
 from engine.projections.columns.visibility import Numbers
 from engine.read.lookup import find_entities
 from engine.read.read_view import ReadView
+from engine.read.tracked_items import list_own_versions
 from engine.text.gazetteer import to_entity_ref
 from engine.text.speakers import THE_USER, find_speaker, is_from_other, is_from_person, list_user_names
 
@@ -79,11 +80,11 @@ def _find_only_author(view: ReadView, events: Numbers) -> list[ItemState]:
         if not entities or (people and entities[0].root != people[0].root):
             return []
         people = entities
-    return [] if people and _has_unnamed_person(view, int(view.scope.columns.column("stream")[events[0]])) else people
+    return [] if people and _has_unnamed_person(view) else people
 
 
-def _has_unnamed_person(view: ReadView, stream: int) -> bool:
-    events = view.scope.visible_in_stream(stream, "Event")
+def _has_unnamed_person(view: ReadView) -> bool:
+    events = list_own_versions(view.scope, view.scope.principal.id, "Event")
     unnamed = view.items(events[view.scope.columns.column("author")[events] == 0][-_UNNAMED_EVENTS:])
     return any(event.properties.get("role") and is_from_person(event) for event in unnamed)
 
