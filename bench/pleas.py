@@ -1,6 +1,6 @@
 """Measure what a plea to forget hides, and what a look-alike doesn't.
 
-    python -m bench.pleas [--half tuning|held-out]
+    python -m bench.pleas [--half tuning|held-out|mixed]
 
 Each chat of `training/plea_chats` is added for a user of its own, message by message. The rows compare the defaults
 with `limits.pleas_to_forget` turned off, and with the simplest rule: a message with "forget", "delete" or "erase" is
@@ -57,7 +57,7 @@ def measure(user: User, chat: Mapping[str, Any], messages: Sequence[Mapping[str,
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("--half", choices=("tuning", "held-out"), default="held-out")
+    parser.add_argument("--half", choices=("tuning", "held-out", "mixed"), default="held-out")
     chats = read_chats(parser.parse_args().half)
     for method in ("defaults", "turned off", "keyword rule"):
         counts: Counter[str] = Counter()
