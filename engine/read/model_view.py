@@ -41,17 +41,22 @@ class _HiddenVersions:
         latest = replace(view.scope, position=self._columns.position)
         versions = latest.list_versions(latest.accessible_mask)
         self._versions = versions[~self._column("erased")[versions]]
+        self._erased_memories = self._select(versions[self._column("erased")[versions]], "Memory")
         self._roots = self._column("root")[self._versions]
         self._has_ended = self._column("died")[self._versions] != NEVER
 
     def find(self) -> Numbers:
-        changed = self._select(np.unique(self._roots[self._has_ended]), "Memory", "Event")
+        # A grant may include a message without the versions of its memory that show what is hidden.
+        quoting = self._follow(self._select(self._view.scope.shared.granted, "Event"), "target", "DERIVED_FROM")
+        quoting = quoting[self._column("died")[quoting] != NEVER]
+        changed = self._select(unite(self._roots[self._has_ended], quoting), "Memory", "Event")
         changed = changed[self._column("stream")[changed] > 0]
         forgotten = np.setdiff1d(changed, self._list_current(changed))
         revised = self._select(np.setdiff1d(changed, forgotten), "Memory").tolist()
         shortened = np.array([it for it in revised if find_lost_sentences(read_versions(self._view, it))], np.int64)
         messages = unite(forgotten, shortened)
         events = unite(self._select(forgotten, "Event"), self._find_quoted(self._select(messages, "Memory")))
+        events = unite(events, self._select(self._follow(self._erased_memories, "source", "DERIVED_FROM"), "Event"))
         events = unite(events, np.fromiter(self._find_kept_out(set(events.tolist())), np.int64))
         messages = unite(messages, events)
         derived = self._follow(messages, "target", "DERIVED_FROM")

@@ -6,6 +6,8 @@ from tests.harness.servers.default_server import memql_db, memql_server
 
 __all__ = ["memql_db", "memql_server"]
 
+pytest.register_assert_rewrite("tests.harness.worlds.story", "tests.harness.worlds.chat_story")
+
 
 @pytest.fixture
 def ann(memql_db):

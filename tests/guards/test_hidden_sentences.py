@@ -171,3 +171,11 @@ def test_task_stays_done_if_its_report_goes_with_a_fact(ann, rest):
     ann.forget(find_fact(ann, "diabetes"))
     tell(ann, "I play the oboe.")
     assert list(ann.query("MATCH (t:Task) RETURN t.status AS status")) == [{"status": "done"}]
+
+
+def test_shared_source_is_hidden_from_the_recipients_model(memql_db, ann, hide):
+    tell(ann, CAT)
+    hide()
+    ann.share("bob", kinds=["Memory", "Fact"], sources=True)
+    text = read_as_model(memql_db.user("bob"), "What was Ann diagnosed with?")
+    assert ("miso" in text, "hepatitis" in text) == (True, False)

@@ -138,7 +138,9 @@ class _Planner:
         is_derived = np.isin(targets, roots)
         origins = dict(zip(sources[is_derived].tolist(), targets[is_derived].tolist(), strict=True))
         memories = find_unquoted_events(self._data, targets, self._is_erased)
-        origins = self._find_restatements(memories) | self._find_undone(roots) | origins
+        origins = (
+            self._find_restatements(memories) | self._find_undone(roots) | self._find_erasure_proposals(roots) | origins
+        )
         dependents = remaining_roots(np.array(list(origins), np.int64), self._is_erased)
         dependents = dependents[~self._data.are_of_kind(dependents, "Entity")]
         sources, targets = self._data.current_relations(dependents, "DERIVED_FROM")
@@ -160,9 +162,21 @@ class _Planner:
                 erased_roots.append(root)
         return np.array(erased_roots, np.int64)
 
+    def _find_erasure_proposals(self, roots: Numbers) -> dict[int, int]:
+        """Return the proposals to erase one of these events, each with it. One may have outlived its own source."""
+        data, events = self._data, self._data.items(roots[self._data.are_of_kind(roots, "Event")]).values()
+        by_id, origins = {event.id: event.root for event in events}, dict[int, int]()
+        for owner in {event.owner for event in events}:
+            versions = data.columns.find_versions("owner", owner, len(self._is_erased))
+            proposals = data.items(data.columns.column("root")[versions[data.are_of_kind(versions, "Proposal")]])
+            origins |= {
+                root: by_id[id_] for root, it in proposals.items() for id_ in read_erased_ids(it) if id_ in by_id
+            }
+        return origins
+
     def _awaits_erasure(self, item: ItemState) -> bool:
         """Return whether an item proposes to erase messages that remain. It has only their IDs."""
-        ids = () if item.retired else read_erased_ids(item)
+        ids = read_erased_ids(item)
         return bool(ids) and not self._is_erased[list(self._data.index.item_roots(ids).values())].all()
 
     def _find_incomplete(self, roots: Set[int], lost_sources: Numbers) -> set[int]:
