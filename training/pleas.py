@@ -84,6 +84,9 @@ class WrittenChat:
     def read_chat(self, message: ChatMessage) -> Chat:
         return [each for each in self.messages if self._conversations[each] == self._conversations[message]]
 
+    def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
+        return False
+
     def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
         return self.messages[: self.messages.index(before)]
 

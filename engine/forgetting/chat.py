@@ -70,6 +70,9 @@ class Archive(Protocol):
     def search(self, text: str, before: ChatMessage) -> Sequence[ChatMessage]:
         """Return the earlier messages and notes that match a text best, by their meaning or their words."""
 
+    def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
+        """Return whether a sentence is in no memory."""
+
     def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
         """Return the last messages before one, of any conversation, the oldest first."""
 

@@ -16,7 +16,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.read.edited_messages import find_replaced_events, rank_events
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import list_own_versions
-from engine.text.annotated_text import AnnotatedText
+from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
 from engine.text.corrections import still_says
 from engine.text.event_text import read_content
 from engine.text.speakers import Authorship, is_from_person, is_kept_out, judge_authorship
@@ -86,6 +86,10 @@ class ChatReader:
     def judge(self, event: ItemState) -> Authorship:
         authorship = judge_authorship(event)
         return judge_authorship(event, self._user_names) if authorship is Authorship.UNKNOWN else authorship
+
+    def is_hidden(self, message: ChatMessage, sentence: AnnotatedSentence) -> bool:
+        memory = self.find_memory(message)
+        return not still_says(str(memory.properties.get("text")) if memory else "", sentence.text)
 
     def read_last(self, before: ChatMessage) -> Sequence[ChatMessage]:
         return self._read_events(self._list_earlier("Event", before)[-_LAST_EVENTS:])

@@ -124,7 +124,8 @@ def rank_candidates(candidates: Sequence[Candidate], plea: Plea) -> list[tuple[C
 def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: PhraseModel) -> Matter | None:
     """Return what a plea is about; None if it is likely none, or about nothing that the person has told."""
     candidates, clauses = find_candidates(message, plea, archive, model), " ".join(plea.clauses)
-    ranked = rank_candidates(options := list(candidates), plea)
+    options = _prefer_unhidden(list(candidates), archive)
+    ranked = rank_candidates(options, plea)
     # That the matter is unknown is no reason to pass over a fair guess.
     guesses = (each for each, share in ranked if (each.message or each.is_ahead) and share >= _POSSIBLE_MATTER)
     best = next(guesses, ranked[0][0])
@@ -168,6 +169,20 @@ def find_matter(message: ChatMessage, plea: Plea, archive: Archive, model: Phras
         if best.is_ahead and matter.extent is Extent.MATTER:
             _add_following(matter, message, plea, candidates.chat, model)
     return matter
+
+
+def _prefer_unhidden(options: list[Candidate], archive: Archive) -> list[Candidate]:
+    """Leave out the hidden sentences with a plea's words, if others have them too: it is about a second diagnosis."""
+    is_hidden = {
+        each.sentence: archive.is_hidden(each.message, each.sentence)
+        for each in options
+        if each.message and each.sentence and each.signals["words"] == 1
+    }
+    return (
+        options
+        if all(is_hidden.values())
+        else [it for it in options if not (it.sentence and is_hidden.get(it.sentence))]
+    )
 
 
 def _is_clear(plea: Plea, probability: float, reply: Mapping[str, float], sitting: Chat) -> bool:

@@ -55,6 +55,12 @@ def test_request_may_name_two_matters(ann, plea):
     assert list_memories(ann) == ["I play the oboe."]
 
 
+def test_second_request_is_not_about_the_first(ann):
+    cat, plea = "I have a cat called Miso.", ("Delete what I said about my diagnosis.", "Okay.")
+    tell(ann, DIAGNOSIS, "Okay.", *plea, f"{cat} I was diagnosed with gout in May.", "Okay.", *plea)
+    assert list_memories(ann) == [cat]
+
+
 @pytest.mark.parametrize("place", [3, 45])
 def test_long_message_loses_one_sentence(ann, place):
     sights = "harbour", "castle", "market", "old bridge"

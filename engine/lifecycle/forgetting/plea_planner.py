@@ -14,7 +14,6 @@ from engine.model.commands import Command
 from engine.model.pleas import read_erased_ids
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
-from engine.text.corrections import still_says
 from engine.text.speakers import Authorship
 from engine.tracking.turns import PhraseModel
 
@@ -91,10 +90,8 @@ def _resume(view: ReadView, reader: ChatReader, proposal: ItemState, found: Matt
     enough: a search no longer finds the hidden messages."""
     matter = found if found and found.is_open else Matter()
     for message in map(reader.read, filter(None, map(view.item, read_erased_ids(proposal)))):
-        memory = reader.find_memory(message)
-        rest = str(memory.properties.get("text")) if memory else ""
         if message.speaker is Speaker.OWNER:
-            matter.add(message, [each for each in message.text.sentences if not still_says(rest, each.text)])
+            matter.add(message, [each for each in message.text.sentences if reader.is_hidden(message, each)])
     return matter
 
 
