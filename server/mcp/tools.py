@@ -388,7 +388,10 @@ def create_mcp_server(execute: Executor, result_form: str | None = None) -> MCPS
         selection = (
             f"... on ForgetItemPayload {{ position item {{ restatements {{ {_ITEM} }} echoes {{ {_ITEM} }} }} }}"
         )
-        return to_result_with_json(await mutate("forgetItem", selection, input_))
+        result = await mutate("forgetItem", selection, input_)
+        if "proposal" not in result:  # Programs read these lists without asking whether they are there.
+            result["item"] = {"restatements": [], "echoes": [], **result.get("item", {})}
+        return to_result_with_json(result)
 
     @server.resource("memql://items/{item}", name="read_item", title="Item", mime_type="application/json")
     async def read_resource(item: str) -> str:

@@ -401,8 +401,8 @@ def test_a_named_users_request_lasts_through_dated_histories(mem0, memql_db, win
         "I like jazz.",
     )
     history = []
-    for day, text in enumerate(texts):
-        history += [{"role": "user", "name": "Bea", "content": text}, {"role": "assistant", "content": "Okay."}]
+    for day, (text, reply) in enumerate(zip(texts, ("Nice.", "Okay.", "Sure.", "Great."), strict=True)):
+        history += [{"role": "user", "name": "Bea", "content": text}, {"role": "assistant", "content": reply}]
         mem0.add(history[-window:], timestamp=1780315200 + 60 * day)
         if "forget" in text:
             accept_erasures(memql_db.user("ann"))

@@ -176,7 +176,7 @@ class _EventBatch:
                 properties["reply_to"] = replied_event.id
         validator.raise_problems()
         if existing_event:
-            if _has_other_content(existing_event, properties):
+            if not existing_event.erased and _has_other_content(existing_event, properties):
                 message = f"another event of this stream has the external key `{key}`"
                 hint = "events cannot be changed; use another key"
                 raise RefusedError(conflict("EXTERNAL_KEY_TAKEN", message, "external_key", hint))

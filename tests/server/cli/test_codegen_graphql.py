@@ -212,7 +212,7 @@ mutation Forget($id: ID!) { forgetItem(input: {id: $id}) { ... on ForgetItemPayl
         in files["client.py"]
     )
     assert '"""Forgets an item, and what' in files["client.py"]
-    assert "includes its events and answers.\n\n        `id`: " in files["client.py"]
+    assert "that tell it.\n\n        `id`: " in files["client.py"]
     assert '        """One memory.\n\n        `id`: Its id.\n        """\n' in files["client.py"]
     assert "One memory" not in files["documents.json"]
     assert "A comment of the file" not in files["client.py"]

@@ -125,7 +125,8 @@ async def test_language_model_records_finds_and_corrects(tmp_path: Path) -> None
         await first.call("forget", item=memory["id"], reason="it was a test")
         (fact_id,) = (await first.call("query", memql="MATCH (f:Fact) RETURN f.id AS id"))["rows"][0].values()
         restatements = (await first.call("forget", item=fact_id, reason="she stopped"))["item"]["restatements"]
-        assert [item["id"] for item in restatements] == [hit_id]
+        assert restatements == []
+        assert "there is no item" in await first.call_and_fail("show", item=hit_id)
         await check_errors(second)
 
         async with start_application(tmp_path, "--as", "ève") as other:

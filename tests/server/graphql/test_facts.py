@@ -76,7 +76,7 @@ async def test_a_fact_keeps_its_entities_when_it_ends(caller: Any) -> None:
 
 @pytest.mark.slow
 async def test_what_tells_the_same_as_a_forgotten_fact_is_named(open_server: Callable[..., Any]) -> None:
-    """It is the memory of the sentence, and another fact with the same object. Once all are forgotten, nothing is."""
+    """It is the memory of the sentence, and another fact with the same object. Those go with it; a note stays."""
     event = {"content": "I moved to Lisbon. I adopted a cat!", "author": "Ada"}
     query = "query ($id: ID!) { item(id: $id) { restatements { kind properties } } }"
     forget = """mutation ($statement: String!) { memqlWrite(input: {statement: $statement}) {
@@ -98,10 +98,10 @@ async def test_what_tells_the_same_as_a_forgotten_fact_is_named(open_server: Cal
         assert await find_restatements(ids[event["content"]]) == {moves, lives, adopts}
         assert await find_restatements(ids[lives]) == {event["content"], moves}
 
+        await caller.do("remember", text="Lisbon it is", links=[{"kind": "DERIVED_FROM", "target": {"id": event_id}}])
         statement = f"MATCH (f:Fact {{text: '{lives}'}}) FORGET f"
-        for _ in range(2):  # the second statement is the one that the notice suggests
-            (notice,) = (await caller.ask(forget, None, statement=statement))["memqlWrite"]["notices"]
-            assert moves in notice or adopts in notice
-            statement = notice.partition("To forget it too: ")[2]
+        followed, told, stays = (await caller.ask(forget, None, statement=statement))["memqlWrite"]["notices"]
+        assert (moves in followed, "leave 1 memory" in told, "Lisbon it is" in stays) == (True, True, True)
+        await caller.ask(forget, None, statement=stays.partition("To forget it too: ")[2])
         assert await find_restatements(ids[lives]) == set()
-        assert await find_restatements(ids[adopts]) == set()
+        assert await find_restatements(ids[adopts]) == {"I adopted a cat!"}
