@@ -17,7 +17,7 @@ from graphql import DocumentNode, GraphQLError, GraphQLSchema, OperationDefiniti
 
 from tests.harness.repository import ROOT
 
-_PROGRAMS = ("__main__.py", "application.py")
+_PROGRAMS = ("__main__.py", "application.py", "rest_program.py")
 """Importing these would run them."""
 _CODE_BLOCK = re.compile(r"^```(?:graphql|gql)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 _JSON_QUERY = re.compile(r'"query":\s*("(?:[^"\\]|\\.)*")')

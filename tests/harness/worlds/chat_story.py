@@ -71,6 +71,7 @@ class ChatStory(Story):
 
     def send(self, actor, *texts):
         chat = self.find_chat(actor)
+        self.echoed_markers |= find_markers(texts[1:])
         for message in to_messages(*texts):
             chat.messages.append(message | ({"id": f"m{len(chat.messages)}"} if chat.has_ids else {}))
         return self.client(actor).add(chat.messages[-chat.window :], conversation=chat.key)
@@ -140,6 +141,9 @@ class ChatStory(Story):
         if chat.messages and chat.has_ids:
             message = self.rng.choice(chat.messages[-chat.window :][::2])
             message["content"] = message["content"].replace(" ", "  ", 1)
+            # The edit of an erased message is a new one, which is only in the transcript.
+            self.hidden_markers |= find_markers(message) & self.erased_markers
+            self.erased_markers -= find_markers(message)
             with self.keeping_others(actor):
                 self.send(actor)
 

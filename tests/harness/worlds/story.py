@@ -54,6 +54,8 @@ class Story:
         self.steps, self.markers, self.erased_markers = [], [], set()
         self.markers_by_key = defaultdict(set)
         """By owner and key, in all lives of that key."""
+        self.echoed_markers = set()
+        """Those that a reply repeats in its own words. To erase one of the two messages leaves the other."""
         self.independent_answers = set()
         """Those that use nothing of another user."""
         self.writes, self.items, self.visible = defaultdict(list), {}, defaultdict(set)
@@ -232,7 +234,7 @@ class Story:
             markers = item["markers"] | (self.markers_by_key[actor, key] if is_latest else set())
             left = markers & find_markers(self.items) - find_markers([self.items[id_] for id_ in named])
             # One statement gives several nodes the same name.
-            assert not left or item["kind"] == "Plain node", (
+            assert left <= self.echoed_markers or item["kind"] == "Plain node", (
                 item,
                 [it for it in self.items.values() if it["markers"] & left],
             )
