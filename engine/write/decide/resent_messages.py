@@ -62,7 +62,8 @@ class ResentMessages:
         identities, contents = self._view.state_values(IDENTITY_STATE), self._contents
         erased = {Fingerprint(identities[root], contents[root]): root for root in self._removed if root in contents}
         # A conversation that begins anew under the key of an erased one may count its messages from 1 again.
-        editable = {each.identity for each, root in erased.items() if root > self._root}
+        is_history = any(each in erased for each in fingerprints)
+        editable = {each.identity for each, root in erased.items() if root > self._root or is_history}
         for index, (entry, fingerprint) in enumerate(zip(entries, fingerprints, strict=True)):
             if fingerprint in erased:
                 self.known[index] = self._view.item_by_root(erased[fingerprint]).id
