@@ -37,6 +37,8 @@ class PleaPlanner:
         matter = find_matter(message, words, reader, model) if words else None
         if matter:
             matter.is_clear &= reader.judge(plea) is Authorship.OWN
+            if matter.extent.includes_past and plea.id in self._new_ids:
+                proposals = []  # A long chat takes several records, and an earlier attempt may have written only some.
         if proposals:
             matter = _resume(view, reader, proposals[0], matter)
         if matter is None:
@@ -62,7 +64,7 @@ class PleaPlanner:
         terms = find_telling_terms(it for each, own in matter.sentences.items() if each is not message for it in own)
         other_ids = list(self._find_by_products(view, reader, sentences, terms))
         hiding = list(plan_hiding(view, reader, plea, ready, other_ids))
-        return plan_going_off_record(view, plea, hiding) if matter.extent.includes_future else hiding
+        return plan_going_off_record(view, plea, hiding) if hiding and matter.extent.includes_future else hiding
 
     def plan_guesses(self, view: ReadView) -> Sequence[Command]:
         """Return the proposals for what `plan` wasn't sure of, once its commands are written. Each has the text that
