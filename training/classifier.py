@@ -21,10 +21,17 @@ from sklearn.decomposition import TruncatedSVD
 from sklearn.linear_model import LogisticRegression
 from sklearn.metrics import precision_recall_fscore_support
 
+from engine.text.annotation.estimate import ESTIMATE_WEIGHTS, ESTIMATED_LABELS
 from engine.text.labels.classifier import WEIGHTS_FOLDER, WORDS_ALONE, Classifier, Vector, Weights
 from engine.text.labels.features import find_features, weigh_features
 from engine.text.labels.labels import LABELS, MIN_PROBABILITY, Act, Ask, Style, Subject
-from training.labelled_sentences import LabelledSentence, digest_sentences, read_corpus, read_sentences
+from training.labelled_sentences import (
+    LabelledSentence,
+    digest_sentences,
+    read_corpus,
+    read_estimated_sentences,
+    read_sentences,
+)
 from training.vectors import EMBEDDERS, embed_with_cache, open_embedder
 
 SEED = 1
@@ -40,7 +47,7 @@ _MIN_POSITIVES = 5
 Truth = NDArray[np.bool_]
 
 
-def fit_weights(sentences: Sequence[LabelledSentence], vectors: Vector) -> Weights:
+def fit_weights(sentences: Sequence[LabelledSentence], vectors: Vector, labels: Sequence[str] = LABELS) -> Weights:
     """Return the weights for these sentences and their vectors, whose width is 0 without an embedder."""
     features = [find_features(each.text) for each in sentences]
     counts = Counter(feature for each in features for feature in each)
@@ -58,11 +65,11 @@ def fit_weights(sentences: Sequence[LabelledSentence], vectors: Vector) -> Weigh
         ).fit(inputs @ sparse.diags(emphasis), truth)  # fmt: skip
         return np.append(model.coef_[0] * emphasis, model.intercept_)
 
-    fitted = np.array([fit_label(truth) for truth in _read_truth(sentences).T], np.float32).T
+    fitted = np.array([fit_label(truth) for truth in _read_truth(sentences, labels).T], np.float32).T
     scales = np.abs(fitted[: len(names)]).max(axis=0) / _STEPS
     return Weights(
         features=np.frombuffer("\n".join(names).encode(), np.uint8),
-        labels=np.frombuffer("\n".join(LABELS).encode(), np.uint8),
+        labels=np.frombuffer("\n".join(labels).encode(), np.uint8),
         corpus=np.frombuffer(digest_sentences(sentences), np.uint8),
         words=np.ascontiguousarray(np.round(fitted[: len(names)] / scales), np.int8),
         scales=scales,
@@ -90,8 +97,8 @@ def _emphasize(has_word: Any, truth: Truth) -> Any:
     return 0.5 + 0.5 * np.abs(np.log(ratios))
 
 
-def _read_truth(sentences: Sequence[LabelledSentence]) -> Truth:
-    return np.array([[label in each.labels for label in LABELS] for each in sentences])
+def _read_truth(sentences: Sequence[LabelledSentence], labels: Sequence[str] = LABELS) -> Truth:
+    return np.array([[label in each.labels for label in labels] for each in sentences])
 
 
 def _classify(weights: Weights, sentences: Sequence[LabelledSentence], vectors: Vector) -> Vector:
@@ -134,6 +141,24 @@ def train(embedder_name: str, corpus: Sequence[LabelledSentence], output: Path) 
     return format_report(f"{name}, held out", calibrate(weights, *results), held_out, vectors[is_held_out])
 
 
+def train_estimates(output: Path) -> str:
+    """Write the weights that stand in for the reader, and return the report."""
+    sentences = read_estimated_sentences()
+    fitted, held_out = ([each for each in sentences if each.is_held_out == wanted] for wanted in (False, True))
+    classifier = Classifier(
+        fit_weights(fitted, np.empty((len(fitted), 0), np.float32), ESTIMATED_LABELS), ESTIMATED_LABELS
+    )
+    probabilities, truth = (
+        np.array([classifier.predict(it.text) for it in held_out]),
+        _read_truth(held_out, ESTIMATED_LABELS),
+    )
+    weights = fit_weights(sentences, np.empty((len(sentences), 0), np.float32), ESTIMATED_LABELS)
+    np.savez_compressed(output / f"{ESTIMATE_WEIGHTS}.npz", **asdict(weights))
+    rows = zip(ESTIMATED_LABELS, *precision_recall_fscore_support(truth, probabilities >= 0.5), strict=True)
+    lines = [f"{label:16} {p:9.2f} {r:6.2f} {f1:5.2f} {count:9}" for label, p, r, f1, count in rows]
+    return "\n".join([f"{ESTIMATE_WEIGHTS}, held out, {len(held_out):,} sentences", *lines])
+
+
 def measure(embedder_name: str, sentences: Sequence[LabelledSentence], folder: Path) -> str:
     """Return the report of the weights in a folder on other sentences."""
     embedder = open_embedder(embedder_name)
@@ -155,6 +180,8 @@ def main() -> None:
         except (OSError, ValueError) as error:
             sys.exit(str(error))
         print(run(name, sentences, options.output), flush=True)
+        if name == "none" and not options.measure:
+            print(train_estimates(options.output), flush=True)
 
 
 if __name__ == "__main__":

@@ -1,27 +1,41 @@
 """Read files of labelled sentences, in the format that `training/corpus/README.md` describes."""
 
 import hashlib
+import re
 import zlib
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
-from engine.text.labels.labels import COLUMNS
+from engine.text.annotation import Attribution, Duration
+from engine.text.labels.labels import COLUMNS, LASTING, TASKS, Act, Ask
 
 CORPUS = Path(__file__).parent / "corpus"
-_SPEAKERS = ("U", "A", "N", "+")
-_QUOTED = "quoted"
-"""It depends on the sentences around one, so the classifier doesn't learn it."""
+WORK_FOLDER = "work"
+"""Only the conversations in this folder of the corpus and in the next have attributions."""
+HARD_FOLDER = "hard"
+READER_FOLDERS = (HARD_FOLDER, WORK_FOLDER, "")
+QUOTED = "quoted"
+"""Material or fiction, in the other files."""
+_SPEAKERS, _CONTINUATIONS = ("U", "A", "N"), ("+", "/")
+_CONTEXT_LABELS = frozenset({QUOTED, *Attribution, *Duration})
+_PERSONAL = (Attribution.SELF, Attribution.OTHER, *LASTING, *TASKS, Act.AMOUNT, Act.EVENT)
+_SPAN_KINDS = "add finish move cancel time paid received refund measured target purpose forget".split()
+_SPAN = re.compile(rf"⟦(?:{'|'.join(_SPAN_KINDS)}) ([^⟦⟧]+)⟧")
 _HELD_OUT_EVERY = 7
 
 
 @dataclass(frozen=True, slots=True)
 class LabelledSentence:
-    """`conversation` is the title of its conversation."""
+    """`conversation` is the title of its conversation. `labels` are those that a sentence has by itself, and
+    `context_labels` the others. `mark` is the first character of its line, and `speaker` that of its message."""
 
     text: str
     labels: frozenset[str]
     conversation: str
+    context_labels: frozenset[str] = frozenset()
+    mark: str = "U"
+    speaker: str = "U"
 
     @property
     def is_held_out(self) -> bool:
@@ -31,25 +45,61 @@ class LabelledSentence:
 
 def read_corpus(is_multilingual: bool = False) -> list[LabelledSentence]:
     """Return the sentences of the corpus. Those in its folder `languages` are only for a multilingual embedder."""
-    paths = sorted(CORPUS.glob("*.txt")) + sorted(CORPUS.glob("languages/*.txt") if is_multilingual else ())
-    return [sentence for path in paths for sentence in read_sentences(path)]
+    return read_folder("") + (read_folder("languages") if is_multilingual else [])
+
+
+def read_estimated_sentences() -> list[LabelledSentence]:
+    """Return the users' sentences with the two labels that are estimated where the reader can't read. The folder
+    `languages` doesn't tell how long an instruction holds, and most of those in it last."""
+    sentences = []
+    for folder in ("", "languages", WORK_FOLDER, HARD_FOLDER):
+        for each in read_folder(folder):
+            names = each.labels | each.context_labels
+            is_lasting = Duration.LASTING in names or (folder == "languages" and Act.INSTRUCTION in names)
+            labels = {Duration.LASTING: is_lasting, Attribution.SELF: not names.isdisjoint(_PERSONAL)}
+            # Outside of `work`, a sentence without such an act may or may not tell of the writer, unless it asks.
+            is_known = (
+                folder in (WORK_FOLDER, HARD_FOLDER)
+                or any(labels.values())
+                or not names.isdisjoint((*Ask, Act.INSTRUCTION))
+            )
+            if each.speaker != "A" and is_known and names.isdisjoint((QUOTED, Attribution.FICTION)):
+                sentences.append(replace(each, labels=frozenset(name for name in labels if labels[name])))
+    return sentences
+
+
+def read_folder(name: str) -> list[LabelledSentence]:
+    """Return the sentences of the files in one folder of the corpus."""
+    return [sentence for path in sorted((CORPUS / name).glob("*.txt")) for sentence in read_sentences(path)]
 
 
 def read_sentences(path: Path) -> Iterator[LabelledSentence]:
     """Yield the sentences of a file. Raise `ValueError` with the place of a line that isn't in the format."""
-    conversation = ""
+    conversation, speaker = "", "U"
     for number, line in enumerate(path.read_text("utf-8-sig").split("\n"), 1):
         if line.startswith("="):
             conversation = line[1:].strip()
         elif line.strip() and not line.startswith("#"):
             start, _, text = line.partition("|")
-            speaker, *labels = start.split() or [""]
-            if speaker not in _SPEAKERS or not text.strip():
-                raise ValueError(f"{path}:{number}: expected U, A, N or +, then the labels, `|` and a sentence")
-            if unknown := set(labels) - {_QUOTED, *COLUMNS}:
+            mark, *labels = start.split() or [""]
+            if mark not in (*_SPEAKERS, *_CONTINUATIONS) or not text.strip():
+                raise ValueError(f"{path}:{number}: expected U, A, N, + or /, then the labels, `|` and a sentence")
+            if unknown := set(labels) - _CONTEXT_LABELS - {*COLUMNS}:
                 raise ValueError(f"{path}:{number}: `{min(unknown)}` is none of the labels in {CORPUS / 'README.md'}")
-            yield LabelledSentence(text.strip(), frozenset(labels) - {_QUOTED}, conversation)
+            if not {"⟦", "⟧"}.isdisjoint(text := _SPAN.sub(r"\1", text)):
+                raise ValueError(f"{path}:{number}: expected ⟦KIND words⟧, with one of {', '.join(_SPAN_KINDS)}")
+            speaker, names = mark if mark in _SPEAKERS else speaker, frozenset(labels)
+            yield LabelledSentence(
+                text.strip(), names - _CONTEXT_LABELS, conversation, names & _CONTEXT_LABELS, mark, speaker
+            )
 
 
 def digest_sentences(sentences: Sequence[LabelledSentence]) -> bytes:
+    """Return the digest of what the classifier of single sentences is fitted on."""
     return hashlib.sha256(repr([(each.text, sorted(each.labels)) for each in sentences]).encode()).digest()
+
+
+def digest_conversations(sentences: Sequence[LabelledSentence]) -> bytes:
+    """Return a digest that also covers the speakers, and the labels that depend on the conversation."""
+    rest = [(each.mark, each.conversation, sorted(each.context_labels)) for each in sentences]
+    return hashlib.sha256(digest_sentences(sentences) + repr(rest).encode()).digest()

@@ -165,7 +165,7 @@ class _LoadedModel:
     def tokenize(self, texts: Sequence[str]) -> list[list[int]]:
         """Return the tokens of each text, with one that marks its start and one that marks its end."""
         # One by one: the threads of the tokenizer don't help here, and don't survive a fork.
-        return [self._tokenize_text(_truncate(text)) for text in texts]
+        return [self._tokenize_text(text) for text in texts]
 
     def embed(self, texts: Sequence[str]) -> Vectors | Refusal:
         tokens = [ids if len(ids) <= MAX_TOKENS else [*ids[: MAX_TOKENS - 1], ids[-1]] for ids in self.tokenize(texts)]
@@ -215,10 +215,10 @@ def _load_model(
     if refusal := check_installation(directory, published):
         return refusal
     if precision == "auto" and published.keeps_recall_in_8_bits and has_fast_integer_products():
-        quantized = _open_session(directory, threads, published, is_quantized=True)
+        quantized = _open_model(directory, threads, published, is_quantized=True)
         if not isinstance(quantized, Refusal):
             return quantized
-    return _open_session(directory, threads, published, is_quantized=precision == "int8")
+    return _open_model(directory, threads, published, is_quantized=precision == "int8")
 
 
 def has_fast_integer_products() -> bool:
@@ -227,35 +227,46 @@ def has_fast_integer_products() -> bool:
     return not FAST_INTEGER_EXTENSIONS.isdisjoint([*extensions.get("baseline", ()), *extensions.get("found", ())])
 
 
-def _open_session(
+def _open_model(
     directory: Path, threads: int, published: PublishedModel, *, is_quantized: bool
 ) -> "_LoadedModel | Refusal":
     try:
-        tokenize = _load_tokenizer(directory / VOCABULARY)
-        # ONNX Runtime doesn't follow links out of the given folder, and model hubs store files as links.
-        weights = (directory / WEIGHTS).resolve()
-        if is_quantized:
-            graph = _prepare_quantized_graph(weights, published, tokenize)
-        else:
-            graph = minilm_onnx.build_graph(weights, published.layers)
-        loaded = _LoadedModel(_create_session(graph, weights.parent), tokenize, is_quantized, threads)
+        tokenize = load_tokenizer(directory / VOCABULARY)
+        session = open_session(directory, published, tokenize, is_quantized=is_quantized)
+        loaded = _LoadedModel(session, tokenize, is_quantized, threads)
         return _self_test(loaded, published) or loaded
     except Exception as error:  # neither package has a class for what it raises
-        return _unsupported_refusal(f"{type(error).__name__}: {' '.join(str(error).split())}")
+        return refuse_packages(error)
 
 
-def _prepare_quantized_graph(weights: Path, published: PublishedModel, tokenize: Tokenize) -> minilm_onnx.Graph:
+def open_session(
+    directory: Path, published: PublishedModel, tokenize: Tokenize, adapter: minilm_onnx.Adapter | None = None,
+    *, is_quantized: bool,
+) -> "InferenceSession":  # fmt: skip
+    """Return a session of ONNX Runtime for the weights in a directory. Raise whatever that package raises."""
+    # ONNX Runtime doesn't follow links out of the given folder, and model hubs store files as links.
+    weights = (directory / WEIGHTS).resolve()
+    if is_quantized:
+        return _create_session(_prepare_quantized_graph(weights, published, tokenize, adapter), weights.parent)
+    return _create_session(minilm_onnx.build_graph(weights, published.layers, adapter), weights.parent)
+
+
+def _prepare_quantized_graph(
+    weights: Path, published: PublishedModel, tokenize: Tokenize, adapter: minilm_onnx.Adapter | None
+) -> minilm_onnx.Graph:
     """Return the graph in 8 bits from the cache, or else fit it to sample texts, which takes half a second."""
     texts = [tokenize(" ".join(row[number % 3 :])) for number, row in enumerate(CALIBRATION_TEXTS[:SAMPLE_TEXTS])]
-    name = f"{published.name.lower()}.int8"
-    version = repr((published.files[WEIGHTS].sha256, weights.name, texts, Path(minilm_onnx.__file__).read_bytes()))
+    name = f"{published.name.lower()}{'.adapted' if adapter else ''}.int8"
+    digests = published.files[WEIGHTS].sha256, adapter and adapter.digest
+    version = repr((digests, weights.name, texts, Path(minilm_onnx.__file__).read_bytes()))
     if content := read_cache_file(name, version):
         return minilm_onnx.Graph.from_bytes(content)
-    session = _create_session(minilm_onnx.build_sampling_graph(weights, published.layers), weights.parent)
-    results = [session.run(None, {"ids": np.array([ids], np.int64)}) for ids in texts]
+    session = _create_session(minilm_onnx.build_sampling_graph(weights, published.layers, adapter), weights.parent)
+    inputs = [{"ids": np.array([ids], np.int64)} for ids in texts]
+    results = [session.run(None, it | {"segments": np.zeros_like(it["ids"])} if adapter else it) for it in inputs]
     samples = {output.name: np.concatenate(rows) for output, *rows in zip(session.get_outputs(), *results, strict=True)}
     del session, results
-    graph = minilm_onnx.build_quantized_graph(weights, published.layers, samples)
+    graph = minilm_onnx.build_quantized_graph(weights, published.layers, samples, adapter)
     write_cache_file(name, version, graph.to_bytes())
     return graph
 
@@ -271,7 +282,7 @@ def _create_session(graph: minilm_onnx.Graph, folder: Path) -> "InferenceSession
     return onnxruntime.InferenceSession(graph.serialized, options, providers=["CPUExecutionProvider"])
 
 
-def _load_tokenizer(vocabulary: Path) -> Tokenize:
+def load_tokenizer(vocabulary: Path) -> Tokenize:
     """Load the tokenizer, without the padding and truncation that its file asks for."""
     import tokenizers
 
@@ -279,7 +290,7 @@ def _load_tokenizer(vocabulary: Path) -> Tokenize:
     tokenizer: Any = tokenizers.Tokenizer.from_str(orjson.dumps(definition).decode())
     # From version 1.0 of the package, only a compiled tokenizer encodes.
     encoder = tokenizer.compile() if hasattr(tokenizer, "compile") else tokenizer
-    return lambda text: encoder.encode(text).ids
+    return lambda text: encoder.encode(_truncate(text)).ids
 
 
 def _options(folder: Path) -> "SessionOptions":
@@ -345,6 +356,11 @@ def check_digest(file: Path, name: str, published: PublishedModel) -> Refusal | 
 def _damaged_refusal(problem: str, published: PublishedModel) -> Refusal:
     hint = f"run `memql {published.install_command}`, then start again"
     return unavailable("EMBEDDER_DAMAGED", f"the embedder is not usable: {problem}", hint)
+
+
+def refuse_packages(error: Exception) -> Refusal:
+    """Return the refusal for what ONNX Runtime or the tokenizer has raised while a model was loaded."""
+    return _unsupported_refusal(f"{type(error).__name__}: {' '.join(str(error).split())}")
 
 
 def _unsupported_refusal(cause: str) -> Refusal:

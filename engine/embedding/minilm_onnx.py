@@ -55,24 +55,43 @@ class Graph:
         )
 
 
-def build_graph(weights: Path, layers: int) -> Graph:
-    """Return the graph from `ids` (texts, tokens) to `tokens` (texts · tokens, WIDTH)."""
-    return _GraphBuilder(weights).build(layers)
+@dataclass(frozen=True, slots=True)
+class Adapter:
+    """What a fine-tuning adds to the published weights. `arrays` has the difference of a small weight under its name,
+    and that of a matrix as the product of `NAME.left` and `NAME.right`. `segments` (segments, WIDTH) takes the place of
+    the embeddings of token types. `digest` identifies it."""
+
+    arrays: Mapping[str, NDArray[np.float32]]
+    digest: str
+
+    def read_difference(self, name: str) -> NDArray[np.float32] | None:
+        if f"{name}.left" in self.arrays:
+            return self.arrays[f"{name}.left"] @ self.arrays[f"{name}.right"]
+        return self.arrays.get(name)
 
 
-def build_sampling_graph(weights: Path, layers: int) -> Graph:
+def build_graph(weights: Path, layers: int, adapter: Adapter | None = None) -> Graph:
+    """Return the graph from `ids` (texts, tokens) to `tokens` (texts · tokens, WIDTH). With an adapter, it also takes
+    `segments`, in the shape of `ids`."""
+    return _GraphBuilder(weights, adapter).build(layers)
+
+
+def build_sampling_graph(weights: Path, layers: int, adapter: Adapter | None = None) -> Graph:
     """Return the same graph with the input of each linear layer as a further output."""
-    return _SamplingGraphBuilder(weights).build(layers)
+    return _SamplingGraphBuilder(weights, adapter).build(layers)
 
 
-def build_quantized_graph(weights: Path, layers: int, samples: Mapping[str, NDArray[np.float32]]) -> Graph:
+def build_quantized_graph(
+    weights: Path, layers: int, samples: Mapping[str, NDArray[np.float32]], adapter: Adapter | None = None
+) -> Graph:
     """Return the graph in 8 bits, which must be given one text at a time. `samples` are the outputs of the sampling
     graph for some ordinary texts, by name."""
-    return _QuantizedGraphBuilder(weights, samples).build(layers)
+    return _QuantizedGraphBuilder(weights, samples, adapter).build(layers)
 
 
 class _GraphBuilder:
-    def __init__(self, weights: Path) -> None:
+    def __init__(self, weights: Path, adapter: Adapter | None) -> None:
+        self._adapter = adapter
         with weights.open("rb") as file:
             (size,) = struct.unpack("<Q", file.read(8))
             self._weight_header = json.loads(file.read(size))
@@ -98,11 +117,12 @@ class _GraphBuilder:
                 f"{layer}out", self._narrow(expanded, f"{layer}output.dense"), rows, f"{layer}output.LayerNorm"
             )
         self._op("Identity", "tokens", rows)
+        inputs = ("ids", "segments") if self._adapter else ("ids",)
         fields = [
             *(_message(1, node) for node in self._nodes),
             _text(2, "minilm"),
             *(_message(5, constant) for constant in self._constants),
-            _message(11, _value_info("ids", INT64, "texts", "count")),
+            *(_message(11, _value_info(name, INT64, "texts", "count")) for name in inputs),
             *(_message(12, _value_info(name, FLOAT, "rows", width)) for name, width in self._outputs.items()),
         ]
         operator_sets = _message(8, _integer(2, OPERATOR_SET)) + _message(8, _text(1, RUNTIME_DOMAIN) + _integer(2, 1))
@@ -111,12 +131,16 @@ class _GraphBuilder:
     # Operations
 
     def _embed_tokens(self) -> str:
-        """Add up the embeddings of word, position and sentence. All tokens belong to the first sentence."""
+        """Add up the embeddings of word, position and type. Without an adapter, all tokens have the first type."""
         zero, one = self._integers("zero", 0), self._integers("one", 1)
         words = self._op("Gather", "words", self._weight("embeddings.word_embeddings.weight"), "ids")
         count = self._op("Shape", "count", "ids", start=1, end=2)
         positions = self._op("Slice", "positions", self._weight("embeddings.position_embeddings.weight"), zero, count)
-        token_type = self._op("Slice", "type", self._weight("embeddings.token_type_embeddings.weight"), zero, one)
+        if self._adapter:
+            table = self._floats("segment embeddings", self._adapter.arrays["segments"])
+            token_type = self._op("Gather", "type", table, "segments")
+        else:
+            token_type = self._op("Slice", "type", self._weight("embeddings.token_type_embeddings.weight"), zero, one)
         return self._op("Add", "sum", words, self._op("Add", "position and type", positions, token_type))
 
     def _attend(self, rows: str, layer: str) -> str:
@@ -164,11 +188,22 @@ class _GraphBuilder:
         self._nodes.append(node + b"".join(_message(5, _attribute(name, value)) for name, value in attributes.items()))
 
     def _weight(self, name: str) -> str:
-        """Refer to a weight by its range in the weights file."""
+        """Refer to a weight by its range in the weights file, unless the adapter changes it."""
+        if self._adapter and (name in self._adapter.arrays or f"{name}.left" in self._adapter.arrays):
+            return self._floats(name, self._read_weight(name))
         start, end = self._weight_header[name]["data_offsets"]
         offset = self._data_start + start
         location = {"location": self._weights_file.name, "offset": str(offset), "length": str(end - start)}
         return self._external(name, FLOAT, self._weight_header[name]["shape"], location)
+
+    def _read_weight(self, name: str) -> NDArray[np.float32]:
+        (start, end), shape = self._weight_header[name]["data_offsets"], self._weight_header[name]["shape"]
+        numbers = np.fromfile(self._weights_file, "<f4", (end - start) // 4, offset=self._data_start + start)
+        difference = self._adapter.read_difference(name) if self._adapter else None
+        return numbers.reshape(shape) if difference is None else numbers.reshape(shape) + difference
+
+    def _floats(self, name: str, values: NDArray[np.float32]) -> str:
+        return self._constant(name, FLOAT, values.shape, values.tobytes())
 
     def _external(self, name: str, kind: int, shape: "tuple[int, ...] | list[int]", location: Mapping[str, str]) -> str:
         entries = b"".join(_message(13, _text(1, key) + _text(2, value)) for key, value in location.items())
@@ -193,8 +228,8 @@ class _QuantizedGraphBuilder(_GraphBuilder):
     """The same layers, with the products by weights in 8-bit integers. Each operator scales its input by the largest
     and smallest number in it, so the vectors of a batch would depend on each other."""
 
-    def __init__(self, weights: Path, samples: Mapping[str, NDArray[np.float32]]) -> None:
-        super().__init__(weights)
+    def __init__(self, weights: Path, samples: Mapping[str, NDArray[np.float32]], adapter: Adapter | None) -> None:
+        super().__init__(weights, adapter)
         self._samples = samples
 
     def _attend(self, rows: str, layer: str) -> str:
@@ -244,15 +279,7 @@ class _QuantizedGraphBuilder(_GraphBuilder):
 
     def _read_weights(self, names: list[str]) -> NDArray[np.float32]:
         """Return these weights, joined along their first axis."""
-        arrays = []
-        for name in names:
-            (start, end), shape = self._weight_header[name]["data_offsets"], self._weight_header[name]["shape"]
-            numbers = np.fromfile(self._weights_file, "<f4", (end - start) // 4, offset=self._data_start + start)
-            arrays.append(numbers.reshape(shape))
-        return np.concatenate(arrays) if len(arrays) > 1 else arrays[0]
-
-    def _floats(self, name: str, values: NDArray[np.float32]) -> str:
-        return self._constant(name, FLOAT, values.shape, values.tobytes())
+        return np.concatenate([self._read_weight(name) for name in names])
 
 
 def _tensor(name: str, kind: int, shape: "tuple[int, ...] | list[int]") -> bytes:

@@ -28,7 +28,10 @@ RESERVED = frozenset(
 """Properties that every item has. A kind cannot declare a property with one of these names."""
 
 
-_NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id")
+ANNOTATION_PROPERTY = "sentence_annotations"
+"""The property in which a memory has the labels of its sentences: see engine/text/annotation/stored.py."""
+
+_NO_GRAPH_COLUMNS = ("utc_offset", "payload", "consolidate", "message_id", ANNOTATION_PROPERTY)
 """Properties that the graph store doesn't hold: they say nothing about an item's meaning."""
 
 ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
@@ -43,6 +46,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Goal", "target"): "float", ("Goal", "unit"): "string", ("Goal", "period"): "string",
     ("Goal", "is_maximum"): "boolean", ("Goal", "tags"): "string[]", ("Goal", "method"): "string",
     ("Event", "message_id"): "string", ("Stream", "consolidate"): "boolean",
+    ("Memory", ANNOTATION_PROPERTY): "string",
     ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
@@ -204,6 +208,7 @@ KINDS = (
             confidence="float",
             payload="string",
             utc_offset="integer",
+            sentence_annotations="string",
             **_TIME_PROPERTIES,
             **_SOURCE_PROPERTIES,
         ),
@@ -489,6 +494,7 @@ ADDED_STATE = MappingProxyType(
         "learned_version": "integer",
         "tracked_position": "integer",
         "off_record_since": "integer",
+        "reread_through": "integer",
     }
 )
 """State values that release 0.1.0 lacked, so that properties of a tenant may have their names."""
@@ -518,7 +524,8 @@ STATE = MappingProxyType(
 `noise` is the reason why no memory is derived from an event, 0 if one can be. `consolidated` is the position up to
 which the events of a stream have been consolidated, `facts_read` that up to which a language model has found their
 facts. The highest `tracked_position` among the streams of an owner and domain is the position up to which their tasks,
-amounts, goals and threads are up to date. Those that begin with `run_` count the results of a run of consolidation.
+amounts, goals and threads are up to date. The highest `reread_through` is the last version of a memory from before the
+reader that was read again. Those that begin with `run_` count the results of a run of consolidation.
 """
 
 

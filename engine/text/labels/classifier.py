@@ -4,6 +4,7 @@ The weights are in the files beside this one: one for each local embedder, and o
 `npz` with the arrays of `Weights`. No stored format depends on them, so a release may replace them.
 """
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
@@ -45,20 +46,24 @@ class Weights:
 class Classifier:
     """Safe for any thread."""
 
-    def __init__(self, weights: Weights) -> None:
-        assert weights.labels.tobytes().decode().split() == list(LABELS), "the weights were fitted for other labels"
+    def __init__(self, weights: Weights, labels: Sequence[str] = LABELS) -> None:
+        assert weights.labels.tobytes().decode().split() == list(labels), "the weights were fitted for other labels"
         self._weights = weights
         self._features = weights.features.tobytes().decode().split("\n")
         self._rows = {feature: row for row, feature in enumerate(self._features)}
 
     def classify(self, text: str, vector: Vector | None = None) -> Labels:
         """Return the labels of a sentence. Weights for an embedder need its unit vector of the sentence."""
+        return Labels(self.predict(text, vector))
+
+    def predict(self, text: str, vector: Vector | None = None) -> Probabilities:
+        """Return the probabilities in the order of the labels for which the weights were fitted."""
         weights, features = self._weights, find_features(text)
         rows = [row for row in map(self._rows.get, features) if row is not None]
         logits = weights.words[rows].sum(axis=0, dtype=np.float32) * weights.scales * weigh_features(len(features))
         logits += weights.biases if vector is None else weights.biases + vector @ weights.vectors
         probabilities: Probabilities = 1 / (1 + np.exp(np.minimum(-logits, _MAX_LOGIT)))
-        return Labels(probabilities)
+        return probabilities
 
     def find_direction(self, label: Label) -> Vector:
         """Return the vector to which those of the sentences with a label are nearest."""
@@ -77,12 +82,12 @@ class Classifier:
 
 def find_classifier(model: str) -> Classifier | None:
     """Return the classifier for the vectors of an embedding model; None if there is none."""
-    return _load(model) if model != WORDS_ALONE and model in _list_weights() else None
+    return load_classifier(model) if model != WORDS_ALONE and model in _list_weights() else None
 
 
 def load_word_classifier() -> Classifier:
     """Return the classifier for sentences without a vector."""
-    return _load(WORDS_ALONE)
+    return load_classifier(WORDS_ALONE)
 
 
 @cache
@@ -91,5 +96,6 @@ def _list_weights() -> frozenset[str]:
 
 
 @cache
-def _load(name: str) -> Classifier:
-    return Classifier(Weights.read(WEIGHTS_FOLDER / f"{name}.npz"))
+def load_classifier(name: str, labels: tuple[str, ...] = LABELS) -> Classifier:
+    """Return the classifier with the weights of this name, which were fitted for these labels."""
+    return Classifier(Weights.read(WEIGHTS_FOLDER / f"{name}.npz"), labels)

@@ -134,8 +134,8 @@ def test_prepared_model_gives_the_same_vectors(tmp_path: Path, monkeypatch: pyte
 @needs_model
 def test_quantized_weights_cannot_saturate_16_bits() -> None:
     """Processors without VNNI add two products of a weight and an input of up to 255 in 16 bits."""
-    tokenize = minilm._load_tokenizer(MODEL / VOCABULARY)
-    matrices = minilm._prepare_quantized_graph((MODEL / WEIGHTS).resolve(), ENGLISH, tokenize).matrices.values()
+    tokenize = minilm.load_tokenizer(MODEL / VOCABULARY)
+    matrices = minilm._prepare_quantized_graph((MODEL / WEIGHTS).resolve(), ENGLISH, tokenize, None).matrices.values()
     largest = max(int(np.abs(matrix.astype(np.int16)).max()) for matrix in matrices)
     assert 0 < 2 * 255 * largest <= np.iinfo(np.int16).max
 

@@ -10,9 +10,10 @@ from hypothesis import strategies as st
 from engine.embedding.minilm import MiniLM
 from engine.embedding.minilm_models import MODELS
 from engine.text.annotated_text import AnnotatedText
+from engine.text.annotation.estimate import ESTIMATE_WEIGHTS
 from engine.text.labels.classifier import WEIGHTS_FOLDER, Weights, find_classifier, load_word_classifier
 from engine.text.labels.labels import LABELS, Act, Ask, Style, Subject
-from training.labelled_sentences import CORPUS, digest_sentences, read_corpus, read_sentences
+from training.labelled_sentences import CORPUS, digest_sentences, read_corpus, read_estimated_sentences, read_sentences
 from training.written_chats import read_chats
 
 MAX_BYTES = 4_000_000
@@ -52,8 +53,9 @@ def test_weights_are_small_and_were_fitted_on_this_corpus():
     """If this fails after a change of the corpus, run `./run train classifier`."""
     paths = list(WEIGHTS_FOLDER.iterdir())
     for path in paths:
-        assert Weights.read(path).corpus.tobytes() == digest_sentences(read_corpus("multilingual" in path.name))
-    assert len(paths) == len(MODELS) + 1
+        corpus = read_estimated_sentences() if path.stem == ESTIMATE_WEIGHTS else read_corpus("multi" in path.name)
+        assert Weights.read(path).corpus.tobytes() == digest_sentences(corpus)
+    assert len(paths) == len(MODELS) + 2
     assert sum(path.stat().st_size for path in paths) < MAX_BYTES
 
 
@@ -61,7 +63,9 @@ def test_guide_of_the_corpus_defines_each_label():
     assert set(LABELS) <= set(re.findall(r"`([@?!]?[a-z]+)`", (CORPUS / "README.md").read_text()))
 
 
-@pytest.mark.parametrize("line", ["U helth | I have gout.", "X | Hello", "U health", "| Hello"])
+@pytest.mark.parametrize(
+    "line", ["U helth | I have gout.", "X | Hello", "U health", "| Hello", "U | ⟦due Friday⟧", "U | ⟦time now"]
+)
 def test_wrong_line_of_a_corpus_is_refused_with_its_place(tmp_path, line):
     (path := tmp_path / "chat.txt").write_text(f"= A chat\n{line}\n")
     with pytest.raises(ValueError, match=r"chat\.txt:2: "):

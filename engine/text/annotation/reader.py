@@ -1,0 +1,171 @@
+"""The trained reader: MiniLM, fine-tuned to label the sentences of an English message in their surroundings.
+
+`reader.npz` has only what training has changed. Format 1 is NumPy's `npz` with the arrays of an `Adapter`, the linear
+layer `head.weight` and `head.bias` on the mean of a sentence's tokens, the names of its `outputs`, and the SHA-256 of
+the `corpus`. No stored format depends on it, so a release may replace it.
+"""
+
+import hashlib
+import io
+import threading
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from itertools import groupby
+from pathlib import Path
+from typing import Protocol, TypeAlias
+
+import numpy as np
+import structlog
+from numpy.typing import NDArray
+
+from engine.refusals import unwrap
+from engine.text.analyzer import STOP_WORDS
+from engine.text.annotation.annotation import (
+    LIKELY,
+    Annotation,
+    Attribution,
+    Duration,
+    SentenceAnnotation,
+    follow_role_play,
+)
+from engine.text.annotation.windows import Surroundings, Window, split_windows
+from engine.text.labels.labels import LABELS
+from engine.text.languages.detection import find_language
+from engine.text.machine_text import blank_machine_text
+from engine.text.passages import Span
+from engine.text.sentences import find_sentences
+from engine.turns import InTurns, finish
+from memql.errors import Refusal
+
+log = structlog.get_logger(__name__)
+
+WEIGHTS_FILE = Path(__file__).with_name("reader.npz")
+INDEPENDENT_OUTPUTS = (*LABELS, *Duration)
+OUTPUTS = (*INDEPENDENT_OUTPUTS, *Attribution)
+"""The attributions exclude each other, and share their probability with "none", whose logit is 0."""
+MAX_HEAD_SENTENCES, MAX_TAIL_SENTENCES = 200, 40
+"""Sentences that are read at the start and at the end of a message. Whatever is between them counts as material."""
+_MIN_STORED = 0.05
+_WINDOWS_PER_TURN = 8
+_MATERIAL = {Attribution.MATERIAL.value: 1.0}
+
+
+class Encoder(Protocol):
+    """The layers of the model. They are in `engine.embedding`, which imports this package."""
+
+    def tokenize(self, text: str) -> list[int]:
+        """Return the tokens of a text, between its marks of start and end."""
+        ...
+
+    def encode(self, tokens: Sequence[int], segments: Sequence[int]) -> NDArray[np.float32] | Refusal:
+        """Return the vectors of one window's tokens, in the shape (tokens, width)."""
+        ...
+
+
+LoadEncoder: TypeAlias = Callable[[Mapping[str, NDArray[np.float32]], str], Encoder | Refusal]
+"""It takes the arrays of the reader's file, and the digest of that."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Model:
+    encoder: Encoder
+    weight: NDArray[np.float32]
+    bias: NDArray[np.float32]
+    producer: str
+
+
+class Reader:
+    """Cheap to create: the model is loaded when first needed. Safe for any thread."""
+
+    def __init__(self, load_encoder: LoadEncoder, weights: Path = WEIGHTS_FILE) -> None:
+        self._load_encoder, self._weights = load_encoder, weights
+        self._lock = threading.Lock()
+        self._model: _Model | Refusal | None = None
+
+    def read(self, text: str, surroundings: Surroundings) -> Annotation | None:
+        """Return the annotation of a message; None if it isn't English, or if MiniLM can't be loaded."""
+        return finish(self.read_in_turns(text, surroundings))
+
+    def read_in_turns(self, text: str, surroundings: Surroundings) -> InTurns[Annotation | None]:
+        """Do the same as `read`, with a turn for each few windows of a long message."""
+        if not is_english(text, surroundings) or isinstance(model := self._load(), Refusal):
+            return None
+        spans, rows = select_sentences(text), list[NDArray[np.float32]]()
+        for number, window in enumerate(split_windows(text, spans, surroundings, model.encoder.tokenize), 1):
+            if number % _WINDOWS_PER_TURN == 0:
+                yield
+            rows.extend(self.predict(window))
+        labelled = dict(zip(spans, map(_name_probabilities, rows), strict=True))
+        sentences = [SentenceAnnotation(*span, labelled.get(span, _MATERIAL)) for span in find_sentences(text)]
+        state = surroundings.role_play
+        for each in sentences:
+            begins, ends = each[Duration.ROLE_PLAY] >= LIKELY, each[Duration.ROLE_PLAY_END] >= LIKELY
+            state = follow_role_play(state, begins=begins, ends=ends)
+        return Annotation(model.producer, [*_join_unasserted(sentences)], state)
+
+    def load(self) -> Refusal | None:
+        """Load the model if it isn't loaded yet. Return why that failed, or None."""
+        return model if isinstance(model := self._load(), Refusal) else None
+
+    def predict(self, window: Window) -> NDArray[np.float32]:
+        """Return the probabilities for a window, in the shape (sentences, `OUTPUTS`). Raise `RefusedError` if MiniLM
+        can't be loaded or fails."""
+        model = unwrap(self._load())
+        tokens = unwrap(model.encoder.encode(window.tokens, window.segments))
+        means = np.array([tokens[start:end].mean(axis=0) for start, end in window.sentences])
+        return convert_logits(means @ model.weight.T + model.bias)
+
+    def _load(self) -> _Model | Refusal:
+        with self._lock:
+            if self._model is None:
+                self._model = _load_model(self._load_encoder, self._weights)
+                if isinstance(self._model, Refusal):
+                    log.warning("messages are labelled without their surroundings", problem=str(self._model))
+            return self._model
+
+
+def is_english(text: str, surroundings: Surroundings) -> bool:
+    """Return whether a message may be English. A note that shows no language has that of the turn before it."""
+    shows_english = not STOP_WORDS.isdisjoint(text.lower().split())
+    return find_language(text) is None and (shows_english or find_language(surroundings.previous) is None)
+
+
+def select_sentences(text: str) -> list[Span]:
+    """Return the sentences that the model reads: no code, logs or data, and nothing in the middle of a long text."""
+    prose = blank_machine_text(text)
+    spans = [(start, end) for start, end in find_sentences(text) if not prose[start:end].isspace()]
+    return spans[:MAX_HEAD_SENTENCES] + spans[MAX_HEAD_SENTENCES:][-MAX_TAIL_SENTENCES:]
+
+
+def convert_logits(logits: NDArray[np.float32]) -> NDArray[np.float32]:
+    """Return the probabilities for logits of the shape (sentences, `OUTPUTS`)."""
+    independent, attributions = np.split(np.exp(np.clip(logits, -30, 30)), [len(INDEPENDENT_OUTPUTS)], axis=1)
+    return np.hstack([independent / (1 + independent), attributions / (1 + attributions.sum(axis=1, keepdims=True))])
+
+
+def _load_model(load_encoder: LoadEncoder, weights: Path) -> _Model | Refusal:
+    content = weights.read_bytes()
+    digest = hashlib.sha256(content).hexdigest()
+    with np.load(io.BytesIO(content)) as file:
+        assert file["outputs"].tobytes().decode().split() == list(OUTPUTS), "the reader was trained for other labels"
+        arrays = {name: file[name].astype(np.float32) for name in file.files}
+    encoder = load_encoder(arrays, digest)
+    if isinstance(encoder, Refusal):
+        return encoder
+    return _Model(encoder, arrays["head.weight"], arrays["head.bias"], f"reader-{digest[:8]}")
+
+
+def _name_probabilities(row: NDArray[np.float32]) -> dict[str, float]:
+    """Return the likely labels, rounded as they are stored."""
+    return {OUTPUTS[column].value: round(float(row[column]), 2) for column in np.flatnonzero(row >= _MIN_STORED)}
+
+
+def _join_unasserted(sentences: Sequence[SentenceAnnotation]) -> Iterator[SentenceAnnotation]:
+    """Yield the sentences, and each run of material or of fiction as one, so that a long paste needs little space."""
+    for source, group in groupby(sentences, key=lambda each: each.source):
+        run = list(group)
+        if source is None:
+            yield from run
+        else:
+            probability = min(each[Attribution.MATERIAL] + each[Attribution.FICTION] for each in run)
+            yield SentenceAnnotation(run[0].start, run[-1].end, {source.value: min(round(probability, 2), 1)})

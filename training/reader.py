@@ -1,0 +1,198 @@
+"""Fine-tune the reader, print its precision and recall for each label, and write its weights.
+
+    ./run train reader [--steps N] [--output FILE]
+
+A seventh of the conversations is held out, and only measures. The file that is written is then run by ONNX Runtime, and
+must give the probabilities of the trained model. The same corpus gives the same weights on the same kind of processor.
+"""
+
+import argparse
+import sys
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+from random import Random
+
+import numpy as np
+import torch
+from numpy.typing import NDArray
+from torch.nn import functional
+
+from engine.embedding.adapted_minilm import open_reader
+from engine.embedding.minilm import Tokenize, load_tokenizer
+from engine.embedding.minilm_models import VOCABULARY
+from engine.text.annotation import Reader, Surroundings
+from engine.text.annotation.reader import INDEPENDENT_OUTPUTS, OUTPUTS, WEIGHTS_FILE, convert_logits, select_sentences
+from engine.text.annotation.windows import split_windows
+from engine.text.labels.labels import Ask, Style, Subject
+from server.config.settings import Settings
+from training.labelled_sentences import READER_FOLDERS, LabelledSentence, digest_conversations, read_folder
+from training.reader_examples import Example, create_examples
+from training.reader_network import Network
+from training.reader_splicing import splice
+
+SEED = 1
+_EPOCHS, _BATCH_TOKENS = 4, 768
+_LEARNING_RATE, _NEW_LEARNING_RATE, _WARM_UP, _DROPOUT = 2e-4, 3e-3, 0.05, 0.1
+_CONTEXT_SHARE, _OLDER_CONTEXT_SHARE = 0.97, 0.3
+"""Shares of the messages that are seen with their surroundings. Outside of `work`, few labels depend on them."""
+_ATTRIBUTION_WEIGHT, _MINOR_WEIGHT = 1.5, 0.4
+_LABEL_WEIGHTS = torch.tensor([_MINOR_WEIGHT if isinstance(it, Subject | Ask) else 1 for it in INDEPENDENT_OUTPUTS])
+_COMPRESSIONS = (0.6, 0.75, 0.85, 0.93)
+"""Shares of the steps after which the weights are cut to their low rank, so that the rest can make up for the loss."""
+_LAST_RATE, _HARD_REPEATS, _LAST_OLDER_EVERY = 0.5, 4, 6
+_TOLERANCE = 0.001
+_TEST_MESSAGE = "Let's play a game, I'll be a pirate.\nI live on a ship. " + "My parrot is allergic to nuts. " * 20
+
+
+def plan_batches(
+    work: Sequence[LabelledSentence], older: Sequence[LabelledSentence], tokenize: Tokenize
+) -> list[list[Example]]:
+    """Return the batches of all epochs. Each has windows of about the same length. An epoch has all of `work`, and
+    half of the other files, which are larger and less like real use."""
+    random, batches = Random(SEED), []
+    others = list(create_examples(older, tokenize, random, has_attributions=False, context_share=_OLDER_CONTEXT_SHARE))
+    random.shuffle(others)
+    for number in range(_EPOCHS):
+        spliced = list(splice(work, older, random))
+        examples = list(create_examples(spliced, tokenize, random, has_attributions=True, context_share=_CONTEXT_SHARE))
+        examples += others[number % 2 :: 2]
+        random.shuffle(examples)
+        epoch = list(_split_batches(examples))
+        random.shuffle(epoch)
+        batches += epoch
+    return batches
+
+
+def plan_last_batches(
+    hard: Sequence[LabelledSentence], work: Sequence[LabelledSentence], older: Sequence[LabelledSentence],
+    tokenize: Tokenize,
+) -> list[list[Example]]:  # fmt: skip
+    """Return the batches of the last phase. It has the hard cases several times, and little of the other files, whose
+    instructions are more often meant to last than those of real use."""
+    random = Random(SEED)
+    others = list(create_examples(older, tokenize, random, has_attributions=False, context_share=_OLDER_CONTEXT_SHARE))
+    examples = random.sample(others, len(others) // _LAST_OLDER_EVERY)
+    for sentences in (list(splice(work, (), random)), *[hard] * _HARD_REPEATS):
+        examples += create_examples(sentences, tokenize, random, has_attributions=True, context_share=_CONTEXT_SHARE)
+    random.shuffle(examples)
+    batches = list(_split_batches(examples))
+    random.shuffle(batches)
+    return batches
+
+
+def _split_batches(examples: Sequence[Example]) -> Iterator[list[Example]]:
+    batch: list[Example] = []
+    for example in sorted(examples, key=lambda each: len(each.window.tokens)):
+        if (len(batch) + 1) * len(example.window.tokens) > _BATCH_TOKENS:
+            yield batch
+            batch = []
+        batch.append(example)
+    yield batch
+
+
+def fit(network: Network, batches: Sequence[Sequence[Example]], rate: float = 1) -> dict[str, NDArray[np.float16]]:
+    """Train on these batches with this multiple of the learning rates. Return the arrays of the result."""
+    torch.manual_seed(SEED)
+    new = [weight for name, weight in network.weights.items() if name.startswith(("head", "segments"))]
+    published = [weight for name, weight in network.weights.items() if not name.startswith(("head", "segments"))]
+    groups = [{"params": published, "lr": _LEARNING_RATE}, {"params": new, "lr": _NEW_LEARNING_RATE}]
+    # Weight decay would move all weights, which no difference of low rank could store.
+    optimizer = torch.optim.AdamW(groups, weight_decay=0, fused=True)
+    schedule = torch.optim.lr_scheduler.LambdaLR(
+        optimizer, lambda step: rate * min((step + 1) / (_WARM_UP * len(batches)), 1 - step / len(batches))
+    )
+    usual_sentences, losses = np.mean([sum(len(it.texts) for it in batch) for batch in batches]), []
+    for step, batch in enumerate(batches, 1):
+        loss = _sum_losses(network, batch) / float(usual_sentences)
+        optimizer.zero_grad()
+        torch.autograd.backward(loss)
+        torch.nn.utils.clip_grad_norm_(network.weights.values(), 5, foreach=True)
+        optimizer.step()
+        schedule.step()
+        losses.append(loss.item())
+        if step in (int(share * len(batches)) for share in _COMPRESSIONS):
+            network.compress()
+        if step % 100 == 0:
+            print(f"step {step:,} of {len(batches):,}: loss {np.mean(losses[-100:]):.3f}", file=sys.stderr, flush=True)
+    return network.compress()
+
+
+def _sum_losses(network: Network, batch: Sequence[Example]) -> torch.Tensor:
+    logits = network.compute_logits([each.window for each in batch], _DROPOUT)
+    labels, is_known, classes = map(torch.from_numpy, _stack_targets(batch))
+    independent, attributions = logits[:, : len(INDEPENDENT_OUTPUTS)], logits[:, len(INDEPENDENT_OUTPUTS) :]
+    losses = functional.binary_cross_entropy_with_logits(independent, labels.float(), reduction="none")
+    shares = functional.pad(attributions, (0, 1)).log_softmax(1)
+    possible = shares.masked_fill(~classes, -torch.inf).logsumexp(1)
+    return (losses * is_known * _LABEL_WEIGHTS).sum() - _ATTRIBUTION_WEIGHT * possible.sum()
+
+
+def _stack_targets(examples: Sequence[Example]) -> list[NDArray[np.bool_]]:
+    return [np.concatenate([getattr(it, name) for it in examples]) for name in ("labels", "is_known", "classes")]
+
+
+def format_report(title: str, network: Network, examples: Sequence[Example]) -> str:
+    batches = list(_split_batches(examples))
+    with torch.no_grad():
+        logits = np.concatenate([network.compute_logits([it.window for it in each]).numpy() for each in batches])
+    labels, is_known, classes = _stack_targets([example for batch in batches for example in batch])
+    truth, is_found = np.hstack([labels, classes[:, :-1]]), convert_logits(logits) >= 0.5
+    is_known = np.hstack([is_known, np.repeat(classes.sum(axis=1, keepdims=True) == 1, classes.shape[1] - 1, axis=1)])
+    lines = [f"{title}, {len(truth):,} sentences", f"{'':16} precision recall    F1 sentences"]
+    groups: dict[str, list[int]] = {}
+    for column, label in enumerate(OUTPUTS):
+        groups.setdefault(type(label).__name__ if isinstance(label, Subject | Ask | Style) else label, []).append(
+            column
+        )
+    for name, columns in groups.items():
+        true, found = (truth & is_known)[:, columns], (is_found & is_known)[:, columns]
+        if count := int(true.sum()):
+            right = int((true & found).sum())
+            precision, f1 = right / max(1, found.sum()), 2 * right / (count + found.sum())
+            lines.append(f"{name:16} {precision:9.2f} {right / count:6.2f} {f1:5.2f} {count:9}")
+    return "\n".join(lines) + "\n"
+
+
+def measure_deviation(network: Network, reader: Reader, tokenize: Tokenize) -> float:
+    """Return the largest difference between a probability of the reader and that of the network."""
+    surroundings, spans = Surroundings("Hello!", "What shall we do?"), select_sentences(_TEST_MESSAGE)
+    windows = list(split_windows(_TEST_MESSAGE, spans, surroundings, tokenize))
+    with torch.no_grad():
+        expected = convert_logits(network.compute_logits(windows).numpy())
+    return float(np.abs(np.concatenate([reader.predict(each) for each in windows]) - expected).max())
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser("./run train reader", description=__doc__.splitlines()[0])
+    parser.add_argument(
+        "--steps", type=int, metavar="N", help="end each phase after so many batches, and report nothing"
+    )
+    parser.add_argument("--output", type=Path, default=WEIGHTS_FILE, metavar="FILE")
+    options = parser.parse_args()
+    if options.steps and options.output == WEIGHTS_FILE:
+        parser.error("--steps needs an --output, so that the package keeps its weights")
+    try:
+        hard, work, older = folders = [read_folder(name) for name in READER_FOLDERS]
+    except (OSError, ValueError) as error:
+        sys.exit(str(error))
+    torch.manual_seed(SEED)
+    directory = Settings().embedding.minilm_directory
+    network, tokenize = Network(directory), load_tokenizer(directory / VOCABULARY)
+    trained = [[each for each in folder if not each.is_held_out] for folder in folders]
+    fit(network, plan_batches(trained[1], trained[2], tokenize)[: options.steps])
+    arrays = fit(network, plan_last_batches(trained[0], trained[1], trained[2], tokenize)[: options.steps], _LAST_RATE)
+    names = np.frombuffer("\n".join(OUTPUTS).encode(), np.uint8)
+    corpus = np.frombuffer(digest_conversations([*hard, *work, *older]), np.uint8)
+    np.savez_compressed(options.output, allow_pickle=False, outputs=names, corpus=corpus, **arrays)
+    for title, sentences in () if options.steps else (("work", work), ("hard", hard), ("other files", older)):
+        held_out = [each for each in sentences if each.is_held_out]
+        examples = list(create_examples(held_out, tokenize, Random(SEED), has_attributions=sentences is not older))
+        print(format_report(f"{title}, held out", network, examples))
+    deviation = measure_deviation(network, open_reader(directory, "float32", options.output), tokenize)
+    print(f"ONNX Runtime and PyTorch differ by {deviation:.5f}")
+    if not deviation <= _TOLERANCE:
+        sys.exit(f"that is more than {_TOLERANCE}")
+
+
+if __name__ == "__main__":
+    main()
