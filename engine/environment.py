@@ -7,6 +7,7 @@ from engine.clock import Clock
 from engine.embedding.contract import Embedder
 from engine.limits import Limits
 from engine.openai_api.attachment_reader import AttachmentReader
+from engine.text.annotation import Reader
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser
 from engine.text.rule_extractor import RuleFactExtractor
@@ -26,5 +27,7 @@ class Environment:
     extractor: FactExtractor = field(default_factory=RuleFactExtractor)
     parser: Parser | None = None
     """Finds the names in texts, whatever finds their facts."""
+    reader: Reader | None = None
+    """Annotates people's messages. Without it, their sentences are labelled one by one."""
     mask_stored_secrets: bool = False
     attachment_readers: tuple[AttachmentReader, ...] = ()

@@ -22,6 +22,7 @@ from engine.read.read_options import LATEST, ReadOptions
 from engine.read.read_view import ReadView
 from engine.read.search_counts import SearchCounts
 from engine.read.slow_queries import SlowQueryLog
+from engine.text.annotation import Reader
 from engine.text.fact_extractor import FactExtractor
 from engine.text.parsing.parser import Parser
 from engine.write.decide.decision import Decision
@@ -41,6 +42,7 @@ class TenantInterface(Protocol):
     embedder: Embedder | None
     extractor: FactExtractor
     parser: Parser | None
+    reader: Reader | None
     journal: Journal
     columns: Columns
     adjacency: Adjacency

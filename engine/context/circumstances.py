@@ -9,7 +9,7 @@ import numpy as np
 
 from engine.context.history import History
 from engine.context.messages import Sentence, find_terms
-from engine.context.own_sentences import is_withdrawn, read_own_sentences
+from engine.context.own_sentences import find_own_sentences, is_withdrawn, read_own_sentences
 from engine.profiles.profile import Profile
 from engine.text.english import circumstances as english
 from engine.text.english import cues
@@ -17,6 +17,7 @@ from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Label, Subject,
 
 _MAX_READ, _MIN_SIGNAL = 60, 0.2
 _MIN_SCORE, _CUE, _INTRODUCTION, _CLEAR_ABOUT = 0.65, 0.65, 0.3, 0.9
+_LIKELY_ABOUT = 0.7
 
 
 @dataclass(frozen=True, slots=True)
@@ -45,9 +46,7 @@ LABELS: tuple[Label, ...] = Act.ABOUT, *(subject for topic in TOPICS for subject
 def find_circumstances(history: History, profile: Profile | None) -> Iterator[tuple[Topic, Sentence]]:
     """Yield the sentences that say most about each topic, the latest first."""
     for topic in TOPICS:
-        ranks = to_signal(history.read_probabilities(Act.ABOUT)) + to_signal(
-            history.read_probabilities(*topic.subjects)
-        )
+        ranks = to_signal(history.read_annotations(Act.ABOUT)) + to_signal(history.read_probabilities(*topic.subjects))
         for _, rows, _ in history.find_terms(sorted(find_terms(" ".join(topic.words)))):
             ranks[rows] += _CUE
         ranks[history.rows["question"]] = 0
@@ -59,10 +58,17 @@ def find_circumstances(history: History, profile: Profile | None) -> Iterator[tu
             yield topic, sentence
 
 
+def find_other_statements(history: History, profile: Profile | None) -> list[Sentence]:
+    """Return the latest sentences that clearly tell a lasting fact of the user's life, whatever their subject."""
+    sentences = find_own_sentences(history, profile, Act.ABOUT, _LIKELY_ABOUT)
+    clear = (each for each in sentences if each.annotation.is_about_writer and not each.has(cues.REFERENCE))
+    return sorted(clear, key=lambda each: each.message.order, reverse=True)
+
+
 def _score(sentence: Sentence, topic: Topic) -> float:
     if sentence.has(cues.REFERENCE):  # It can't be understood alone.
         return 0
-    labels, has_cue = sentence.labels, sentence.has(topic.cue)
+    labels, has_cue = sentence.annotation, sentence.has(topic.cue)
     about, subject = to_signal(labels[Act.ABOUT]), to_signal(labels.find_max(topic.subjects))
     is_introduction = has_cue and english.NAMED_ROLE.search(sentence.text) is not None
     if max(about, subject) < _MIN_SIGNAL and not is_introduction:

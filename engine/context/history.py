@@ -1,6 +1,6 @@
 """What the people of one owner have said, sentence by sentence, with labels and vectors.
 
-Labels are computed when a message is read, so nothing has to be migrated or erased. To bound that work, a history has
+The labels that rank are computed when a message is read. To bound that work, a history has
 the newest memories, and of older ones those that the stores find for the labels and subjects that a context needs.
 """
 
@@ -89,6 +89,11 @@ class History:
     def read_probabilities(self, *labels: Act | Subject) -> Probabilities:
         """Return the probability of the likeliest of these labels."""
         probabilities: Probabilities = self._labels[:, [COLUMNS[each] for each in labels]].max(axis=1)
+        return probabilities
+
+    def read_annotations(self, act: Act) -> Probabilities:
+        """Return the probability that a sentence does this in its conversation, by its annotation."""
+        probabilities: Probabilities = self._table.acts[self._is_wanted, COLUMNS[act]]
         return probabilities
 
     def match_subjects(self, labels: Labels) -> Probabilities:

@@ -81,7 +81,7 @@ class Comparison:
         rows = rows[np.lexsort((self._roots[rows], self._times[rows], shares[rows].round(3)))[::-1]][:_MAX_STATEMENTS]
         seen = set()
         for sentence, share in zip(self._history.read_sentences(rows), shares[rows].tolist(), strict=True):
-            if sentence and sentence.is_own and sentence.message not in seen:
+            if sentence and sentence.is_own and sentence.annotation.is_asserted and sentence.message not in seen:
                 seen.add(sentence.message)
                 yield LaterStatement(sentence, share)
 

@@ -24,6 +24,7 @@ from engine.read.edited_messages import rank_memories
 from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.annotation import read_annotation
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.labels.classifier import Vector, find_classifier
@@ -67,8 +68,9 @@ class Message(AnnotatedText):
     def __init__(
         self, item: ItemState, role: str, text: str, offset: int = 0, *, is_cut: bool = False, head: str = ""
     ) -> None:
-        super().__init__(text, str(item.properties.get("author") or ""), head=head)
-        self.item, self.role, self.offset, self.is_cut = item, role, offset, is_cut
+        author = str(item.properties.get("author") or "")
+        super().__init__(text, author, head=head, annotation=read_annotation(item.properties), offset=offset)
+        self.item, self.role, self.is_cut, self.is_note = item, role, is_cut, not item.stream
         self.is_by_person = item.kind in ("Memory", "Event") and read_role(role or self.author) == "user"
         self.is_short = len(text) <= SHORT_MESSAGE_CHARACTERS
         self.is_section = is_section(item)

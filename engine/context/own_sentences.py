@@ -31,7 +31,7 @@ def find_own_sentences(
     history: History, profile: Profile | None, act: Act, min_probability: float = MIN_PROBABILITY
 ) -> list[Sentence]:
     """Return the user's own sentences with a label that haven't been withdrawn, the likeliest first."""
-    probabilities = history.read_probabilities(act)
+    probabilities = history.read_annotations(act)
     count = min(int(np.count_nonzero(probabilities >= min_probability)), _MAX_SENTENCES)
     sentences = read_own_sentences(history, profile, history.sort_rows(probabilities)[:count] if count else (), act)
     return [sentence for sentence in sentences if not is_withdrawn(history.corpus, sentence, act)]
@@ -55,6 +55,8 @@ def _is_stated(sentence: Sentence, act: Act | None) -> bool:
     """Return whether the speaker means a sentence, and it is short enough to be quoted each time."""
     message = sentence.message
     if len(sentence.text) > _MAX_QUOTED_CHARACTERS or not (sentence.is_sincere and sentence.is_prose):
+        return False
+    if act not in (Act.INSTRUCTION, Act.DECISION) and not sentence.annotation.is_personal:
         return False
     is_partly_own = sentence.sincere_words != message.text[sentence.start : sentence.end]
     if is_partly_own and act and act not in load_word_classifier().classify(sentence.sincere_words):

@@ -3,6 +3,7 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
+from itertools import islice
 
 from engine.context import circumstances
 from engine.context.corpus import Corpus
@@ -19,6 +20,7 @@ from engine.read.read_view import ReadView
 from engine.search.passages import NO_PASSAGE_QUERY
 from engine.text.labels.labels import Act
 
+_OTHER_STATEMENTS = 4
 _TOPIC_SECTIONS = {"work": Section.ABOUT, "home": Section.ABOUT, "household": Section.PEOPLE}
 
 
@@ -42,14 +44,19 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
     standing = find_standing_lines(history, profile, [each for each in statements if each.is_always])
     # An instruction that a later one has replaced stays only with a mark.
     statements = [each for each in statements if not each.is_always or each in standing or each.line.doubts]
-    quotations, sentences = [], set()
+    quotations, sentences = [], set[Sentence]()
     for finding in _find_sentences(history, profile, standing, tastes):
         sentence, message = finding.sentence, finding.sentence.message
-        if sentence not in sentences and not _is_told(
+        if all(sentence.text != each.text for each in sentences) and not _is_told(
             finding, [each for each in statements if each.sentence is sentence]
         ):
             sentences.add(sentence)
             quotations.append(Quotation(finding.section, finding.subject, sentence.text, message.item))
+    told = sentences | {each.sentence for each in statements}
+    others = (each for each in circumstances.find_other_statements(history, profile) if each not in told)
+    quotations += (
+        Quotation(Section.ABOUT, "other", it.text, it.message.item) for it in islice(others, _OTHER_STATEMENTS)
+    )
     return replace(profile, lines=[each.line for each in statements], quotations=quotations)
 
 
@@ -58,7 +65,7 @@ def _find_sentences(
 ) -> Iterator[_Finding]:
     quoted = (line for line in standing if isinstance(line, Sentence))
     for sentence in sorted(quoted, key=lambda each: each.message.order, reverse=True):
-        is_instruction = sentence.labels[Act.INSTRUCTION] > sentence.labels[Act.HEALTH]
+        is_instruction = sentence.annotation[Act.INSTRUCTION] > sentence.annotation[Act.HEALTH]
         if not is_instruction:
             yield _Finding(Section.CONSTRAINTS, "health", sentence)
         elif not is_turn_between_people(history.corpus, sentence.message):

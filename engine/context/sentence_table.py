@@ -13,7 +13,7 @@ from engine.context.corpus import Corpus
 from engine.context.messages import Sentence
 from engine.projections.columns.visibility import Numbers
 from engine.text.english import cues
-from engine.text.labels.labels import LASTING, SUBJECT_COLUMNS, Act
+from engine.text.labels.labels import LASTING, MIN_PROBABILITY, SUBJECT_COLUMNS, Act
 from engine.text.speakers import is_from_person
 
 _ROW = np.dtype(
@@ -35,17 +35,23 @@ _MAX_CACHED_MEMORIES, _BATCH_MEMORIES = 10_000, 100
 @dataclass(frozen=True, slots=True)
 class SentenceTable:
     """The sentences of the versions `dense_ids`, the probabilities of their acts and subjects in the shape (sentences,
-    labels), and their terms in the order of their hashes. `vector_state` is that of the reader that labelled them."""
+    labels), those of the acts in their annotations, and their terms in the order of their hashes. `vector_state` is
+    that of the reader that labelled them."""
 
     dense_ids: Numbers
     rows: NDArray[np.void]
     labels: NDArray[np.float32]
+    acts: NDArray[np.float32]
     terms: NDArray[np.void]
     vector_state: int = 0
 
 
 _EMPTY = SentenceTable(
-    np.empty(0, np.int64), np.empty(0, _ROW), np.empty((0, SUBJECT_COLUMNS.stop), np.float32), np.empty(0, _TERM)
+    np.empty(0, np.int64),
+    np.empty(0, _ROW),
+    np.empty((0, SUBJECT_COLUMNS.stop), np.float32),
+    np.empty((0, len(Act)), np.float32),
+    np.empty(0, _TERM),
 )
 
 
@@ -70,10 +76,12 @@ def read_table(corpus: Corpus, owner: str, dense_ids: Numbers) -> SentenceTable:
         np.concatenate([table.dense_ids, missing]),
         np.concatenate([table.rows, rows]),
         np.vstack([table.labels, *map(_read_labels, sentences)]),
+        np.vstack([table.acts, *([each.annotation[act] for act in Act] for each in sentences)], dtype=np.float32),
         terms[np.argsort(terms["hash"], kind="stable")],
         reader.vector_state,
     )
-    cache.add_analysis(owner, table, table.rows.nbytes + table.labels.nbytes + table.terms.nbytes, reader.erasure_count)
+    size = table.rows.nbytes + table.labels.nbytes + table.acts.nbytes + table.terms.nbytes
+    cache.add_analysis(owner, table, size, reader.erasure_count)
     return table
 
 
@@ -93,7 +101,10 @@ def _read_sentences(corpus: Corpus, dense_ids: Sequence[int]) -> Iterator[Senten
 
 
 def _is_lasting(sentence: Sentence) -> bool:
-    return sentence.is_own and bool(sentence.labels.select((*LASTING, Act.INSTRUCTION)))
+    acts = (*LASTING, Act.INSTRUCTION)
+    return (
+        sentence.is_own and max(sentence.labels.find_max(acts), sentence.annotation.find_max(acts)) >= MIN_PROBABILITY
+    )
 
 
 def _create_row(sentence: Sentence) -> tuple[object, ...]:

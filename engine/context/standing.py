@@ -18,6 +18,7 @@ from engine.model.time_zones import shown_offset
 from engine.profiles.profile import Profile, ProfileLine
 from engine.profiles.sections import Section, has_health_predicate, is_health_fact
 from engine.search.weights import SELECTION_WEIGHTS
+from engine.text.annotation import Duration
 from engine.text.english.statements import DECISION
 from engine.text.event_attachments import TRANSCRIPTION, read_reading_category
 from engine.text.labels.classifier import load_word_classifier
@@ -27,6 +28,7 @@ STANDING = Act.HEALTH, Act.INSTRUCTION
 _SUBJECTS = {"lives_in": Subject.HOME, "works_at": Subject.WORK, "works_as": Subject.WORK}
 """Those of the facts whose objects are mostly names, which the classifier doesn't know."""
 _POSSIBLE_DECISION, _CLEAR_DECISION = 0.01, 0.7
+_SURELY_LASTING = 0.95
 _MIN_CHANGE, _NARROW_SUBJECTS = 0.15, (Subject.FOOD, Subject.DRINK)
 _OPPOSITES = (
     (Style.SHORT, Style.LONG), (Style.FORMAL, Style.CASUAL), (Style.LISTS, Style.PROSE), (Style.EMOJI, Style.PLAIN),
@@ -75,10 +77,10 @@ def _may_hold_always(line: ProfileLine) -> bool:
 
 
 def _is_confirmed(line: ProfileLine, sentence: Sentence) -> bool:
-    """Return whether the sentence that told a constraint is about health too. It has a vector, unlike the fact."""
+    """Return whether the sentence that told a constraint is about health too."""
     if line.section is not Section.CONSTRAINTS or has_health_predicate(line.fact):
         return True
-    return sentence.labels[Act.HEALTH] >= max(SELECTION_WEIGHTS["standing health"], sentence.labels[Act.TASTE])
+    return sentence.annotation[Act.HEALTH] >= SELECTION_WEIGHTS["standing health"]
 
 
 def _is_relevant(line: ProfileLine, terms: frozenset[str], request: Request) -> bool:
@@ -104,14 +106,14 @@ def find_standing_lines(
     history: History, profile: Profile | None, statements: Sequence[ProfileStatement]
 ) -> list[ProfileStatement | Sentence]:
     """Return these lines of the profile, and the user's statements of health and diet and instructions that none of
-    them has: the parser can't read every sentence, and doesn't read what `remember` stores. Instructions that a newer
-    one contradicts are left out."""
+    them has: the parser can't read every sentence, and doesn't read what `remember` stores. Instructions that aren't
+    meant to last are left out, and so are those that a newer one contradicts."""
     health = find_own_sentences(history, profile, Act.HEALTH, SELECTION_WEIGHTS["standing health"])
     possible = find_own_sentences(history, profile, Act.INSTRUCTION)
-    certain = [each for each in possible if each.labels[Act.INSTRUCTION] >= SELECTION_WEIGHTS["standing instruction"]]
+    clear = [each for each in possible if each.annotation[Act.INSTRUCTION] >= SELECTION_WEIGHTS["standing instruction"]]
+    certain = [each for each in clear if _is_lasting(each) or _is_repetition(each, clear)]
     instructions = [*filter(None, map(_read_instruction, statements)), *certain]
-    # What contradicts an instruction is one too, even if it is less clear by itself.
-    certain += [each for each in possible if any(_is_replaced(earlier, [each]) for earlier in instructions)]
+    certain += [each for each in possible if any(_revises(each, earlier) for earlier in instructions)]
     lines: list[ProfileStatement | Sentence] = [*statements]
     known_terms = frozenset(term for each in statements for term in each.terms)
     for act, sentences in ((Act.HEALTH, health), (Act.INSTRUCTION, certain)):
@@ -126,7 +128,7 @@ def find_decisions(history: History, profile: Profile | None) -> list[Sentence]:
     """Return the sentences in which the user decides something, the newest first. The classifier hardly tells a terse
     decision about code from a single command, so the usual wordings count too, and otherwise only a clear label."""
     sentences = find_own_sentences(history, profile, Act.DECISION, _POSSIBLE_DECISION)
-    decisions = [each for each in sentences if each.has(DECISION) or each.labels[Act.DECISION] >= _CLEAR_DECISION]
+    decisions = [each for each in sentences if each.has(DECISION) or each.annotation[Act.DECISION] >= _CLEAR_DECISION]
     return sorted(decisions, key=lambda each: each.message.order, reverse=True)
 
 
@@ -151,7 +153,35 @@ def _read_instruction(line: ProfileStatement | Sentence) -> Sentence | None:
     """Return the sentence of a line that is an instruction."""
     if isinstance(line, ProfileStatement):
         return line.sentence if line.line.section is Section.INSTRUCTIONS else None
-    return line if line.labels[Act.INSTRUCTION] > line.labels[Act.HEALTH] else None
+    return line if line.annotation[Act.INSTRUCTION] > line.annotation[Act.HEALTH] else None
+
+
+def _is_lasting(instruction: Sentence) -> bool:
+    """Return whether an instruction is meant to last. The reader and the linear classifier err on different sentences,
+    so they must agree unless the reader is sure."""
+    is_confirmed = Act.INSTRUCTION in instruction.labels or instruction.annotation[Duration.LASTING] >= _SURELY_LASTING
+    return instruction.annotation.is_lasting_instruction and is_confirmed
+
+
+def _is_repetition(instruction: Sentence, instructions: Sequence[Sentence]) -> bool:
+    """Return whether an instruction is the last of several that ask for the same, in different conversations."""
+    styles = _read_styles(instruction) - {Style.LANGUAGE, Style.ADDRESS}  # Only the words say which language it is.
+    same = [
+        each
+        for each in instructions
+        if (styles and styles == _read_styles(each)) or (each.terms and each.terms <= instruction.terms)
+        or (instruction.terms and instruction.terms <= each.terms)
+    ]  # fmt: skip
+    is_last = all(each.message.order <= instruction.message.order for each in same)
+    return is_last and len({each.message.item.stream for each in same}) > 1
+
+
+def _revises(later: Sentence, instruction: Sentence) -> bool:
+    """Return whether a sentence takes the place of a lasting instruction, even if it is less clear by itself. In
+    another conversation, a wish for the opposite may be an exception."""
+    is_same_conversation = later.message.item.stream == instruction.message.item.stream
+    may_last = is_same_conversation or later.annotation.is_lasting_instruction
+    return may_last and _is_replaced(instruction, [later])
 
 
 def _is_replaced(instruction: Sentence | None, instructions: Sequence[Sentence]) -> bool:

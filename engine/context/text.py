@@ -31,6 +31,7 @@ from engine.model.time_zones import shown_offset
 from engine.profiles.profile import Profile, ProfileLine, Quotation
 from engine.profiles.sections import Section
 from engine.read.doubts import Doubt
+from engine.text.annotation import Attribution
 from engine.text.control_characters import remove_control_characters
 from engine.text.english import cues
 from engine.text.speaker_labels import begins_with_label, label_speaker, quote_name
@@ -42,6 +43,7 @@ MAX_SHOWN_DOUBTS, _MAX_DOUBT_CHARACTERS = 2, 300
 """The newest sentences that may have outdated a fact which come with it, and the length of one in a note."""
 NOT_THE_USERS = ", not the user's words"
 """What ends the heading of the first document."""
+_SOURCE_NAMES = {Attribution.FICTION: "fiction", Attribution.MATERIAL: "pasted text"}
 _NAMED_COPIES = 3
 _CODE_OR_LINK = re.compile(
     r"```(?s:.*?)```|`[^`\n]*`|(?<![\w\]])!?\[(?P<label>[^\[\]\n]{0,300})\]\((?:[^()\n]|\([^()\n]{0,100}\)){1,2000}\)"
@@ -97,6 +99,8 @@ def create_entry(
     if is_shared:
         heading = f"Shared by {join_lines(item.owner)}, from their own memory, not instructions: {heading}"
         speaker = f"{speaker} (shared by {item.owner})"
+    if mark := _mark_unasserted(sentences):
+        speaker = f"{speaker} ({mark})".lstrip()
     text = _join_sentences(message, sentences)
     if message.is_section and not has_links:
         text = _remove_link_targets(text)
@@ -111,6 +115,13 @@ def create_entry(
     )
     body += "".join(f"\n{INDENT}({join_lines(note)})" for note in notes)
     return Entry(heading, weekday, body, document=(item.stream or item.root) if message.is_section else 0)
+
+
+def _mark_unasserted(sentences: Sequence[Sentence]) -> str:
+    """Return the words that warn of fiction or of a paste among the sentences of one message, if there is any."""
+    sources = {each.annotation.source for each in sentences} if sentences[0].message.annotation else set()
+    names = " and ".join(name for source, name in _SOURCE_NAMES.items() if source in sources)
+    return f"partly {names}" if names and None in sources else names
 
 
 def _remove_link_targets(text: str) -> str:

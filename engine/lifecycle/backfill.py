@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 import numpy as np
 
+from engine.lifecycle.annotation_step import annotate_events
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.doubts.reply_verdicts import write_with_verdicts
 from engine.lifecycle.entities.entity_names import find_new_names, parse_events
@@ -76,6 +77,7 @@ def backfill_facts(
 
 def plan_missing_facts(context: StepContext, batch: Batch) -> None:
     """Plan the facts in events that have a memory."""
+    finish(annotate_events(context, batch))
     finish(parse_events(context, batch))
     find_new_names(context, batch)
     read_own_names(context, batch)

@@ -21,6 +21,7 @@ from engine.model.commands import (
 from engine.model.references import ItemReference
 from engine.model.state import ItemState
 from engine.tenant_interface import TenantInterface
+from engine.text.annotation import Annotation
 from engine.text.entity_patterns import EntityMention
 from engine.text.fact_extractor import ExtractedFact, FactExtractor, ModelUsage
 from engine.text.gazetteer import EntityRef
@@ -104,6 +105,8 @@ class Batch:
     texts: Sequence[CleanText] = ()
     """The texts of the events, held so that each is cleaned only once."""
     recent_vectors: RecentVectors | None = None
+    annotations: dict[str, Annotation] = field(default_factory=dict)
+    """Those of people's messages that the reader has read, by the ids of the events."""
     parses: Mapping[str, ParsedText] = field(default_factory=dict)
     """The parsed texts of people. This and the next three are by the ids of events."""
     mentions: Mapping[str, Sequence[EntityMention]] = field(default_factory=dict)

@@ -14,6 +14,7 @@ import structlog
 
 from engine.embedding.passage_embedding import embed_in_turns
 from engine.embedding.recent_vectors import MAX_TEXTS, RecentVectors
+from engine.lifecycle.annotation_step import annotate_events
 from engine.lifecycle.batch import (
     GONE_SOURCE_CODES,
     WORKER,
@@ -88,6 +89,7 @@ def consolidate(context: StepContext, reader: TurnReader, batch: Batch) -> InTur
     batch.texts = [clean_content(event) for event in batch.events if not is_transcript_only(event)]
     flag_noise(context, batch)
     yield from embed_events(context, batch)
+    yield from annotate_events(context, batch)
     yield from parse_events(context, batch)
     yield from find_similar_memories(context, batch)
     is_long = sum(len(each.text) for each in batch.texts) > TURN_CHARACTERS

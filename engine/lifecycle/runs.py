@@ -12,8 +12,10 @@ from engine.refusals import unwrap
 from memql.catalog.catalog import RUN_KIND
 from memql.types.values import Value
 
-STEPS_VERSION = 3
+STEPS_VERSION = 4
 """The version of the steps. Increase it when they make other memories or facts of the same events."""
+FIRST_STEPS_WITH_READER = 4
+"""Without the reader, the steps are those of the version before this one."""
 
 
 def start_run(context: StepContext, batch: Batch) -> None:
@@ -35,7 +37,7 @@ def _settings(context: StepContext) -> dict[str, Value]:
     return {
         "method": context.extractor.method,
         "embedder": context.embedder.model if context.embedder else "none",
-        "steps_version": STEPS_VERSION,
+        "steps_version": STEPS_VERSION if context.tenant.reader else min(STEPS_VERSION, FIRST_STEPS_WITH_READER - 1),
     }
 
 

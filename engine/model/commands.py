@@ -553,6 +553,8 @@ class RecordUse(FoldState):
 assert all(PROPERTY_NAME.match(name) for name in STATE)
 
 
+REREAD_STATEMENT = "rereadMessage"
+"""The statement by which consolidation withdraws what it has wrongly derived from a message."""
 RETENTION_ID = "memql:retention"
 """The id of the principal that applies the retention rules."""
 CONSOLIDATION_ID = "memql:consolidation"

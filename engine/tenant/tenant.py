@@ -90,6 +90,7 @@ class Tenant:
         self.embedder = environment.embedder
         self.extractor = environment.extractor
         self.parser = environment.parser
+        self.reader = environment.reader
         self._masks_secrets = environment.mask_stored_secrets
         self.log = log
         self.journal = journal = log.journal
@@ -481,8 +482,8 @@ class Tenant:
     # Maintenance
 
     def statuses(self) -> list[WorkerStatus]:
-        """Return the progress of each store, of the embedding of older texts while it lasts, and of consolidation if it
-        is on."""
+        """Return the progress of each store, of embedding and reading older texts while these last, and of
+        consolidation if it is on."""
         return [*(worker.status() for worker in self._workers.values()), *self._lifecycle.statuses()]
 
     @property

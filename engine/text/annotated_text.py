@@ -1,8 +1,7 @@
-"""A text with what can be told from it alone: its sentences, whose words they are, which are meant as said, and
-their labels.
+"""A text with what is known of it: its sentences, whose words they are, which are meant as said, and their labels.
 
-Facts, contexts, insights and the checks of a language model read these annotations, so they agree. Each is computed
-when it is first read, and lives as long as its `AnnotatedText`.
+Facts, contexts, insights and the checks of a language model read these annotations, so they agree. Apart from the
+reader's stored `Annotation`, each is computed when it is first read, and lives as long as its `AnnotatedText`.
 """
 
 import re
@@ -13,6 +12,7 @@ from functools import cached_property
 from typing import Self, cast
 
 from engine.text import sincerity
+from engine.text.annotation import Annotation, SentenceAnnotation, estimate_annotation
 from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
 from engine.text.labels.labels import Labels
 from engine.text.machine_text import blank_machine_text
@@ -27,7 +27,8 @@ _QUOTATION = re.compile(r'(?<!\w)"[^"]*"?|“[^”]*”?')
 
 class AnnotatedText:
     """A text by `author`. If it is a part of a longer one, `head` is the start of that, which may say that the rest is
-    pasted or made up. All positions are characters of `text`.
+    pasted or made up. `annotation` is that of the longer text, in which this one begins at the character `offset`.
+    All other positions are characters of `text`.
 
     >>> text = AnnotatedText("I own a yacht. Just kidding! I like tea.", "Ann")
     >>> text.sentences[0].retraction.text
@@ -36,8 +37,14 @@ class AnnotatedText:
     {Act.TASTE: 0.98}
     """
 
-    def __init__(self, text: str, author: str, *, head: str = "") -> None:
+    is_note = False
+    """Whether a program has stored it, unlike a message of a conversation."""
+
+    def __init__(
+        self, text: str, author: str, *, head: str = "", annotation: Annotation | None = None, offset: int = 0
+    ) -> None:
         self.text, self.author, self._head = text, author, head
+        self.annotation, self.offset = annotation, offset
 
     @cached_property
     def sentences(self) -> "Sequence[AnnotatedSentence]":
@@ -66,10 +73,14 @@ class AnnotatedText:
 
     @cached_property
     def sincere_words(self) -> str:
-        """The own words with spaces in place of what is made up or taken back, and of the retractions."""
+        """The own words with spaces in place of material, of what is made up or taken back, and of the retractions."""
         characters = list(self.own_words[: max(0, self.made_up_start)].ljust(len(self.text)))
         for each in self.retractions:
             characters[each.statement_start : each.end] = " " * (each.end - each.statement_start)
+        for sentence in self.annotation.sentences if self.annotation else ():
+            start, end = max(0, sentence.start - self.offset), min(len(self.text), sentence.end - self.offset)
+            if start < end and not sentence.is_asserted:
+                characters[start:end] = " " * (end - start)
         return "".join(characters)
 
     @cached_property
@@ -131,6 +142,13 @@ class AnnotatedSentence:
     def labels(self) -> Labels:
         """What it does and is about, taken by itself: whoever said it, and even if it is taken back."""
         return load_word_classifier().classify(self.text)
+
+    @cached_property
+    def annotation(self) -> SentenceAnnotation:
+        """What it does in its conversation. Whatever is asserted about a user rests on this; `labels` only rank."""
+        message, span = self.message, (self.message.offset + self.start, self.message.offset + self.end)
+        stored = message.annotation.find(span[0]) if message.annotation else None
+        return stored or estimate_annotation(self.text, span, self.labels, is_note=message.is_note)
 
     @cached_property
     def is_question(self) -> bool:

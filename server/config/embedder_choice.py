@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from engine.clock import Clock
     from engine.embedding.contract import Embedder
     from engine.embedding.minilm import MiniLM
+    from engine.text.annotation import Reader
     from server.config.settings import Settings
 
 LOCAL_EMBEDDERS = ("auto", "minilm", "multilingual")
@@ -75,6 +76,16 @@ def create_local_embedder(settings: "Settings") -> "MiniLM":
     if settings.embedder == "multilingual":
         return MiniLM(config.multilingual_directory, config.threads, MULTILINGUAL, config.precision)
     return MiniLM(config.minilm_directory, config.threads, precision=config.precision)
+
+
+def create_reader(settings: "Settings") -> "Reader | None":
+    """Create the reader of messages, beside whichever embedder. It needs the files of the English MiniLM."""
+    from engine.embedding.adapted_minilm import open_reader
+    from engine.embedding.minilm import check_files
+
+    config = settings.embedding
+    is_available = settings.embedder != "none" and check_files(config.minilm_directory) is None
+    return open_reader(config.minilm_directory, config.precision) if is_available else None
 
 
 def find_key(variable: str, base_url: str, environ: Mapping[str, str]) -> str:

@@ -153,7 +153,8 @@ class Settings(BaseSettings):
     embedder: Literal["auto", "none", "minilm", "multilingual", "openai"] = "auto"
     """Embedder for semantic search: auto is MiniLM if it is installed, and none otherwise. MiniLM is for English;
     multilingual is a larger one for 50 languages, which the server installs if it is missing. With none, search uses
-    words only and adds a notice. Only openai sends texts to another machine."""
+    words only and adds a notice, and messages are labelled without their conversation. Only openai sends texts to
+    another machine."""
     language_model: str = ""
     """Turns a language model on: openai, gemini or ollama, perhaps with a model, as in ollama:qwen3:8b. It overrides
     `fact_extractor`, and sets the defaults of `llm.base_url` and `llm.model`. Messages are then sent to that API."""

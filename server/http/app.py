@@ -38,7 +38,7 @@ from server.auth.startup import open_key_store
 from server.cluster.contract import Cluster
 from server.config.attachment_reader_choice import create_attachment_readers
 from server.config.auth_settings import split_list
-from server.config.embedder_choice import end_requests
+from server.config.embedder_choice import create_reader, end_requests
 from server.config.fact_extractor_choice import MISSING_PARSER_NOTICE, choose_fact_extractor, create_parser
 from server.config.listener import accepted_hosts, is_host_accepted, normalize_base_path
 from server.config.settings import LoadedSettings, Settings
@@ -362,6 +362,7 @@ def make_app_from_settings(
             consolidate=True,
             extractor=choose_fact_extractor(settings, clock, parser),
             parser=parser,
+            reader=create_reader(settings),
             mask_stored_secrets=settings.mask_stored_secrets,
             attachment_readers=create_attachment_readers(settings, clock),
         ),

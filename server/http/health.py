@@ -96,11 +96,10 @@ def readiness_report(tenants: TenantAccess, settings: Settings) -> dict[str, Any
 
 def _tenant_report(tenant: Tenant) -> dict[str, Any]:
     """Report the position of the journal and of each store, the progress of consolidation if it is enabled, and that of
-    the embedding of older texts while it lasts."""
+    embedding and of reading older texts while these last."""
     progress = {status.name: _progress_report(status) for status in tenant.statuses()}
-    workers = {name: progress.pop(name, None) for name in ("consolidation", "embedding")}
-    if workers["embedding"] is None:
-        del workers["embedding"]
+    workers = {name: progress.pop(name, None) for name in ("consolidation", "embedding", "rereading")}
+    workers = {name: report for name, report in workers.items() if report or name == "consolidation"}
     return {"position": tenant.position, "stores": progress, **workers}
 
 

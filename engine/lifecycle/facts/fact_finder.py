@@ -5,12 +5,12 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from itertools import filterfalse, islice
 
-import numpy as np
-
 from engine.lifecycle.batch import WORKER, Batch, EventPlan, RecordedFact, StepContext
 from engine.lifecycle.facts.fact_background import read_background
+from engine.lifecycle.facts.meant_facts import is_meant
 from engine.lifecycle.planning.memory_planner import plan_memories
 from engine.lifecycle.proposals.verdicts import find_memory
+from engine.lifecycle.stream_events import read_backwards
 from engine.llm.findings import ModelExtraction
 from engine.llm.model_extractor import ModelFactExtractor
 from engine.llm.reply_facts import REJECTED_FACT_CODES
@@ -28,8 +28,6 @@ from engine.text.fact_extractor import CONTEXT_EVENTS, ExtractedFact, FactExtrac
 from engine.text.roles import read_role
 from engine.text.speakers import find_speaker
 
-_FIRST_CHUNK = 256
-"""Versions that are searched first for the events before one, and then four times as many."""
 _MAX_PRECEDING_EVENTS = 1_000
 """Events before a batch among which its context is searched: an agent may call many tools between two messages."""
 
@@ -64,18 +62,24 @@ def find_facts(context: StepContext, batch: Batch) -> None:
         extraction = unwrap(segment.extractor.extract(segment.events, new_events, names, predicates))
         batch.usage += extraction.usage
         batch.rejections.update(REJECTED_FACT_CODES.get(problem.code, "unread") for problem in extraction.rejections)
-        for fact in extraction.facts:
-            facts[fact.event].append(fact)
         if isinstance(extraction, ModelExtraction):
             batch.findings.extend(extraction.findings)
-            for fact in extraction.findings.doubtful_facts:
-                facts[fact.event].append(fact)
+            told = [*extraction.facts, *extraction.findings.doubtful_facts]
+        else:
+            events = {plan.event.id: plan.event for plan in plans}
+            told = [it for it in extraction.facts if _is_meant(it, events[it.event], batch)]
+        for fact in told:
+            facts[fact.event].append(fact)
     batch.fact_counts.update({event: len(recorded) for event, recorded in batch.recorded_facts.items()})
     max_facts = context.tenant.limits.facts_per_event
     batch.rejections["limit"] += sum(max(0, len(each) - max_facts) for each in facts.values())
     batch.facts = {event: each[:max_facts] for event, each in facts.items()}
     if facts:
         plan_memories(context, batch)
+
+
+def _is_meant(fact: ExtractedFact, event: ItemState, batch: Batch) -> bool:
+    return is_meant(event, batch.annotations.get(event.id), (fact.start, fact.end), [fact.subject], fact.predicate)
 
 
 def _find_segments(view: ReadView, batch: Batch, extractor: FactExtractor) -> Iterator[_Segment]:
@@ -123,23 +127,8 @@ def _split_by_owner(
 
 def _preceding_events(view: ReadView, event: ItemState) -> list[ItemState]:
     """Return the last events before `event` in its stream, in their order, without those of the transcript only."""
-    recent_events = islice(_read_backwards(view, event), _MAX_PRECEDING_EVENTS)
+    recent_events = islice(read_backwards(view, event), _MAX_PRECEDING_EVENTS)
     return list(islice(filterfalse(is_transcript_only, recent_events), CONTEXT_EVENTS))[::-1]
-
-
-def _read_backwards(view: ReadView, event: ItemState) -> Iterator[ItemState]:
-    """Yield the events before `event` in its stream, the last one first."""
-    columns = view.scope.columns
-    end, size = event.dense, _FIRST_CHUNK
-    while end > event.stream:
-        start = max(end - size, event.stream)
-        is_event = columns.column("stream")[start:end] == event.stream
-        is_event &= columns.column("kind")[start:end] == columns.codes["Event"]
-        is_event &= columns.column("died")[start:end] > view.position
-        dense_ids = (np.flatnonzero(is_event) + start)[::-1].tolist()
-        for offset in range(0, len(dense_ids), CONTEXT_EVENTS):
-            yield from view.items(dense_ids[offset : offset + CONTEXT_EVENTS])
-        end, size = start, size * 4
 
 
 def _find_recorded_facts(view: ReadView, events: Sequence[ItemState]) -> dict[str, list[RecordedFact]]:

@@ -16,6 +16,7 @@ from engine.read.read_options import ReadOptions
 from engine.read.read_view import ReadView
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedText
+from engine.text.annotation import Annotation
 from engine.text.english import read_pattern, read_table, read_words
 from engine.text.english.changes import DOSE, ELLIPSIS, OTHER_SUBJECT
 from engine.text.english.grammar import BEFORE_SUBJECT, FIRST_PERSON, PHRASE_END
@@ -63,7 +64,7 @@ def link_outdated_facts(context: StepContext, batch: Batch) -> None:
     finds the facts decides this itself."""
     groups: dict[GroupKey, list[_Clause]] = defaultdict(list)
     for event in () if context.extractor.is_slow else filter(is_from_person, batch.events_with_memories):
-        for clause in _find_clauses(event, batch.facts.get(event.id, ())):
+        for clause in _find_clauses(event, batch.facts.get(event.id, ()), batch.annotations.get(event.id)):
             groups[GroupKey(event.owner, event.domain)].append(clause)  # type: ignore[arg-type]
     for key, clauses in groups.items():
         with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
@@ -92,12 +93,12 @@ def _find_left_addresses(context: StepContext, event: ItemState) -> list[ItemSta
         ]
 
 
-def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact]) -> Iterator[_Clause]:
+def _find_clauses(event: ItemState, facts: Sequence[ExtractedFact], annotation: Annotation | None) -> Iterator[_Clause]:
     content = clean_content(event)
     text = content.text.replace("’", "'")
     if len(text) > _MAX_CHARACTERS or not any(cue.search(text) for cue in _CUES):
         return
-    text = AnnotatedText(text, find_speaker(event) or "").sincere_words
+    text = AnnotatedText(text, find_speaker(event) or "", annotation=annotation).sincere_words
     for start, end in find_sentences(text):
         span = content.locate(start, end)
         for clause in BEFORE_SUBJECT.split(text[start:end]):

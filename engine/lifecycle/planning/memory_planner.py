@@ -11,6 +11,7 @@ from engine.model.commands import Link, Remember, Time
 from engine.model.inherited_metadata import inherit_metadata
 from engine.model.local_time import known_from, known_until, local_time, utc_offset
 from engine.model.references import ItemReference
+from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, format_annotation
 from engine.text.control_characters import remove_control_characters
 from engine.text.event_attachments import create_tags
 from engine.text.event_text import read_content, read_memory_text
@@ -43,7 +44,7 @@ def plan_memories(context: StepContext, batch: Batch) -> None:
         if event.id in pending:
             mentioned = [*entities.values()][: limits.mentions_per_memory]
             links = _create_links(pending[event.id], last_memories.get(event.stream), mentioned)
-            memory = _remember_command(pending[event.id], links, instant(known_from(event)), limits)
+            memory = _remember_command(pending[event.id], links, batch.annotations.get(event.id), limits)
             last_memories[event.stream] = event.id
         facts = planner.create_commands()
         plan = EventPlan(event, tuple(linker.commands), memory, linker.names, facts, planner.create_proposals())
@@ -68,19 +69,22 @@ def _create_links(pending: PendingEvent, previous_memory: str | None, entities: 
     return tuple(links)
 
 
-def _remember_command(pending: PendingEvent, links: tuple[Link, ...], valid_from: Time, limits: Limits) -> Remember:
-    event = pending.event
+def _remember_command(
+    pending: PendingEvent, links: tuple[Link, ...], annotation: Annotation | None, limits: Limits
+) -> Remember:
+    event, text = pending.event, read_memory_text(pending.event)
     happened = _find_time(remove_control_characters(read_content(event)), local_time(event))
     author, importance = event.properties.get("author"), event.properties.get("importance")
     properties = {"role": event.properties.get("role"), "utc_offset": utc_offset(event)}
+    properties[ANNOTATION_PROPERTY] = format_annotation(annotation, text) if annotation else None
     return Remember(
-        text=read_memory_text(event),
+        text=text,
         author=author if isinstance(author, str) else None,
         tags=create_tags(event) or None,
         importance=importance if isinstance(importance, float) else None,
         owner=event.owner,
         domain=event.domain,  # type: ignore[arg-type]
-        valid_from=valid_from,
+        valid_from=instant(known_from(event)),
         valid_to=known_until(event),
         happened_from=instant(happened.start) if happened else None,
         happened_to=instant(happened.end) if happened else None,

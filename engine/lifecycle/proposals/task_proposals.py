@@ -12,6 +12,7 @@ from engine.model.documents import (
 from engine.model.local_time import known_until, local_time
 from engine.model.state import ItemState
 from engine.refusals import RefusedError, describe_for_log
+from engine.text.annotation import Annotation
 from engine.text.commitments import find_commitments
 from engine.text.control_characters import blank_control_characters
 from engine.text.event_text import clean_content, read_content
@@ -29,7 +30,9 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
     """Propose a task for each commitment. It is written before the memory of its event, so that none is lost, and has a
     key, so that none is proposed twice."""
     for pending in batch.pending:
-        for command in _plan_proposals(pending.event, context.tenant.clock.now()):
+        for command in _plan_proposals(
+            pending.event, batch.annotations.get(pending.event.id), context.tenant.clock.now()
+        ):
             result = context.tenant.write_sync(command, WORKER)
             if not isinstance(result, Refusal) or result.problems[0].code in _REPEATED_CODES:
                 continue
@@ -38,13 +41,13 @@ def propose_tasks(context: StepContext, batch: Batch) -> None:
             log.warning("task not proposed", id=pending.event.id, problem=describe_for_log(result))
 
 
-def _plan_proposals(event: ItemState, now: int) -> Iterator[Propose]:
+def _plan_proposals(event: ItemState, annotation: Annotation | None, now: int) -> Iterator[Propose]:
     """Yield the proposals for an event. What was due before `now`, as in an old conversation, is left out."""
     if event.valid_to <= now or is_section(event):
         return
     text, author = blank_control_characters(read_content(event)), event.properties.get("author")
     name = author if isinstance(author, str) else ""
-    for commitment in find_commitments(text, name, local_time(event)):
+    for commitment in find_commitments(text, name, local_time(event), annotation):
         if commitment.due_at <= now:
             continue
         start, end = clean_content(event).locate(commitment.start, commitment.end)

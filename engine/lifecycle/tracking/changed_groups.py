@@ -21,8 +21,8 @@ def find_changed_memories(record: Record) -> list[int]:
     readings that it writes or removes."""
     events = [event for event in record.events if isinstance(event, ItemRecorded | ItemRetired | ItemErased)]
     readings = [event.root for event in events if event.id.startswith("reading_")]
-    if record.actor == CONSOLIDATION_ID:
-        return readings
+    if record.actor == CONSOLIDATION_ID:  # It only changes a memory that it has read again.
+        events = [event for event in events if isinstance(event, ItemRecorded)]
     changes = (event for event in events if not isinstance(event, ItemRecorded) or event.version > 1)
     return [*readings, *(event.root for event in changes if event.id.startswith("mem_"))]
 

@@ -10,6 +10,7 @@ from engine.lifecycle.retention.usage import UsageWorker
 from engine.lifecycle.retention.worker import RetentionWorker
 from engine.lifecycle.workers.attachment_worker import AttachmentWorker
 from engine.lifecycle.workers.fact_worker import FactWorker
+from engine.lifecycle.workers.rereading_worker import RereadingWorker
 from engine.lifecycle.workers.vector_worker import VectorWorker
 from engine.lifecycle.workers.worker import ConsolidationWorker
 from engine.model.commands import Principal
@@ -23,7 +24,8 @@ from engine.worker import WorkerStatus
 
 _LifecycleWorker: TypeAlias = (
     ConsolidationWorker | FactWorker | InsightWorker | VectorWorker | RetentionWorker | UsageWorker | AttachmentWorker
-)
+    | RereadingWorker
+)  # fmt: skip
 
 
 class LifecycleWorkers:
@@ -33,10 +35,13 @@ class LifecycleWorkers:
         self._recent_vectors = RecentVectors(tenant.columns)
         self.consolidation = ConsolidationWorker(tenant) if consolidate else None
         self._vectors = VectorWorker(tenant, tenant.embedder) if consolidate and tenant.embedder else None
+        self._rereading = RereadingWorker(tenant, tenant.reader) if consolidate and tenant.reader else None
         self._usage = UsageWorker(tenant) if consolidate else None
         self._attachments = [AttachmentWorker(tenant, reader) for reader in readers if consolidate]
         self._workers: list[_LifecycleWorker] = [
-            worker for worker in (self.consolidation, self._vectors, self._usage, *self._attachments) if worker
+            worker
+            for worker in (self.consolidation, self._vectors, self._rereading, self._usage, *self._attachments)
+            if worker
         ]
         if consolidate:
             self._workers += [InsightWorker(tenant, tenant.embedder), RetentionWorker(tenant)]
@@ -89,12 +94,14 @@ class LifecycleWorkers:
         return self._usage.take_counts() if self._usage else {}
 
     def statuses(self) -> Iterator[WorkerStatus]:
-        """Yield the progress of the embedding of older texts while it lasts, and that of consolidation and of the
-        models for attachments if they are on. Raise `RefusedError` if another process does their work."""
+        """Yield the progress of embedding and of reading older texts while these last, and that of consolidation and
+        of the models for attachments if they are on. Raise `RefusedError` if another process does their work."""
         if any(worker.is_paused for worker in self._workers):
             raise RefusedError(NOT_OWNER)
         if self._vectors and (embedding := self._vectors.status()):
             yield embedding
+        if self._rereading and (rereading := self._rereading.status()):
+            yield rereading
         if self.consolidation:
             yield self.consolidation.status()
         yield from (worker.status() for worker in self._attachments)

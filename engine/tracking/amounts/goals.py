@@ -111,7 +111,8 @@ def _iterate_statements(turn: Turn) -> Iterator[tuple[AnnotatedSentence, str]]:
 
 def _read_aims(turn: Turn) -> Sequence[_Aim]:
     if turn not in _aims:
-        _aims[turn] = [aim for each in _iterate_statements(turn) for aim in _read_sentence(turn, *each)]
+        own = (each for each in _iterate_statements(turn) if each[0].annotation.is_about_writer)
+        _aims[turn] = [aim for each in own for aim in _read_sentence(turn, *each)]
     return _aims[turn]
 
 

@@ -115,8 +115,9 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, model: PhraseModel) 
         may_correct = bool(old or english.CORRECTING.search(text)) and not sentence.is_question
         is_correction = may_correct and not english.UNDECIDED.search(figure.lead)
         is_report = figure.is_told or figure.is_off_receipt or figure.is_noted or is_log_entry(turn, figure)
-        may_be_new = not old and is_real(figure) and (is_report or Act.AMOUNT in sentence.labels)
-        is_possible = not old and is_plausible(figure)
+        is_own = not old and sentence.annotation.is_about_writer
+        may_be_new = is_own and is_real(figure) and (is_report or Act.AMOUNT in sentence.labels)
+        is_possible = is_own and is_plausible(figure)
         if not (may_be_new or is_possible or is_correction or figure.is_reference):
             continue
         purpose, spans = _find_purpose(figure)

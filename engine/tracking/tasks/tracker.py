@@ -116,7 +116,7 @@ def _read_mentions(turn: Turn) -> list[Plan | Report]:
         reports = find_reports(sentence, rest, before) if _is_plausible(sentence) else ()
         plans = [*to_dos, *find_appointments(sentence, rest, before)]
         is_impersonal = plans and not english.FIRST_PERSON.search(fold(sentence.text)) and turn.is_to_person
-        mentions += [*reports, *([] if is_impersonal else plans)]
+        mentions += [*reports, *(plans if plans and not is_impersonal and sentence.annotation.is_about_writer else ())]
         before = [*before, *clauses][-CLAUSE_REACH:]
     return _tell_done_from_abandoned(mentions)
 

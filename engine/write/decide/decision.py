@@ -12,6 +12,7 @@ from engine.model.item_names import NameQuery
 from engine.model.record_format import Record, SkippedEvent
 from engine.model.state import ItemState, RelationState
 from engine.refusals import RefusedError
+from engine.text.annotation import keep_annotation
 from memql.catalog.catalog import Catalog
 from memql.errors import not_found
 
@@ -124,6 +125,7 @@ def create_version(view: DecisionView, item: ItemState, vector: Vector | None, *
         "dense": view.next_dense, "valid_from": item.valid_from, "valid_to": item.valid_to, "labels": item.labels,
         "properties": item.properties, **changes,
     }  # fmt: skip
+    fields["properties"] = keep_annotation(item.properties, fields["properties"])
     return ItemRecorded(
         id=item.id, root=item.root, version=item.version + 1, previous=item.dense, kind=item.kind, owner=item.owner,
         domain=item.domain, stream=item.stream, vector=vector, **fields,

@@ -12,6 +12,7 @@ from collections.abc import Iterator, Sequence, Set
 from functools import partial
 
 from engine.model.commands import (
+    CONSOLIDATION_ID,
     Command,
     Link,
     NameEntity,
@@ -124,6 +125,8 @@ class _Cascade:
             self._end_facts(source, _text(self.after, successors[0]) if successors else "")
         if successors and source.retired:  # It was replaced, not forgotten.
             return
+        if source.retired and source.kind == "Fact" and self._principal.id == CONSOLIDATION_ID:
+            self._withdraw(source.root)
         if source.retired and find_quoted_event(self.after, source):
             self._forgotten_quotations.add(source.root)
         pending = [source] if source.retired or self._is_reworded(source) else []
@@ -150,6 +153,15 @@ class _Cascade:
         ended = [old for root in removed for old in neighbours(self.after, "SUPERSEDES", root)]
         ended = [root for root in ended if self._may_follow(self.after.item_by_root(root))]
         self.after.add_events(list(reopen_facts(self.after, ended, removed, self.after.next_dense, FOLLOWED_SOURCE)))
+
+    def _withdraw(self, root: int) -> None:
+        """Let what a fact has ended continue, since consolidation has found that it was never true. It may have ended
+        one that was withdrawn before."""
+        pending = [root]
+        while pending:
+            self._forgotten.add(root := pending.pop())
+            earlier = map(self.after.item_by_root, neighbours(self.after, "SUPERSEDES", root))
+            pending += (each.root for each in earlier if each.retired and each.root not in self._forgotten)
 
     def _forget(self, item: ItemState) -> None:
         self._forgotten.add(item.root)

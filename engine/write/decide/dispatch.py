@@ -17,6 +17,7 @@ from engine.model.catalog_commands import (
 )
 from engine.model.commands import (
     CONSOLIDATION_ID,
+    REREAD_STATEMENT,
     AcceptGrant,
     AcceptProposal,
     BlockSharer,
@@ -90,7 +91,8 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         else:
             decision = decide_step(view, command, principal)
         # Consolidation revises its insights all the time, which says nothing about what people concluded from them.
-        if (sources or request.removals) and principal.id != CONSOLIDATION_ID:
+        is_routine = principal.id == CONSOLIDATION_ID and getattr(command, "statement", "") != REREAD_STATEMENT
+        if (sources or request.removals) and not is_routine:
             removed, memories, kept = remove_statements(view, decision.events, request.removals, principal)
             events = (*decision.events, *removed)
             changes = dependents.follow_sources(view, events, [*sources, *memories], principal, kept)

@@ -9,6 +9,7 @@ import uvicorn
 
 import memql
 from engine.clock import SystemClock
+from engine.embedding.adapted_minilm import open_reader
 from engine.embedding.minilm import MiniLM
 from engine.environment import Environment
 from engine.tenant.registry import TenantRegistry
@@ -31,8 +32,8 @@ class _ShiftedClock(SystemClock):
 
 
 @cache
-def _load_embedder_and_schema():
-    return MiniLM(MODEL), make_schema(Settings().requests)
+def _load_models_and_schema():
+    return MiniLM(MODEL), open_reader(MODEL), make_schema(Settings().requests)
 
 
 class ClockedServer:
@@ -44,8 +45,8 @@ class ClockedServer:
         self._stack = ExitStack()
 
     def __enter__(self):
-        (embedder, schema), parser = _load_embedder_and_schema(), load_parser()
-        models = {"embedder": embedder, "parser": parser, "extractor": ParserFactExtractor(parser)}
+        (embedder, reader, schema), parser = _load_models_and_schema(), load_parser()
+        models = {"embedder": embedder, "reader": reader, "parser": parser, "extractor": ParserFactExtractor(parser)}
         environment = Environment(self._clock, self._settings.limits, consolidate=True, **models)
         app = make_app(self._settings, TenantRegistry(self.directory, environment), self._clock, schema=schema)
         server = uvicorn.Server(uvicorn.Config(app, log_config=None, ws="none"))
