@@ -24,6 +24,7 @@ ROLE_PLAY_PAUSE = DAY
 """The pause that ends a role play, unless the conversation began with one. Some applications have one endless
 conversation for each user, and few people say that they have stopped playing."""
 _EDGE_CHARACTERS = 4_000
+"""Characters at each end of a long turn from which the surroundings of other messages are taken."""
 _MAX_SEARCHED_EVENTS = 200
 """Events at the start of a stream, and before a message, among which its surroundings are searched."""
 _MAX_TURNS_WITHOUT_ANNOTATION = 12
@@ -104,22 +105,23 @@ def read_stored_annotation(view: ReadView, event: ItemState) -> Annotation | Non
 
 
 def read_surroundings(view: ReadView, event: ItemState) -> Surroundings:
+    """Return what the reader sees beside an event, by the annotations that are stored."""
     return _read_conversation(view, event).surround(event)
 
 
 def _read_conversation(view: ReadView, event: ItemState) -> _Conversation:
     """Return what was said before an event, from the opening and from the turns since the last annotated message."""
-    opening = next(filter(is_from_person, _select_turns(read_forwards(view, event))), None)
-    turns = []
-    for turn in _select_turns(read_backwards(view, event)):
+    turns: list[tuple[ItemState, Annotation | None]] = []
+    for turn in islice(_select_turns(read_backwards(view, event)), _MAX_TURNS_WITHOUT_ANNOTATION):
         turns.append((turn, annotation := read_stored_annotation(view, turn)))
-        if annotation or len(turns) > _MAX_TURNS_WITHOUT_ANNOTATION:
+        if annotation:
             break
+    # If none of these turns tells, a role play with which the conversation began may have ended long ago.
+    is_known = any(annotation for _, annotation in turns)
+    if opening := next(filter(is_from_person, _select_turns(read_forwards(view, event))), None):
+        turns.append((opening, read_stored_annotation(view, opening) if is_known else None))
     conversation = _Conversation(Surroundings())
-    for turn, annotation in [
-        *([(opening, read_stored_annotation(view, opening))] if opening else []),
-        *reversed(turns),
-    ]:
+    for turn, annotation in reversed(turns):
         conversation = conversation.add(turn, annotation)
     return conversation
 

@@ -91,8 +91,8 @@ def decide(view: DecisionView, request: CommandRequest) -> Decision | Refusal:
         else:
             decision = decide_step(view, command, principal)
         # Consolidation revises its insights all the time, which says nothing about what people concluded from them.
-        is_routine = principal.id == CONSOLIDATION_ID and getattr(command, "statement", "") != REREAD_STATEMENT
-        if (sources or request.removals) and not is_routine:
+        is_rereading = isinstance(command, Curate) and command.statement == REREAD_STATEMENT
+        if (sources or request.removals) and (principal.id != CONSOLIDATION_ID or is_rereading):
             removed, memories, kept = remove_statements(view, decision.events, request.removals, principal)
             events = (*decision.events, *removed)
             changes = dependents.follow_sources(view, events, [*sources, *memories], principal, kept)
