@@ -42,7 +42,8 @@ class _Conversation:
     def surround(self, event: ItemState) -> Surroundings:
         has_lapsed = event.valid_from - self.last_time >= ROLE_PLAY_PAUSE and not self.began_with_role_play
         is_ended = has_lapsed and self.surroundings.role_play is Duration.ROLE_PLAY
-        return replace(self.surroundings, role_play=Duration.ROLE_PLAY_END) if is_ended else self.surroundings
+        role_play = Duration.ROLE_PLAY_END if is_ended else self.surroundings.role_play
+        return replace(self.surroundings, role_play=role_play, author=str(event.properties.get("author") or ""))
 
     def add(self, event: ItemState, annotation: Annotation | None) -> "_Conversation":
         text, is_by_person, before = _read_context(event), is_from_person(event), self.surroundings

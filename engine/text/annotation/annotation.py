@@ -11,7 +11,7 @@ from enum import StrEnum, auto
 from engine.text.labels.labels import Act
 
 LIKELY = 0.5
-_MIN_LASTING = 0.6
+_MIN_LASTING = 0.55
 """It is above `LIKELY`, since a wrong instruction would be in every prompt."""
 _MIN_PERSONAL = 0.3
 """It is below `LIKELY`, since whatever is derived from a sentence needs further evidence, such as a parsed fact."""

@@ -6,6 +6,7 @@ Each token has the number of its `Segment`. A long message needs several windows
 since these usually say what the rest is.
 """
 
+import re
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from enum import IntEnum
@@ -30,12 +31,13 @@ class Segment(IntEnum):
 @dataclass(frozen=True, slots=True)
 class Surroundings:
     """What came before a message: the first message of a person in its conversation, the turn just before it, and
-    whether a role play goes on or has ended."""
+    whether a role play goes on or has ended. `author` is the name of the message's writer, if it has one."""
 
     opening: str = ""
     previous: str = ""
     is_previous_by_person: bool = False
     role_play: Duration | None = None
+    author: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,6 +56,9 @@ def split_windows(
     """Yield windows that label each of these sentences once, in order. `tokenize` returns the tokens of a text between
     its marks of start and end."""
     sentences, previous_end = [], 0
+    if surroundings.author:  # The model doesn't know the name, and would take "[Ann]: …" for a pasted transcript.
+        label = rf"\A\W{{0,3}}{re.escape(surroundings.author)}\W{{0,3}}:"
+        text = re.sub(label, lambda match: " " * len(match[0]), text, flags=re.IGNORECASE)
     for start, end in spans:
         mark = _LINE_MARK if "\n" in text[previous_end:start] else _SENTENCE_MARK
         sentences.append([mark, *tokenize(text[start:end])[1:-1][:_SENTENCE_TOKENS]])
