@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from engine.text.annotation import Attribution, Duration
+from engine.text.annotation import Attribution, Duration, MarkedSpan, SpanKind
 from engine.text.labels.labels import COLUMNS, LASTING, TASKS, Act, Ask
 
 CORPUS = Path(__file__).parent / "corpus"
@@ -20,8 +20,7 @@ QUOTED = "quoted"
 _SPEAKERS, _CONTINUATIONS = ("U", "A", "N"), ("+", "/")
 _CONTEXT_LABELS = frozenset({QUOTED, *Attribution, *Duration})
 _PERSONAL = (Attribution.SELF, Attribution.OTHER, *LASTING, *TASKS, Act.AMOUNT, Act.EVENT)
-_SPAN_KINDS = "add finish move cancel time paid received refund measured target purpose forget".split()
-_SPAN = re.compile(rf"⟦(?:{'|'.join(_SPAN_KINDS)}) ([^⟦⟧]+)⟧")
+_SPAN = re.compile(rf"⟦({'|'.join(SpanKind)}) ([^⟦⟧]+)⟧")
 _HELD_OUT_EVERY = 7
 
 
@@ -36,6 +35,7 @@ class LabelledSentence:
     context_labels: frozenset[str] = frozenset()
     mark: str = "U"
     speaker: str = "U"
+    spans: tuple[MarkedSpan, ...] = ()
 
     @property
     def is_held_out(self) -> bool:
@@ -86,12 +86,22 @@ def read_sentences(path: Path) -> Iterator[LabelledSentence]:
                 raise ValueError(f"{path}:{number}: expected U, A, N, + or /, then the labels, `|` and a sentence")
             if unknown := set(labels) - _CONTEXT_LABELS - {*COLUMNS}:
                 raise ValueError(f"{path}:{number}: `{min(unknown)}` is none of the labels in {CORPUS / 'README.md'}")
-            if not {"⟦", "⟧"}.isdisjoint(text := _SPAN.sub(r"\1", text)):
-                raise ValueError(f"{path}:{number}: expected ⟦KIND words⟧, with one of {', '.join(_SPAN_KINDS)}")
+            text, spans = _read_spans(text.strip())
+            if not {"⟦", "⟧"}.isdisjoint(text):
+                raise ValueError(f"{path}:{number}: expected ⟦KIND words⟧, with one of {', '.join(SpanKind)}")
             speaker, names = mark if mark in _SPEAKERS else speaker, frozenset(labels)
             yield LabelledSentence(
-                text.strip(), names - _CONTEXT_LABELS, conversation, names & _CONTEXT_LABELS, mark, speaker
+                text, names - _CONTEXT_LABELS, conversation, names & _CONTEXT_LABELS, mark, speaker, spans
             )
+
+
+def _read_spans(text: str) -> tuple[str, tuple[MarkedSpan, ...]]:
+    """Return a sentence without its marks, and the spans."""
+    spans = []
+    while match := _SPAN.search(text):
+        spans.append(MarkedSpan(SpanKind(match[1]), match.start(), match.start() + len(match[2])))
+        text = text[: match.start()] + match[2] + text[match.end() :]
+    return text, tuple(spans)
 
 
 def digest_sentences(sentences: Sequence[LabelledSentence]) -> bytes:
@@ -100,6 +110,6 @@ def digest_sentences(sentences: Sequence[LabelledSentence]) -> bytes:
 
 
 def digest_conversations(sentences: Sequence[LabelledSentence]) -> bytes:
-    """Return a digest that also covers the speakers, and the labels that depend on the conversation."""
-    rest = [(each.mark, each.conversation, sorted(each.context_labels)) for each in sentences]
+    """Return a digest that also covers the speakers, the spans, and the labels that depend on the conversation."""
+    rest = [(each.mark, each.conversation, sorted(each.context_labels), each.spans) for each in sentences]
     return hashlib.sha256(digest_sentences(sentences) + repr(rest).encode()).digest()

@@ -20,26 +20,34 @@ from torch.nn import functional
 from engine.embedding.adapted_minilm import open_reader
 from engine.embedding.minilm import Tokenize, load_tokenizer
 from engine.embedding.minilm_models import VOCABULARY
-from engine.text.annotation import Reader, Surroundings
-from engine.text.annotation.reader import INDEPENDENT_OUTPUTS, OUTPUTS, WEIGHTS_FILE, convert_logits, select_sentences
+from engine.text.annotation import Reader, SpanKind, Surroundings
+from engine.text.annotation.reader import (
+    INDEPENDENT_OUTPUTS,
+    OUTPUT_NAMES,
+    OUTPUTS,
+    WEIGHTS_FILE,
+    convert_logits,
+    convert_word_logits,
+    select_sentences,
+)
 from engine.text.annotation.windows import split_windows
-from engine.text.labels.labels import Ask, Style, Subject
+from engine.text.labels.labels import Act, Ask, Style, Subject
 from server.config.settings import Settings
 from training.labelled_sentences import READER_FOLDERS, LabelledSentence, digest_conversations, read_folder
 from training.reader_examples import Example, create_examples
-from training.reader_network import Network
+from training.reader_network import NEW_WEIGHTS, Network
 from training.reader_splicing import splice
 
 SEED = 1
-_EPOCHS, _BATCH_TOKENS = 4, 768
+_EPOCHS, _BATCH_TOKENS = 3, 768
 _LEARNING_RATE, _NEW_LEARNING_RATE, _WARM_UP, _DROPOUT = 2e-4, 3e-3, 0.05, 0.1
 _CONTEXT_SHARE, _OLDER_CONTEXT_SHARE = 0.97, 0.3
 """Shares of the messages that are seen with their surroundings. Outside of `work`, few labels depend on them."""
-_ATTRIBUTION_WEIGHT, _MINOR_WEIGHT = 1.5, 0.4
+_ATTRIBUTION_WEIGHT, _WORD_WEIGHT, _MINOR_WEIGHT = 1.5, 0.5, 0.4
 _LABEL_WEIGHTS = torch.tensor([_MINOR_WEIGHT if isinstance(it, Subject | Ask) else 1 for it in INDEPENDENT_OUTPUTS])
 _COMPRESSIONS = (0.6, 0.75, 0.85, 0.93)
 """Shares of the steps after which the weights are cut to their low rank, so that the rest can make up for the loss."""
-_LAST_RATE, _HARD_REPEATS, _LAST_OLDER_EVERY = 0.5, 4, 6
+_LAST_RATE, _HARD_REPEATS, _LAST_OLDER_SHARE, _LAST_INSTRUCTION_SHARE = 0.7, 4, 0.5, 0.35
 _TOLERANCE = 0.001
 _TEST_MESSAGE = "Let's play a game, I'll be a pirate.\nI live on a ship. " + "My parrot is allergic to nuts. " * 20
 
@@ -47,15 +55,15 @@ _TEST_MESSAGE = "Let's play a game, I'll be a pirate.\nI live on a ship. " + "My
 def plan_batches(
     work: Sequence[LabelledSentence], older: Sequence[LabelledSentence], tokenize: Tokenize
 ) -> list[list[Example]]:
-    """Return the batches of all epochs. Each has windows of about the same length. An epoch has all of `work`, and
-    half of the other files, which are larger and less like real use."""
+    """Return the batches of all epochs. Each has windows of about the same length. An epoch has all of `work`. Of
+    the other files, which are larger and less like real use, it has the messages with spans and a part of the rest."""
     random, batches = Random(SEED), []
     others = list(create_examples(older, tokenize, random, has_attributions=False, context_share=_OLDER_CONTEXT_SHARE))
     random.shuffle(others)
     for number in range(_EPOCHS):
         spliced = list(splice(work, older, random))
         examples = list(create_examples(spliced, tokenize, random, has_attributions=True, context_share=_CONTEXT_SHARE))
-        examples += others[number % 2 :: 2]
+        examples += (each for index, each in enumerate(others) if each.has_spans or index % _EPOCHS == number)
         random.shuffle(examples)
         epoch = list(_split_batches(examples))
         random.shuffle(epoch)
@@ -67,11 +75,13 @@ def plan_last_batches(
     hard: Sequence[LabelledSentence], work: Sequence[LabelledSentence], older: Sequence[LabelledSentence],
     tokenize: Tokenize,
 ) -> list[list[Example]]:  # fmt: skip
-    """Return the batches of the last phase. It has the hard cases several times, and little of the other files, whose
-    instructions are more often meant to last than those of real use."""
+    """Return the batches of the last phase. It has the hard cases several times. Of the other files it has half, but
+    fewer instructions: these are more often meant to last than those of real use."""
     random = Random(SEED)
     others = list(create_examples(older, tokenize, random, has_attributions=False, context_share=_OLDER_CONTEXT_SHARE))
-    examples = random.sample(others, len(others) // _LAST_OLDER_EVERY)
+    instruction = INDEPENDENT_OUTPUTS.index(Act.INSTRUCTION)
+    shares = (_LAST_INSTRUCTION_SHARE if it.labels[:, instruction].any() else _LAST_OLDER_SHARE for it in others)
+    examples = [each for each, share in zip(others, shares, strict=True) if random.random() < share]
     for sentences in (list(splice(work, (), random)), *[hard] * _HARD_REPEATS):
         examples += create_examples(sentences, tokenize, random, has_attributions=True, context_share=_CONTEXT_SHARE)
     random.shuffle(examples)
@@ -93,8 +103,8 @@ def _split_batches(examples: Sequence[Example]) -> Iterator[list[Example]]:
 def fit(network: Network, batches: Sequence[Sequence[Example]], rate: float = 1) -> dict[str, NDArray[np.float16]]:
     """Train on these batches with this multiple of the learning rates. Return the arrays of the result."""
     torch.manual_seed(SEED)
-    new = [weight for name, weight in network.weights.items() if name.startswith(("head", "segments"))]
-    published = [weight for name, weight in network.weights.items() if not name.startswith(("head", "segments"))]
+    new = [weight for name, weight in network.weights.items() if name.startswith(NEW_WEIGHTS)]
+    published = [weight for name, weight in network.weights.items() if not name.startswith(NEW_WEIGHTS)]
     groups = [{"params": published, "lr": _LEARNING_RATE}, {"params": new, "lr": _NEW_LEARNING_RATE}]
     # Weight decay would move all weights, which no difference of low rank could store.
     optimizer = torch.optim.AdamW(groups, weight_decay=0, fused=True)
@@ -118,48 +128,67 @@ def fit(network: Network, batches: Sequence[Sequence[Example]], rate: float = 1)
 
 
 def _sum_losses(network: Network, batch: Sequence[Example]) -> torch.Tensor:
-    logits = network.compute_logits([each.window for each in batch], _DROPOUT)
-    labels, is_known, classes = map(torch.from_numpy, _stack_targets(batch))
+    logits, word_logits = network.compute_logits([each.window for each in batch], _DROPOUT)
+    labels, is_known, classes, word_classes = map(torch.from_numpy, _stack_targets(batch))
     independent, attributions = logits[:, : len(INDEPENDENT_OUTPUTS)], logits[:, len(INDEPENDENT_OUTPUTS) :]
     losses = functional.binary_cross_entropy_with_logits(independent, labels.float(), reduction="none")
-    shares = functional.pad(attributions, (0, 1)).log_softmax(1)
-    possible = shares.masked_fill(~classes, -torch.inf).logsumexp(1)
-    return (losses * is_known * _LABEL_WEIGHTS).sum() - _ATTRIBUTION_WEIGHT * possible.sum()
+    return (
+        (losses * is_known * _LABEL_WEIGHTS).sum()
+        + _ATTRIBUTION_WEIGHT * _sum_cross_entropy(functional.pad(attributions, (0, 1)), classes)
+        + _WORD_WEIGHT * _sum_cross_entropy(word_logits, word_classes)
+    )
+
+
+def _sum_cross_entropy(logits: torch.Tensor, is_possible: torch.Tensor) -> torch.Tensor:
+    """Return the loss for rows in which any of several classes may be right."""
+    return -logits.log_softmax(1).masked_fill(~is_possible, -torch.inf).logsumexp(1).sum()
 
 
 def _stack_targets(examples: Sequence[Example]) -> list[NDArray[np.bool_]]:
-    return [np.concatenate([getattr(it, name) for it in examples]) for name in ("labels", "is_known", "classes")]
+    names = "labels", "is_known", "classes", "word_classes"
+    return [np.concatenate([getattr(it, name) for it in examples]) for name in names]
 
 
 def format_report(title: str, network: Network, examples: Sequence[Example]) -> str:
     batches = list(_split_batches(examples))
     with torch.no_grad():
-        logits = np.concatenate([network.compute_logits([it.window for it in each]).numpy() for each in batches])
-    labels, is_known, classes = _stack_targets([example for batch in batches for example in batch])
+        results = [network.compute_logits([it.window for it in each]) for each in batches]
+    logits, word_logits = (torch.cat(each).numpy() for each in zip(*results, strict=True))
+    labels, is_known, classes, word_classes = _stack_targets([example for batch in batches for example in batch])
     truth, is_found = np.hstack([labels, classes[:, :-1]]), convert_logits(logits) >= 0.5
     is_known = np.hstack([is_known, np.repeat(classes.sum(axis=1, keepdims=True) == 1, classes.shape[1] - 1, axis=1)])
-    lines = [f"{title}, {len(truth):,} sentences", f"{'':16} precision recall    F1 sentences"]
+    lines = [f"{title}, {len(truth):,} sentences", f"{'':16} precision recall    F1     cases"]
     groups: dict[str, list[int]] = {}
     for column, label in enumerate(OUTPUTS):
         groups.setdefault(type(label).__name__ if isinstance(label, Subject | Ask | Style) else label, []).append(
             column
         )
     for name, columns in groups.items():
-        true, found = (truth & is_known)[:, columns], (is_found & is_known)[:, columns]
-        if count := int(true.sum()):
-            right = int((true & found).sum())
-            precision, f1 = right / max(1, found.sum()), 2 * right / (count + found.sum())
-            lines.append(f"{name:16} {precision:9.2f} {right / count:6.2f} {f1:5.2f} {count:9}")
+        lines += _format_row(name, (truth & is_known)[:, columns], (is_found & is_known)[:, columns])
+    is_sure = word_classes.sum(axis=1) == 1
+    for column, kind in enumerate(SpanKind):
+        lines += _format_row(f"words: {kind}", word_classes[is_sure, column], word_logits[is_sure].argmax(1) == column)
     return "\n".join(lines) + "\n"
+
+
+def _format_row(name: str, true: NDArray[np.bool_], found: NDArray[np.bool_]) -> Iterator[str]:
+    if count := int(true.sum()):
+        right = int((true & found).sum())
+        precision, f1 = right / max(1, found.sum()), 2 * right / (count + found.sum())
+        yield f"{name:16} {precision:9.2f} {right / count:6.2f} {f1:5.2f} {count:9}"
 
 
 def measure_deviation(network: Network, reader: Reader, tokenize: Tokenize) -> float:
     """Return the largest difference between a probability of the reader and that of the network."""
     surroundings, spans = Surroundings("Hello!", "What shall we do?"), select_sentences(_TEST_MESSAGE)
-    windows = list(split_windows(_TEST_MESSAGE, spans, surroundings, tokenize))
-    with torch.no_grad():
-        expected = convert_logits(network.compute_logits(windows).numpy())
-    return float(np.abs(np.concatenate([reader.predict(each) for each in windows]) - expected).max())
+    deviations = []
+    for window in split_windows(_TEST_MESSAGE, spans, surroundings, tokenize):
+        with torch.no_grad():
+            logits, word_logits = (each.numpy() for each in network.compute_logits([window]))
+        labels, classes = reader.predict(window)
+        firsts = [token for words in window.words for token in words]
+        deviations += [labels - convert_logits(logits), classes[firsts] - convert_word_logits(word_logits)]
+    return float(np.max([np.abs(each).max() for each in deviations]))
 
 
 def main() -> None:
@@ -181,7 +210,7 @@ def main() -> None:
     trained = [[each for each in folder if not each.is_held_out] for folder in folders]
     fit(network, plan_batches(trained[1], trained[2], tokenize)[: options.steps])
     arrays = fit(network, plan_last_batches(trained[0], trained[1], trained[2], tokenize)[: options.steps], _LAST_RATE)
-    names = np.frombuffer("\n".join(OUTPUTS).encode(), np.uint8)
+    names = np.frombuffer(OUTPUT_NAMES.encode(), np.uint8)
     corpus = np.frombuffer(digest_conversations([*hard, *work, *older]), np.uint8)
     np.savez_compressed(options.output, allow_pickle=False, outputs=names, corpus=corpus, **arrays)
     for title, sentences in () if options.steps else (("work", work), ("hard", hard), ("other files", older)):

@@ -4,7 +4,7 @@ Only the folder `work` has attributions. For the other files, the labels narrow 
 about the writer, and one with `quoted` is material or fiction. What isn't known doesn't count in the loss.
 """
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass, replace
 from itertools import groupby
 from random import Random
@@ -12,9 +12,10 @@ from random import Random
 import numpy as np
 from numpy.typing import NDArray
 
-from engine.text.annotation import Attribution, Duration, Surroundings
+from engine.text.annotation import Attribution, Duration, SpanKind, Surroundings
 from engine.text.annotation.annotation import follow_role_play
 from engine.text.annotation.reader import INDEPENDENT_OUTPUTS, is_english, select_sentences
+from engine.text.annotation.spans import WORD_CLASSES
 from engine.text.annotation.windows import WINDOW_TOKENS, Window, split_windows
 from engine.text.labels.labels import Act, Subject
 from engine.text.passages import Span
@@ -39,13 +40,18 @@ _UNANNOUNCED_SHARE = 0.1
 @dataclass(frozen=True, slots=True)
 class Example:
     """A window. For each of its sentences, `labels` and `is_known` have a row of `INDEPENDENT_OUTPUTS`, and `classes`
-    marks those of `CLASSES` that may be right."""
+    marks those of `CLASSES` that may be right. `word_classes` does the same for each word and the `WORD_CLASSES`."""
 
     window: Window
     texts: Sequence[str]
     labels: NDArray[np.bool_]
     is_known: NDArray[np.bool_]
     classes: NDArray[np.bool_]
+    word_classes: NDArray[np.bool_]
+
+    @property
+    def has_spans(self) -> bool:
+        return not self.word_classes[:, WORD_CLASSES.index(None)].all()
 
 
 @dataclass(frozen=True, slots=True)
@@ -80,7 +86,13 @@ def create_examples(
                     own = [next(remaining) for _ in window.sentences]
                     targets = [_read_target(message, span, has_attributions, is_announced) for span in own]
                     texts = [message.text[start:end] for start, end in own]
-                    yield Example(window, texts, *map(np.array, zip(*targets, strict=True)))
+                    labels, is_known, classes = map(np.array, zip(*targets, strict=True))
+                    words = (
+                        (start + first, start + last)
+                        for (start, _), each in zip(own, window.words, strict=True)
+                        for first, last in each.values()
+                    )
+                    yield Example(window, texts, labels, is_known, classes, _read_word_classes(message, words))
             # A short answer has its labels only after its question.
             if has_replies or message.speaker != "A" or message.text.endswith("?"):
                 surroundings = _advance(surroundings, message)
@@ -142,6 +154,17 @@ def _read_target(
         is_known &= ~_ROLE_PLAY if is_announced else True
     labels = np.array([each in names for each in INDEPENDENT_OUTPUTS])
     return labels, is_known, np.array([each in classes for each in CLASSES])
+
+
+def _read_word_classes(message: _Message, words: Iterable[Span]) -> NDArray[np.bool_]:
+    """Return the rows of `Example.word_classes`. Most events weren't searched for spans, and may finish a chore."""
+    rows = []
+    for start, end in words:
+        offset, line = next((first, each) for (first, _), each in reversed(message.lines) if first <= start)
+        kind = next((it.kind for it in line.spans if offset + it.start < end and start < offset + it.end), None)
+        is_open = Act.EVENT in line.labels and not line.spans and not _is_unasserted(line)
+        rows.append([each is kind or (is_open and each is SpanKind.FINISH) for each in WORD_CLASSES])
+    return np.array(rows, np.bool_).reshape(-1, len(WORD_CLASSES))
 
 
 def _narrow_classes(labels: frozenset[str], is_announced: bool) -> set[Attribution | None]:

@@ -13,16 +13,19 @@ from torch.nn import functional
 from engine.embedding.minilm_models import ENGLISH, WEIGHTS
 from engine.embedding.minilm_onnx import HEADS, WIDTH, Adapter
 from engine.text.annotation.reader import INDEPENDENT_OUTPUTS, OUTPUTS
+from engine.text.annotation.spans import WORD_CLASSES
 from engine.text.annotation.windows import Segment, Window
 
 RANK = 40
+NEW_WEIGHTS = ("segments", "head", "tagger")
+"""The beginnings of the names that the published model lacks."""
 _FROZEN = ("embeddings.word_embeddings.weight", "embeddings.position_embeddings.weight")
 _FIRST_BIAS = -4.0
 """Most labels are rare."""
 
 
 class Network:
-    """`weights` has the published names, and `segments`, `head.weight` and `head.bias`."""
+    """`weights` has the published names, and the `NEW_WEIGHTS`."""
 
     def __init__(self, directory: Path) -> None:
         self._published = load_file(directory / WEIGHTS)
@@ -33,11 +36,13 @@ class Network:
         self.weights["head.weight"] = 0.01 * torch.randn(len(OUTPUTS), WIDTH)
         self.weights["head.bias"] = torch.zeros(len(OUTPUTS))
         self.weights["head.bias"][: len(INDEPENDENT_OUTPUTS)] = _FIRST_BIAS
+        self.weights["tagger.weight"] = 0.01 * torch.randn(len(WORD_CLASSES), WIDTH)
+        self.weights["tagger.bias"] = torch.tensor([_FIRST_BIAS if each else 0 for each in WORD_CLASSES])
         for weight in self.weights.values():
             weight.requires_grad_()
 
-    def compute_logits(self, windows: Sequence[Window], dropout: float = 0) -> Tensor:
-        """Return the logits of all sentences of these windows, in the shape (sentences, `OUTPUTS`)."""
+    def compute_logits(self, windows: Sequence[Window], dropout: float = 0) -> tuple[Tensor, Tensor]:
+        """Return the logits for these windows, in the shapes (sentences, `OUTPUTS`) and (words, `WORD_CLASSES`)."""
         length = max(len(each.tokens) for each in windows)
         tokens = torch.tensor([[*each.tokens, *[0] * (length - len(each.tokens))] for each in windows])
         segments = torch.tensor([[*each.segments, *[0] * (length - len(each.tokens))] for each in windows])
@@ -54,7 +59,10 @@ class Network:
         shares = torch.zeros(len(spans), len(windows) * length)
         for row, (start, end) in enumerate(spans):
             shares[row, start:end] = 1 / (end - start)
-        return self._linear(functional.dropout(shares @ rows.flatten(0, 1), dropout), "head")
+        firsts = [row * length + token for row, it in enumerate(windows) for each in it.words for token in each]
+        rows = rows.flatten(0, 1)
+        means, starts = functional.dropout(shares @ rows, dropout), functional.dropout(rows[firsts], dropout)
+        return self._linear(means, "head"), self._linear(starts, "tagger")
 
     def compress(self) -> dict[str, NDArray[np.float16]]:
         """Return the arrays of an `Adapter`, and continue with the weights that they stand for."""

@@ -10,6 +10,7 @@ from there. docs/reference/reader.md describes the labels and the stored form.
 from engine.text.annotation.annotation import Annotation, Attribution, Duration, SentenceAnnotation
 from engine.text.annotation.estimate import estimate_annotation
 from engine.text.annotation.reader import Reader
+from engine.text.annotation.spans import MarkedSpan, SpanKind
 from engine.text.annotation.stored import format_annotation, keep_annotation, read_annotation
 from engine.text.annotation.windows import Surroundings
 from memql.catalog.catalog import ANNOTATION_PROPERTY
@@ -19,8 +20,10 @@ __all__ = [
     "Annotation",
     "Attribution",
     "Duration",
+    "MarkedSpan",
     "Reader",
     "SentenceAnnotation",
+    "SpanKind",
     "Surroundings",
     "estimate_annotation",
     "format_annotation",

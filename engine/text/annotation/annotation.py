@@ -8,6 +8,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from enum import StrEnum, auto
 
+from engine.text.annotation.spans import MarkedSpan
 from engine.text.labels.labels import Act
 
 LIKELY = 0.5
@@ -50,11 +51,13 @@ def follow_role_play(state: Duration | None, *, begins: bool, ends: bool) -> Dur
 
 @dataclass(frozen=True, slots=True)
 class SentenceAnnotation:
-    """The probabilities of the labels for the characters from `start` to `end`. A label that is missing has 0."""
+    """The probabilities of the labels for the characters from `start` to `end`. A label that is missing has 0.
+    `spans` is None if nothing has looked for any."""
 
     start: int
     end: int
     probabilities: Mapping[str, float]
+    spans: Sequence[MarkedSpan] | None = None
 
     def __getitem__(self, label: str) -> float:
         return self.probabilities.get(label, 0)
@@ -96,6 +99,11 @@ class Annotation:
     producer: str
     sentences: Sequence[SentenceAnnotation]
     role_play: Duration | None = None
+
+    @property
+    def has_spans(self) -> bool:
+        """Whether its producer has looked for spans."""
+        return all(each.spans is not None for each in self.sentences)
 
     def find(self, character: int) -> SentenceAnnotation | None:
         """Return the annotation that covers a character; None if there is none, as for a corrected sentence."""

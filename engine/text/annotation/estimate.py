@@ -20,3 +20,8 @@ def estimate_annotation(text: str, span: Span, labels: Labels, *, is_note: bool 
         estimates[1] = 1
     pairs = zip((*LABELS, *ESTIMATED_LABELS), labels.probabilities.tolist() + estimates, strict=True)
     return SentenceAnnotation(*span, {label: probability for label, probability in pairs if probability >= _MIN_KEPT})
+
+
+def estimate_lasting(text: str) -> float:
+    """Return the probability that a sentence is a lasting instruction, by its words alone."""
+    return float(load_classifier(ESTIMATE_WEIGHTS, ESTIMATED_LABELS).predict(text)[0])

@@ -1,8 +1,8 @@
 """The trained reader: MiniLM, fine-tuned to label the sentences of an English message in their surroundings.
 
-`reader.npz` has only what training has changed. Format 1 is NumPy's `npz` with the arrays of an `Adapter`, the linear
-layer `head.weight` and `head.bias` on the mean of a sentence's tokens, the names of its `outputs`, and the SHA-256 of
-the `corpus`. No stored format depends on it, so a release may replace it.
+`reader.npz` has only what training has changed. It is NumPy's `npz` with the arrays of an `Adapter`, the linear layers
+`head` on the mean of a sentence's tokens and `tagger` on the first token of each word, the names of the `outputs` of
+both, and the SHA-256 of the `corpus`. No stored format depends on it, so a release may replace it.
 """
 
 import hashlib
@@ -28,8 +28,11 @@ from engine.text.annotation.annotation import (
     SentenceAnnotation,
     follow_role_play,
 )
+from engine.text.annotation.estimate import estimate_lasting
+from engine.text.annotation.spans import SpanKind, decode_spans
 from engine.text.annotation.windows import Surroundings, Window, split_windows
-from engine.text.labels.labels import LABELS
+from engine.text.labels.classifier import load_word_classifier
+from engine.text.labels.labels import COLUMNS, LABELS, Act
 from engine.text.languages.detection import find_language
 from engine.text.machine_text import blank_machine_text
 from engine.text.passages import Span
@@ -43,8 +46,12 @@ WEIGHTS_FILE = Path(__file__).with_name("reader.npz")
 INDEPENDENT_OUTPUTS = (*LABELS, *Duration)
 OUTPUTS = (*INDEPENDENT_OUTPUTS, *Attribution)
 """The attributions exclude each other, and share their probability with "none", whose logit is 0."""
+OUTPUT_NAMES = " ".join((*OUTPUTS, *SpanKind))
 MAX_HEAD_SENTENCES, MAX_TAIL_SENTENCES = 200, 40
 """Sentences that are read at the start and at the end of a message. Whatever is between them counts as material."""
+_SELF, _LASTING, _MIN_MIXED = OUTPUTS.index(Attribution.SELF), OUTPUTS.index(Duration.LASTING), 0.3
+_MIXED_COLUMNS, _WORDS_SHARE = [COLUMNS[Act.HEALTH], COLUMNS[Act.ABOUT]], 0.55
+"""The share is too small for words alone to put a sentence into every prompt."""
 _MIN_STORED = 0.05
 _WINDOWS_PER_TURN = 8
 _MATERIAL = {Attribution.MATERIAL.value: 1.0}
@@ -69,9 +76,11 @@ LoadEncoder: TypeAlias = Callable[[Mapping[str, NDArray[np.float32]], str], Enco
 @dataclass(frozen=True, slots=True)
 class _Model:
     encoder: Encoder
-    weight: NDArray[np.float32]
-    bias: NDArray[np.float32]
+    layers: Mapping[str, NDArray[np.float32]]
     producer: str
+
+    def apply(self, layer: str, rows: NDArray[np.float32]) -> NDArray[np.float32]:
+        return rows @ self.layers[f"{layer}.weight"].T + self.layers[f"{layer}.bias"]
 
 
 class Reader:
@@ -90,13 +99,19 @@ class Reader:
         """Do the same as `read`, with a turn for each few windows of a long message."""
         if not is_english(text, surroundings) or isinstance(model := self._load(), Refusal):
             return None
-        spans, rows = select_sentences(text), list[NDArray[np.float32]]()
+        spans, results = select_sentences(text), list[SentenceAnnotation]()
         for number, window in enumerate(split_windows(text, spans, surroundings, model.encoder.tokenize), 1):
             if number % _WINDOWS_PER_TURN == 0:
                 yield
-            rows.extend(self.predict(window))
-        labelled = dict(zip(spans, map(_name_probabilities, rows), strict=True))
-        sentences = [SentenceAnnotation(*span, labelled.get(span, _MATERIAL)) for span in find_sentences(text)]
+            labels, classes = self.predict(window)
+            for row, words in zip(labels, window.words, strict=True):
+                marked = tuple(decode_spans([*words.values()], classes[[*words]]))
+                start, end = spans[len(results)]
+                results.append(
+                    SentenceAnnotation(start, end, _name_probabilities(_add_words(row, text[start:end])), marked)
+                )
+        read = dict(zip(spans, results, strict=True))
+        sentences = [read.get(span) or SentenceAnnotation(*span, _MATERIAL, ()) for span in find_sentences(text)]
         state = surroundings.role_play
         for each in sentences:
             begins, ends = each[Duration.ROLE_PLAY] >= LIKELY, each[Duration.ROLE_PLAY_END] >= LIKELY
@@ -107,13 +122,13 @@ class Reader:
         """Load the model if it isn't loaded yet. Return why that failed, or None."""
         return model if isinstance(model := self._load(), Refusal) else None
 
-    def predict(self, window: Window) -> NDArray[np.float32]:
-        """Return the probabilities for a window, in the shape (sentences, `OUTPUTS`). Raise `RefusedError` if MiniLM
-        can't be loaded or fails."""
+    def predict(self, window: Window) -> tuple[NDArray[np.float32], NDArray[np.float32]]:
+        """Return the probabilities for a window, in the shapes (sentences, `OUTPUTS`) and (tokens, `WORD_CLASSES`).
+        Raise `RefusedError` if MiniLM can't be loaded or fails."""
         model = unwrap(self._load())
         tokens = unwrap(model.encoder.encode(window.tokens, window.segments))
         means = np.array([tokens[start:end].mean(axis=0) for start, end in window.sentences])
-        return convert_logits(means @ model.weight.T + model.bias)
+        return convert_logits(model.apply("head", means)), convert_word_logits(model.apply("tagger", tokens))
 
     def _load(self) -> _Model | Refusal:
         with self._lock:
@@ -143,16 +158,36 @@ def convert_logits(logits: NDArray[np.float32]) -> NDArray[np.float32]:
     return np.hstack([independent / (1 + independent), attributions / (1 + attributions.sum(axis=1, keepdims=True))])
 
 
+def convert_word_logits(logits: NDArray[np.float32]) -> NDArray[np.float32]:
+    """Return the probabilities for logits of the shape (words, `WORD_CLASSES`)."""
+    powers = np.exp(logits - logits.max(axis=1, keepdims=True))
+    probabilities: NDArray[np.float32] = powers / powers.sum(axis=1, keepdims=True)
+    return probabilities
+
+
 def _load_model(load_encoder: LoadEncoder, weights: Path) -> _Model | Refusal:
     content = weights.read_bytes()
     digest = hashlib.sha256(content).hexdigest()
     with np.load(io.BytesIO(content)) as file:
-        assert file["outputs"].tobytes().decode().split() == list(OUTPUTS), "the reader was trained for other labels"
+        assert file["outputs"].tobytes().decode() == OUTPUT_NAMES, "the reader was trained for other labels"
         arrays = {name: file[name].astype(np.float32) for name in file.files}
     encoder = load_encoder(arrays, digest)
     if isinstance(encoder, Refusal):
         return encoder
-    return _Model(encoder, arrays["head.weight"], arrays["head.bias"], f"reader-{digest[:8]}")
+    layers = {name: array for name, array in arrays.items() if name.startswith(("head.", "tagger."))}
+    return _Model(encoder, layers, f"reader-{digest[:8]}")
+
+
+def _add_words(row: NDArray[np.float32], sentence: str) -> NDArray[np.float32]:
+    """Return the probabilities with those of the linear classifiers mixed in. These know more names of conditions and
+    jobs, and err on other instructions, but can't tell whose a sentence is."""
+    mixed = row.copy()
+    if row[_SELF] >= _MIN_MIXED:
+        words = load_word_classifier().classify(sentence).probabilities[_MIXED_COLUMNS]
+        mixed[_MIXED_COLUMNS] += _WORDS_SHARE * np.maximum(0, words - row[_MIXED_COLUMNS])
+    if row[_LASTING] >= _MIN_MIXED:
+        mixed[_LASTING] = min(row[_LASTING], (row[_LASTING] + estimate_lasting(sentence)) / 2)
+    return mixed
 
 
 def _name_probabilities(row: NDArray[np.float32]) -> dict[str, float]:
@@ -168,4 +203,4 @@ def _join_unasserted(sentences: Sequence[SentenceAnnotation]) -> Iterator[Senten
             yield from run
         else:
             probability = min(each[Attribution.MATERIAL] + each[Attribution.FICTION] for each in run)
-            yield SentenceAnnotation(run[0].start, run[-1].end, {source.value: min(round(probability, 2), 1)})
+            yield SentenceAnnotation(run[0].start, run[-1].end, {source.value: min(round(probability, 2), 1)}, ())

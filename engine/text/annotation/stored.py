@@ -1,9 +1,10 @@
-"""Store an annotation in a property of the memory whose text it describes. Format 1 is one line:
+"""Store an annotation in a property of the memory whose text it describes. Format 2 is one line:
 
-    1;reader-3f2a9c1e;5d0c11aa;roleplay;0-17 roleplay:98 @games:41;18-52 fiction:99
+    2;reader-3f2a9c1e;5d0c11aa;roleplay_end;0-5 roleplay_end:98;6-28 todo:97 self:99 add=13-21:96
 
 Its fields are the format, the producer, the CRC-32 of the text, the state of a role play, and then the
-sentences, each with its characters and the percentages of its labels.
+sentences, each with its characters and the percentages of its labels. Its spans follow, with their characters from the
+start of the sentence. Format 1 is the same for a message in which nothing has looked for spans.
 """
 
 import zlib
@@ -11,17 +12,19 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from engine.text.annotation.annotation import Annotation, Duration, SentenceAnnotation
+from engine.text.annotation.spans import MarkedSpan, SpanKind
 from engine.text.sentences import find_sentences
 from memql.catalog.catalog import ANNOTATION_PROPERTY
 from memql.types.values import Value
 
-_FORMAT = "1"
+_WITHOUT_SPANS, _WITH_SPANS = "1", "2"
 
 
 def format_annotation(annotation: Annotation, text: str) -> str:
     """Return the stored form of the annotation of a text."""
+    version = _WITH_SPANS if annotation.has_spans else _WITHOUT_SPANS
     state = annotation.role_play or ""
-    return ";".join([_FORMAT, annotation.producer, _digest(text), state, *map(_format_sentence, annotation.sentences)])
+    return ";".join([version, annotation.producer, _digest(text), state, *map(_format_sentence, annotation.sentences)])
 
 
 def read_annotation(properties: Mapping[str, Value]) -> Annotation | None:
@@ -32,9 +35,10 @@ def read_annotation(properties: Mapping[str, Value]) -> Annotation | None:
         return None
     try:
         version, producer, digest, state, *sentences = value.split(";")
-        if version != _FORMAT or digest != _digest(text):
+        if version not in (_WITHOUT_SPANS, _WITH_SPANS) or digest != _digest(text):
             return None
-        return Annotation(producer, [*map(_parse_sentence, sentences)], Duration(state) if state else None)
+        parsed = [_parse_sentence(each, has_spans=version == _WITH_SPANS) for each in sentences]
+        return Annotation(producer, parsed, Duration(state) if state else None)
     except ValueError:
         return None
 
@@ -58,14 +62,25 @@ def keep_annotation(before: Mapping[str, Value], after: Mapping[str, Value]) -> 
 
 def _format_sentence(sentence: SentenceAnnotation) -> str:
     labels = (f"{label}:{round(100 * probability)}" for label, probability in sentence.probabilities.items())
-    return " ".join([f"{sentence.start}-{sentence.end}", *labels])
+    spans = (f"{each.kind}={each.start}-{each.end}:{round(100 * each.probability)}" for each in sentence.spans or ())
+    return " ".join([f"{sentence.start}-{sentence.end}", *labels, *spans])
 
 
-def _parse_sentence(field: str) -> SentenceAnnotation:
-    span, *labels = field.split()
-    start, end = span.split("-")
-    percentages = (each.split(":") for each in labels)
-    return SentenceAnnotation(int(start), int(end), {label: int(number) / 100 for label, number in percentages})
+def _parse_sentence(field: str, *, has_spans: bool) -> SentenceAnnotation:
+    characters, *entries = field.split()
+    labels, spans = {}, []
+    for name, percentage in (each.split(":") for each in entries):
+        kind, _, place = name.partition("=")
+        if place:
+            spans.append(MarkedSpan(SpanKind(kind), *_parse_characters(place), int(percentage) / 100))
+        else:
+            labels[name] = int(percentage) / 100
+    return SentenceAnnotation(*_parse_characters(characters), labels, tuple(spans) if has_spans else None)
+
+
+def _parse_characters(field: str) -> tuple[int, int]:
+    start, end = field.split("-")
+    return int(start), int(end)
 
 
 def _digest(text: str) -> str:

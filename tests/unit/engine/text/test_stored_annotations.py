@@ -1,6 +1,8 @@
 """The stored form of annotations, the windows of long messages, and the reader's file."""
 
+import json
 import re
+from pathlib import Path
 
 import numpy as np
 import pytest
@@ -9,7 +11,9 @@ from engine.text.annotation import (
     ANNOTATION_PROPERTY,
     Annotation,
     Duration,
+    MarkedSpan,
     SentenceAnnotation,
+    SpanKind,
     Surroundings,
     format_annotation,
     keep_annotation,
@@ -22,6 +26,7 @@ from engine.text.annotation.reader import (
     WEIGHTS_FILE,
     select_sentences,
 )
+from engine.text.annotation.spans import WORD_CLASSES, decode_spans
 from engine.text.annotation.windows import Segment, split_windows
 from engine.text.sentences import find_sentences
 from training.labelled_sentences import CORPUS, READER_FOLDERS, digest_conversations, read_folder, read_sentences
@@ -36,9 +41,10 @@ ANNOTATION = Annotation(
     ],
     role_play=Duration.ROLE_PLAY,
 )
-FORMAT_1 = "1;reader-test;1c69c477;roleplay;0-12 health:97 @health:90 self:100;13-22;23-48 material:88"
-"""What release 0.5.0 stores. It must stay readable."""
-STORED = {"text": TEXT, ANNOTATION_PROPERTY: FORMAT_1}
+FIXTURES = Path(__file__).parents[3] / "releases"
+STORED, STORED_WITH_SPANS = (json.loads((FIXTURES / f"annotation-{number}.json").read_text()) for number in (1, 2))
+"""The properties of memories in each format. They must stay readable."""
+FORMAT_1 = STORED[ANNOTATION_PROPERTY]
 
 
 def test_format_1_is_written_and_read():
@@ -46,7 +52,28 @@ def test_format_1_is_written_and_read():
     assert read_annotation(STORED) == ANNOTATION
 
 
-@pytest.mark.parametrize("value", [None, 7, "", "mine", "2" + FORMAT_1[1:], FORMAT_1 + ";x", FORMAT_1 + " self:nan"])
+def test_format_2_has_spans_that_move_with_their_sentence():
+    spans = (MarkedSpan(SpanKind.ADD, 13, 21, 0.96),)
+    sentences = [SentenceAnnotation(0, 5, {}, ()), SentenceAnnotation(6, 28, {"todo": 0.97}, spans)]
+    annotation = Annotation("reader-test", sentences)
+    assert format_annotation(annotation, STORED_WITH_SPANS["text"]) == STORED_WITH_SPANS[ANNOTATION_PROPERTY]
+    assert read_annotation(STORED_WITH_SPANS) == annotation
+    corrected = keep_annotation(STORED_WITH_SPANS, STORED_WITH_SPANS | {"text": "Remind me to buy milk."})
+    assert read_annotation(corrected).sentences == [SentenceAnnotation(0, 22, {"todo": 0.97}, spans)]
+
+
+def test_doubt_about_what_becomes_of_a_chore_does_not_cut_it():
+    rows = [
+        {None: 0.9, SpanKind.FINISH: 0.1},
+        {None: 0.42, SpanKind.FINISH: 0.38, SpanKind.CANCEL: 0.2},
+        {SpanKind.FINISH: 0.45, SpanKind.CANCEL: 0.55},
+    ]
+    probabilities = np.array([[row.get(each, 0) for each in WORD_CLASSES] for row in rows], np.float32)
+    (span,) = decode_spans([(0, 1), (2, 5), (6, 9)], probabilities)
+    assert (span.kind, span.start, span.end) == (SpanKind.FINISH, 2, 9)
+
+
+@pytest.mark.parametrize("value", [None, 7, "", "mine", "3" + FORMAT_1[1:], FORMAT_1 + ";x", FORMAT_1 + " self:nan"])
 def test_other_value_is_no_annotation(value):
     assert read_annotation({"text": TEXT, ANNOTATION_PROPERTY: value}) is None
 
@@ -87,7 +114,7 @@ def test_middle_of_a_very_long_message_is_not_read():
 
 def test_guides_of_the_corpus_define_each_output():
     guides = "".join(path.read_text() for path in CORPUS.rglob("README.md"))
-    assert set(OUTPUTS) <= set(re.findall(r"[` ]([@?!]?[a-z_]+)`", guides))
+    assert {*OUTPUTS, *SpanKind} <= set(re.findall(r"[` ]([@?!]?[a-z_]+)`", guides))
 
 
 @pytest.mark.slow
