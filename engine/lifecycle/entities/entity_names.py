@@ -1,7 +1,7 @@
 """The step of consolidation that finds the names which a text introduces.
 
-Only people and documents introduce names. What an assistant writes mentions the entities that exist, and a tool adds
-addresses and tickets.
+Only people and documents introduce names, and not in fiction. What an assistant writes mentions the entities that
+exist, and a tool adds addresses and tickets.
 """
 
 from collections.abc import Iterator
@@ -13,6 +13,7 @@ from engine.model.documents import (
 from engine.model.state import ItemState
 from engine.refusals import unwrap
 from engine.text.analyzer import compose
+from engine.text.annotation import Annotation, Attribution
 from engine.text.control_characters import remove_control_characters
 from engine.text.entity_patterns import (
     EntityMention,
@@ -43,7 +44,7 @@ def find_new_names(context: StepContext, batch: Batch) -> None:
     """Find the names in the events that have or get a memory: with the parser if there is one, otherwise by their
     capitals."""
     events = batch.events_with_memories
-    batch.mentions = {event.id: _find_mentions(event, batch.parses.get(event.id)) for event in events}
+    batch.mentions = {it.id: _find_mentions(it, batch.parses.get(it.id), batch.annotations.get(it.id)) for it in events}
 
 
 def read_plain_text(event: ItemState) -> str:
@@ -51,16 +52,23 @@ def read_plain_text(event: ItemState) -> str:
     return compose(remove_control_characters(read_content(event)))
 
 
-def _find_mentions(event: ItemState, parsed: ParsedText | None) -> list[EntityMention]:
+def _find_mentions(event: ItemState, parsed: ParsedText | None, annotation: Annotation | None) -> list[EntityMention]:
     if read_role(event.properties.get("role")) == "tool":
         return sort_mentions(each for each in find_marked_names(read_plain_text(event))[0] if each.category != "work")
     if not (is_from_person(event) or is_section(event)):
         return []
-    prose = blank_machine_text(read_plain_text(event))
+    prose = blank_machine_text(compose(remove_control_characters(_blank_fiction(read_content(event), annotation))))
     if parsed is None:
         return find_mentions(prose)
     marked_names, rest = find_marked_names(prose)
     return sort_mentions([*marked_names, *_locate_names(event, parsed, rest)])
+
+
+def _blank_fiction(text: str, annotation: Annotation | None) -> str:
+    for each in annotation.sentences if annotation else ():
+        if each.source is Attribution.FICTION:
+            text = text[: each.start].ljust(min(each.end, len(text))) + text[each.end :]
+    return text
 
 
 def _locate_names(event: ItemState, parsed: ParsedText, rest: str) -> Iterator[EntityMention]:
