@@ -9,12 +9,24 @@ from itertools import takewhile
 from engine.llm.grounding import find_stems
 from engine.text.annotated_text import AnnotatedText
 from engine.text.english.grammar import CONDITION_END, FIRST_PERSON
+from engine.text.english.plain_forms import REQUESTS
 from engine.text.english.questions import ASKS, INVERSION
 from engine.text.english.sincerity import CONDITION, NO_CONDITION, UNREAL
+from engine.text.folding import fold
+from engine.text.labels.classifier import load_word_classifier
+from engine.text.labels.labels import Act
 from engine.text.questions import question_share
 
 _CLAUSE_END = re.compile(r"[,;:—，；：]| - ")
 _HEADING = re.compile(r"\A(\w+(?: \w+)?):(?= [^\n]*\Z)")
+QUESTION = "quotes a question"
+
+
+def asks_for_task(sentence: str) -> bool:
+    """Return whether a question is a polite request: "Could you add milk to the list?"."""
+    return any(each.search(fold(sentence)) for each in REQUESTS) or Act.TO_DO in load_word_classifier().classify(
+        sentence
+    )
 
 
 def annotate_message(text: str, speaker: str) -> AnnotatedText:
@@ -42,7 +54,7 @@ def explain_doubt(message: AnnotatedText, start: int, end: int, detail: str, wor
         if any(max(each.statement_start, start) < min(each.start, end) for each in retractions):
             return "quotes what is taken back"
     if question_share(sentence) == 1 and not stems & find_stems(_remove_question(sentence)):
-        return "quotes a question"
+        return QUESTION
     sentence = NO_CONDITION.sub("", sentence)
     if (condition := CONDITION.search(sentence)) and not CONDITION.search(wording):
         before = UNREAL.split(sentence[: condition.start()])[0]

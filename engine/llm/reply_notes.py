@@ -1,5 +1,6 @@
 """Check the notes of a reply. Each is stored with one message, so it may have no name or number of another."""
 
+from engine.llm.doubts import QUESTION, asks_for_task
 from engine.llm.evidence import Evidence, Quotation, spell_dates
 from engine.llm.fact_reply import NoteReply
 from engine.llm.findings import Note
@@ -24,7 +25,8 @@ def find_statement(evidence: Evidence, quote: str, event: int, kind: str) -> Quo
     """Return the place of a quotation that a person states and means. `kind` says what quotes it."""
     quotation = evidence.find_quotation(quote, event, kind)
     if isinstance(quotation, Quotation) and (doubt := quotation.explain_doubt(quote)):
-        return Problem("LLM_UNSTATED", f"a {kind} {doubt}", quotation.event.id)
+        is_request = doubt == QUESTION and kind == "plan" and asks_for_task(quotation.text)
+        return quotation if is_request else Problem("LLM_UNSTATED", f"a {kind} {doubt}", quotation.event.id)
     return quotation
 
 

@@ -48,6 +48,20 @@ def read_again(world, **reply):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    ("text", "title", "is_task"),
+    [
+        ("Can you remind me to call the dentist tomorrow?", "Ring the dentist", True),
+        ("Could you add milk to the list?", "Get milk", True),
+        ("Is it worth calling the dentist?", "Ring the dentist", False),
+    ],
+)
+def test_polite_request_for_a_task_is_no_question(world, text, title, is_task):
+    world.say(text, plans=[PLAN | {"quote": text, "title": title}])
+    assert read(world, "Task", "title") == [(title,)] * is_task
+
+
+@pytest.mark.slow
 def test_amount_is_tracked_corrected_and_stays_after_a_restart(world):
     world.say(PAID, amounts=[AMOUNT | {"day": "2026-01-02"}])
     assert read(world, "Insight", "value", "unit", "day", "tags") == [
