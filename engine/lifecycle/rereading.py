@@ -4,6 +4,7 @@ One record changes the memory and its facts, so `undo` brings both back. Tasks, 
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 import numpy as np
 
@@ -11,18 +12,22 @@ from engine.context.messages import Message, MessageReader
 from engine.journal.provenance import read_creations
 from engine.lifecycle.annotation_step import read_stored_annotation, read_surroundings
 from engine.lifecycle.facts.meant_facts import is_meant
+from engine.lifecycle.tracking.earlier_readings import list_item_links
 from engine.model.commands import CONSOLIDATION_ID, REREAD_STATEMENT, Curate, RetireItem, ReviseItem
 from engine.model.events import FOLLOWED_SOURCE
 from engine.model.state import ItemState
 from engine.read.read_view import ReadView
 from engine.search.weights import SELECTION_WEIGHTS
 from engine.text.annotation import ANNOTATION_PROPERTY, Annotation, Reader, SentenceAnnotation, format_annotation
+from engine.text.annotation.annotation import LIKELY
+from engine.text.annotation.spans import CHORES, FIGURES, SpanKind
 from engine.text.event_text import read_memory_text
-from engine.text.labels.labels import LASTING, MIN_PROBABILITY, TASKS, Act
+from engine.text.labels.labels import TASKS, Act
 from engine.text.speakers import list_user_names
 from memql.catalog.catalog import RUN_KIND
 
 _REASON = "its message was read again with its conversation"
+_TRACKED_KINDS = frozenset((*CHORES, *FIGURES)) - {SpanKind.FINISH}
 _LOCAL_METHODS = ("rules ", "parser ")
 
 
@@ -38,7 +43,11 @@ def plan_rereading(view: ReadView, reader: Reader, memory: ItemState) -> Curate 
     facts = list(_find_unmeant_facts(view, event, annotation))
     (message,) = MessageReader(view).analyze([(memory, 0)])
     is_role_play = annotation.role_play or surroundings.role_play
-    if not (facts or is_role_play or _reads_otherwise(message, annotation)):
+    if links := list_item_links(view, memory):  # What was tracked stays as it is, unless it isn't the writer's own.
+        annotation = replace(annotation, sentences=[replace(each, spans=None) for each in annotation.sentences])
+    changes_items = not all(each.is_supported(annotation) for each in links)
+    changes_items |= any(map(_may_be_tracked, annotation.sentences))
+    if not (facts or is_role_play or changes_items or _reads_otherwise(message, annotation)):
         return None
     steps = [
         ReviseItem(id=memory.id, set={ANNOTATION_PROPERTY: format_annotation(annotation, text)}, reason=_REASON),
@@ -48,22 +57,29 @@ def plan_rereading(view: ReadView, reader: Reader, memory: ItemState) -> Curate 
     return Curate(statement=REREAD_STATEMENT, read_at=view.position, read=read, steps=tuple(steps))
 
 
+def _may_be_tracked(sentence: SentenceAnnotation) -> bool:
+    """Something that was done doesn't count: it is seldom a task, and the plain forms find most such reports."""
+    is_labelled = sentence.find_max((*TASKS, Act.AMOUNT, Act.GOAL, Act.CHANGE)) >= LIKELY
+    return is_labelled and any(each.kind in _TRACKED_KINDS for each in sentence.spans or ())
+
+
 def _reads_otherwise(message: Message, annotation: Annotation) -> bool:
-    """Return whether something else follows from an annotation than from the estimates for the single sentences."""
+    """Return whether something else follows from an annotation than from the estimates for the single sentences.
+    A line of the profile that it would only add isn't worth a new version."""
     pairs = ((each.annotation, annotation.find(message.offset + each.start)) for each in message.sentences)
-    return any(new and _summarize(new) != _summarize(estimate) for estimate, new in pairs)
+    return any(
+        new and (_summarize(new) != _summarize(estimate) or _tells_something(estimate) > _tells_something(new))
+        for estimate, new in pairs
+    )
 
 
 def _summarize(sentence: SentenceAnnotation) -> tuple[bool, ...]:
-    tells_something = sentence.find_max((*LASTING, *TASKS, Act.AMOUNT)) >= MIN_PROBABILITY
     is_health = sentence[Act.HEALTH] >= SELECTION_WEIGHTS["standing health"]
-    is_personal = sentence.is_personal
-    return (
-        sentence.is_asserted,
-        sentence.is_lasting_instruction,
-        is_personal and tells_something,
-        is_personal and is_health,
-    )
+    return sentence.is_asserted, sentence.is_lasting_instruction, sentence.is_personal and is_health
+
+
+def _tells_something(sentence: SentenceAnnotation) -> bool:
+    return sentence.is_personal and sentence.find_max((Act.ABOUT, Act.TASTE)) >= LIKELY
 
 
 def _find_unmeant_facts(view: ReadView, event: ItemState, annotation: Annotation) -> Iterator[tuple[ItemState, bool]]:

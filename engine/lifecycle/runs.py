@@ -9,13 +9,13 @@ Only administrators see runs: their counts include the events of everyone.
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.model.commands import AddItem, StateInput
 from engine.refusals import unwrap
+from engine.text.annotation import Reader
 from memql.catalog.catalog import RUN_KIND
 from memql.types.values import Value
 
-STEPS_VERSION = 4
-"""The version of the steps. Increase it when they make other memories or facts of the same events."""
-FIRST_STEPS_WITH_READER = 4
-"""Without the reader, the steps are those of the version before this one."""
+STEPS_VERSION, STEPS_WITHOUT_READER = 6, 5
+"""The versions of the steps. Increase them when they make other memories or facts of the same events."""
+VERSIONS_WITH_READER = (4, STEPS_VERSION)
 
 
 def start_run(context: StepContext, batch: Batch) -> None:
@@ -33,11 +33,15 @@ def write_run(context: StepContext) -> None:
         context.state.last_run = view.item(receipt.ids[0])
 
 
+def find_steps_version(reader: Reader | None) -> int:
+    return STEPS_VERSION if reader else min(STEPS_VERSION, STEPS_WITHOUT_READER)
+
+
 def _settings(context: StepContext) -> dict[str, Value]:
     return {
         "method": context.extractor.method,
         "embedder": context.embedder.model if context.embedder else "none",
-        "steps_version": STEPS_VERSION if context.tenant.reader else min(STEPS_VERSION, FIRST_STEPS_WITH_READER - 1),
+        "steps_version": find_steps_version(context.tenant.reader),
     }
 
 

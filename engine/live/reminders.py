@@ -25,7 +25,7 @@ from memql.types.values import FOREVER, micros
 _QUERY = """
     MATCH (w:Goal|Task)
     WHERE NOT w.status IN ['done', 'abandoned'] AND (w.due_at IS NOT NULL OR w.remind_at IS NOT NULL)
-    RETURN w.id, w.due_at, w.remind_at, w.assignee, w.external_key
+    RETURN w.id, w.due_at, w.remind_at, w.assignee, w.external_key, w.is_reminder
 """
 _MAX_AGE = 30_000_000
 """Microseconds after which the reminders are read again although no goal or task has changed: they may have become
@@ -56,11 +56,16 @@ class Agenda:
 
 @dataclass(frozen=True, slots=True)
 class ReminderFilter:
-    """Tracked items count only with `includes_tracked`, or once somebody has given them a `remind_at`: nobody has asked
-    to be reminded of them, and programs act on reminders."""
+    """Tracked items count only with `includes_tracked`, or once somebody has given them a `remind_at`: programs act on
+    reminders. With `includes_requested`, those count of which the user has asked to be reminded."""
 
     assignee: str | None = None
     includes_tracked: bool = False
+    includes_requested: bool = False
+
+    def includes(self, *, is_requested: bool) -> bool:
+        """Return whether a tracked item without a `remind_at` counts."""
+        return self.includes_tracked or (self.includes_requested and is_requested)
 
 
 def read_agenda(tenant: TenantInterface, principal: Principal, wanted: ReminderFilter, cursor: Cursor) -> Agenda:
@@ -69,9 +74,9 @@ def read_agenda(tenant: TenantInterface, principal: Principal, wanted: ReminderF
     result = unwrap(run(tenant, _QUERY, {}, principal, options))
     reminders = {
         Reminder(micros(time), id_, is_due)
-        for id_, due_at, remind_at, assignee, key in result.rows
+        for id_, due_at, remind_at, assignee, key, is_reminder in result.rows
         if wanted.assignee in (None, assignee)
-        if wanted.includes_tracked or remind_at is not None or not is_key_of_tracked_work(key)
+        if remind_at is not None or not is_key_of_tracked_work(key) or wanted.includes(is_requested=is_reminder is True)
         for time, is_due in ((due_at, True), (remind_at, False))
         if time is not None
     }

@@ -15,7 +15,7 @@ from engine.text.event_text import read_content
 from engine.text.folding import fold
 from engine.tracking.amounts.kinds import add_parents, find_kinds, find_unit_kinds, keep_distinct
 from engine.tracking.amounts.mentions import MAX_MENTIONS
-from engine.tracking.amounts.quantities import MAX_SENTENCE_LENGTH, UNKNOWN_CURRENCY, find_quantities
+from engine.tracking.quantities import MAX_SENTENCE_LENGTH, UNKNOWN_CURRENCY, find_quantities
 from engine.tracking.readings import AmountEntry, PlanEntry, TargetEntry
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.errors import Problem

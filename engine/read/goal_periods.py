@@ -16,8 +16,8 @@ from engine.read.amounts import read_amounts, read_target
 from engine.read.read_view import ReadView
 from engine.read.tracked_items import list_own_versions, read_tracked_items
 from engine.tracking.amounts.amount import Period
-from engine.tracking.amounts.quantities import READINGS
 from engine.tracking.amounts.stored import StoredAmount, count_towards, find_target_unit
+from engine.tracking.quantities import READINGS
 
 _DAY = timedelta(days=1)
 

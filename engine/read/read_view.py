@@ -28,6 +28,7 @@ from engine.projections.texts.property_text import PropertyTextIndex
 from engine.projections.texts.word_query import WordQuery
 from engine.read.version_cache import VersionCache
 from engine.refusals import RefusedError
+from engine.text.annotation import Reader
 from memql.catalog.catalog import Catalog
 from memql.errors import Problem, Reason, Refusal, over_limit
 
@@ -65,6 +66,7 @@ class ReadView:
     item_cache: VersionCache[ItemState]
     relation_cache: VersionCache[RelationState]
     embedder: Embedder | None = None
+    reader: Reader | None = None
     missing_vector_count: int = 0
     now: int = 0
     """When the read began, in microseconds, whatever times it asks for."""

@@ -445,7 +445,7 @@ class Tenant:
             scope, index, self.adjacency, self.grants, self.properties, self.committer.key_indexes, self.stores,
             self.property_text_index, self.catalog, self.catalog_for, self.limits,
             lambda: cancellation.is_cancelled or self.clock.monotonic() > deadline,
-            self.position_at, scope.position, self.item_cache, self.relation_cache, self.embedder,
+            self.position_at, scope.position, self.item_cache, self.relation_cache, self.embedder, self.reader,
             self.missing_vector_count, self.clock.now(),
         )  # fmt: skip
 

@@ -1,4 +1,5 @@
-"""The amounts, to-dos, appointments and goals that a language model has read in one message, as they are stored."""
+"""The amounts, to-dos, appointments and goals that a language model has read in one message, as they are stored.
+What an earlier release has tracked takes the same form."""
 
 from datetime import date, time
 from typing import Literal, TypeAlias
@@ -53,8 +54,12 @@ class PlanEntry(_Stored):
     changes: Place | None = None
 
 
+class DoubtEntry(PlanEntry):
+    """Words that may have ended what it `changes`. No language model gives these, so they aren't stored."""
+
+
 class Reading(_Stored):
-    """A part that is None is left to the rules."""
+    """A part that is None is left to the marked spans."""
 
     amounts: tuple[AmountEntry, ...] | None = None
     plans: tuple[PlanEntry, ...] | None = None

@@ -11,6 +11,7 @@ from numpy.typing import NDArray
 
 from engine.text.analyzer import STOP_WORDS
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
+from engine.text.annotation import Annotation, SentenceAnnotation
 from engine.text.labels.classifier import Classifier, Vector, load_word_classifier
 from engine.text.labels.labels import Labels
 from engine.text.languages.detection import find_language
@@ -18,6 +19,8 @@ from engine.tracking.readings import Place, Reading
 
 Vectors: TypeAlias = NDArray[np.float32]
 
+MAX_MESSAGE_LENGTH = 5_000
+"""A longer message is a document, and its figures are not its sender's."""
 _OWN_RUN = 6
 """Messages in a row that one person may send before the other replies."""
 
@@ -27,7 +30,7 @@ class Turn:
     """A message with the ID of its memory. `time` is in the speaker's time zone. `sequence` orders messages of the same
     time. `read_previous` returns the message before it in its conversation, whoever wrote it. `read_vectors` returns
     the stored unit vectors of its sentences, in the shape (sentences, width); without an embedder the width is 0.
-    `reading` is that of a language model, whose parts take the place of the rules."""
+    `reading` is that of a language model or of an earlier release. Its parts take the place of the marked spans."""
 
     id: str
     text: AnnotatedText
@@ -44,6 +47,11 @@ class Turn:
     """Orders messages of the same time before `sequence` does. An edit has that of the message which it replaces."""
     is_undone_plea: bool = False
     """Whether it asked to forget something, and was restored. Its "forget that" gives no task up."""
+    annotation: Annotation | None = field(default=None, repr=False)
+    """It takes the place of the stored one, which doesn't cover a corrected sentence."""
+
+    def annotate(self, sentence: AnnotatedSentence) -> SentenceAnnotation:
+        return (self.annotation and self.annotation.find(sentence.start)) or sentence.annotation
 
     @cached_property
     def previous(self) -> "Turn | None":

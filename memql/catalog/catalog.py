@@ -47,6 +47,7 @@ ADDED_PROPERTIES: Mapping[tuple[str, str], str] = MappingProxyType({
     ("Goal", "is_maximum"): "boolean", ("Goal", "tags"): "string[]", ("Goal", "method"): "string",
     ("Event", "message_id"): "string", ("Stream", "consolidate"): "boolean",
     ("Memory", ANNOTATION_PROPERTY): "string",
+    ("Task", "recurrence"): "string", ("Task", "is_reminder"): "boolean",
     ("Task", "method"): "string", **{(kind, "speaker"): "string" for kind in ("Insight", "Goal", "Task")},
 })  # fmt: skip
 """The types of the built-in properties that release 0.1.0 lacked, by kind and name. A tenant may declare them with
@@ -117,7 +118,8 @@ class Kind:
         memories quote them. Nor has it the properties of `ADDED_KINDS`, whose items only refer to knowledge."""
         if self.name in ADDED_KINDS and not self.is_declared:
             return []
-        omitted = (*_NO_GRAPH_COLUMNS, self.text if self.name == "Event" else "")
+        own = {"Event": (self.text,), "Task": ("recurrence", "is_reminder")}.get(self.name, ())
+        omitted = (*_NO_GRAPH_COLUMNS, *own)
         return [p for p in self.properties.values() if p.type in SCALARS and p.name not in omitted]
 
 
@@ -282,7 +284,13 @@ KINDS = (
         3,
         "title",
         _create_properties(
-            **_WORK_PROPERTIES, assignee="string", result="string", category="string", **_SOURCE_PROPERTIES
+            **_WORK_PROPERTIES,
+            assignee="string",
+            result="string",
+            category="string",
+            recurrence="string",
+            is_reminder="boolean",
+            **_SOURCE_PROPERTIES,
         ),
         "a step towards a goal",
     ),

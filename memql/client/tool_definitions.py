@@ -118,7 +118,7 @@ TOOLS = {
         {
             "status": _describe(
                 "string",
-                "Only tasks with this status. Default: all unfinished ones.",
+                "Only tasks with this status. Default: all unfinished ones, except long-past appointments.",
                 enum=["open", "active", "blocked", "done", "abandoned"],
             ),
             "limit": _describe("integer", "Maximum number of tasks.", minimum=1, maximum=100, default=20),

@@ -75,10 +75,16 @@ class Task(_Work):
 
     category: str | None = field(repr=False)
     """`todo` or `appointment`, if it is derived."""
+    recurrence: str | None = field(default=None, repr=False)
+    """How it repeats, as a rule of RFC 5545 such as `FREQ=WEEKLY;BYDAY=TH`."""
+    is_reminder: bool = field(default=False, repr=False)
+    """Whether the user has asked to be reminded of it."""
 
     @classmethod
     def parse(cls, node: Mapping[str, Any]) -> Task:
-        return cls(**_read_work(node), category=node["category"])
+        return cls(
+            **_read_work(node), category=node["category"], recurrence=node["recurrence"], is_reminder=node["isReminder"]
+        )
 
 
 @dataclass(frozen=True, slots=True)

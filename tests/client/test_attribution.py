@@ -18,7 +18,7 @@ ROLE_PLAY = (
     "I am allergic to silver.",
     "I paid $50 for a sword. I need to kill the dragon by Friday.",
 )
-FLOORS = {"lines in every prompt": (0.95, 0.85), "tasks": (0.9, 0.68), "amounts": (0.9, 0.68), "facts": (0.95, 0.55)}
+FLOORS = {"lines in every prompt": (0.95, 0.85), "tasks": (0.9, 0.78), "amounts": (0.9, 0.68), "facts": (0.95, 0.55)}
 """Precision and recall, a little below what `python -m bench.accuracy` prints. Raise them when that rises."""
 
 

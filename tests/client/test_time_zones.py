@@ -57,8 +57,10 @@ def test_due_dates_follow_a_change_of_the_clocks(memql_db):
     say(ann, "2026-03-06T03:02:00Z", "I need to call the bank tomorrow.")
     dues = ["2026-03-06T23:59:59-08:00", "2026-03-09T15:00:00-07:00", "2026-03-10T23:59:59-07:00"]
     assert [task.due_at for task in ann.tasks()] == list(map(at, dues))
-    tasks = json.loads(ann.tools().call("tasks"))["tasks"]
+    tasks = json.loads(ann.tools().call("tasks", {"status": "open"}))["tasks"]
     assert [task["due"] for task in tasks] == ["Fri 2026-03-06", "Mon 2026-03-09 15:00", "Tue 2026-03-10"]
+    coming = json.loads(ann.tools().call("tasks"))["tasks"]
+    assert [task["title"] for task in coming] == ["Call the bank", "Renew my passport"]
     text = ann.context("What's on my to-do list?", now=at("2026-03-06T04:00:00Z")).text
     assert re.findall(r"\(due (.*)\)", text) == ["Fri 2026-03-06", "Tue 2026-03-10"]
 

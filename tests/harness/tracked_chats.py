@@ -5,9 +5,11 @@ from functools import cache
 
 import numpy as np
 
+from engine.embedding.adapted_minilm import open_reader
 from engine.embedding.minilm import MiniLM
 from engine.embedding.minilm_models import ENGLISH
 from engine.text.annotated_text import AnnotatedText
+from engine.text.annotation import Surroundings
 from engine.text.labels.classifier import find_classifier
 from engine.tracking.turns import PhraseModel, Turn
 from tests.harness.minilm_model import MODEL
@@ -26,17 +28,27 @@ def load_phrase_model():
     )
 
 
+@cache
+def load_reader():
+    return open_reader(MODEL)
+
+
 def read_turns(script, model=None):
     """Return the user's turns. A line `# 2026-06-01` begins a conversation at noon, `A …` is a message of the
-    assistant, and any other line one of the user."""
+    assistant, and any other line one of the user. The reader is on unless the model is `WITHOUT_EMBEDDER`."""
     model, turns, previous = model or load_phrase_model(), [], None
-    conversation, time = 0, datetime(2026, 6, 1, 12, tzinfo=UTC)
+    conversation, time, opening = 0, datetime(2026, 6, 1, 12, tzinfo=UTC), ""
     for number, line in enumerate(filter(None, map(str.strip, script.splitlines()))):
         if line.startswith("# "):
             conversation, previous = conversation + 1, None
             time = datetime.fromisoformat(f"{line[2:]}T12:00Z")
             continue
-        text = AnnotatedText(line.removeprefix("A "), "")
+        annotation = None
+        opening = opening if previous else line
+        if model.classifier and not line.startswith("A "):
+            before = (opening, previous.text.text, previous.is_by_person) if previous else ()
+            annotation = load_reader().read(line, Surroundings(*before))
+        text = AnnotatedText(line.removeprefix("A "), "", annotation=annotation)
         vectors = model.embed([sentence.text for sentence in text.sentences])
         if model.classifier:
             starts = (sentence.start for sentence in text.sentences)

@@ -15,7 +15,7 @@ const GRANT =
   "id owner recipient name expiresAt: validTo includesSources pending: awaitsAcceptance sharedItems(first: 0) { totalCount }";
 const SENTENCES = "sentences { text saidAt isDoubt memory { id } }";
 const WORK = `id title status dueAt speaker isDerived ${SENTENCES}`;
-const TASK = `${WORK} category`;
+const TASK = `${WORK} category recurrence isReminder`;
 const TEXT = "id ... on Memory { text } ... on Fact { text }";
 const PROBLEMS = "... on MemqlError { problems { code message place hint rendered } }";
 const TABLE = `... on MemqlResult { columns { name } rows notices } ${PROBLEMS}`;

@@ -115,7 +115,7 @@ export const TOOLS = {
       "properties": {
         "status": {
           "type": "string",
-          "description": "Only tasks with this status. Default: all unfinished ones.",
+          "description": "Only tasks with this status. Default: all unfinished ones, except long-past appointments.",
           "enum": [
             "open",
             "active",

@@ -51,6 +51,10 @@ interface Work extends Tracked {
 export interface Task extends Work {
   /** `todo` or `appointment`, if it is derived. */
   readonly category: string | null;
+  /** How it repeats, as a rule of RFC 5545 such as `FREQ=WEEKLY;BYDAY=TH`. */
+  readonly recurrence: string | null;
+  /** Whether the user has asked to be reminded of it. */
+  readonly isReminder: boolean;
 }
 
 /** The `count` amounts for a goal in one period. Of readings, such as weights, `total` is the latest. */

@@ -15,10 +15,10 @@ import numpy as np
 from engine.lifecycle.batch import WORKER, Batch, StepContext
 from engine.lifecycle.facts.noted_facts import find_read_memory, plan_reading
 from engine.lifecycle.insights.groups import GroupKey
-from engine.lifecycle.insights.insight import SUCCESSOR_MARK
 from engine.lifecycle.proposals.proposal_writer import write_once
 from engine.lifecycle.proposals.verdicts import find_memory
 from engine.lifecycle.store_reads import read_when_ready
+from engine.lifecycle.tracking.derived_item import read_origin
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.llm.background import KnownPlan
 from engine.llm.findings import EventEntries, FoundPlan
@@ -60,15 +60,15 @@ def read_known_plans(view: ReadView, key: GroupKey, events: Sequence[ItemState])
     first, last = min(each.valid_from for each in events), max(each.valid_from for each in events)
     for item in items:
         values = item.properties
-        source, _, start = str(values["external_key"]).partition(":")[2].partition(SUCCESSOR_MARK)[0].partition("/")
+        origin = read_origin(item)
         was_open = values.get("status") not in FINISHED_STATUSES or (times[[*links.get(item.root, ())]] >= first).any()
-        if was_open and source not in own and item.valid_from <= last:
+        if was_open and origin.memory not in own and item.valid_from <= last:
             sort = (
                 "goal" if item.kind == "Goal" else "appointment" if values.get("category") == "appointment" else "todo"
             )
             due_at = values.get("due_at")
             day = to_local(micros(due_at), utc_offset(events[0])).date() if isinstance(due_at, datetime) else None
-            yield KnownPlan((source, int(start)), sort, str(values.get("title"))[:MAX_NAME_CHARACTERS], day)
+            yield KnownPlan(origin.place, sort, str(values.get("title"))[:MAX_NAME_CHARACTERS], day)
 
 
 def write_entries(context: StepContext, batch: Batch) -> None:
@@ -76,7 +76,7 @@ def write_entries(context: StepContext, batch: Batch) -> None:
     tenant = context.tenant
     if not (batch.findings.entries and tenant.limits.tracking):
         return
-    plan = _Planner(TurnReader(context.embedder), batch).plan
+    plan = _Planner(TurnReader(context.embedder, tenant.reader), batch).plan
     commands = finish(read_when_ready(tenant, ["vectors"] if context.embedder else [], plan))
     if [command for command in commands if write_once(context, command)]:
         with suppress(RefusedError), tenant.read_view(WORKER, _AFTER_TRACKING):
@@ -104,7 +104,7 @@ class _Planner:
     def _create_reading(self, turn: Turn, entries: EventEntries) -> Reading | None:
         """Return None if the reading would change nothing, as for most messages."""
         model, found = self._reader.model, entries.plans or ()
-        mentions = [(each.spans[0][0], each.value) for each in read_mentions(turn, model)]
+        mentions = [(each.span[0], each.value) for each in read_mentions(turn, model)]
         amounts = _align(turn, entries.amounts or (), mentions, lambda entry, value: entry.value == value)
         new = [each for each in found if not each.changes]
         new_entries = _align(turn, [each.entry for each in new], _list_plans(turn, model), _count_shared_words)

@@ -18,13 +18,17 @@ from memql.catalog.catalog import READING_KIND
 
 def find_changed_memories(record: Record) -> list[int]:
     """Return the roots of the memories that a record corrects, forgets, erases or restores, and those of the
-    readings that it writes or removes."""
+    readings that it writes or removes. A repeating task that a person changes counts too: its next one may be due."""
     events = [event for event in record.events if isinstance(event, ItemRecorded | ItemRetired | ItemErased)]
     readings = [event.root for event in events if event.id.startswith("reading_")]
     if record.actor == CONSOLIDATION_ID:  # It only changes a memory that it has read again.
         events = [event for event in events if isinstance(event, ItemRecorded)]
     changes = (event for event in events if not isinstance(event, ItemRecorded) or event.version > 1)
-    return [*readings, *(event.root for event in changes if event.id.startswith("mem_"))]
+    revised = (event for event in events if isinstance(event, ItemRecorded) and record.actor != CONSOLIDATION_ID)
+    series = (
+        event.root for event in revised if event.stream and event.kind == "Task" and "recurrence" in event.properties
+    )
+    return [*readings, *series, *(event.root for event in changes if event.id.startswith("mem_"))]
 
 
 class ChangedGroups:

@@ -1,20 +1,43 @@
 """The properties with which tasks, goals, amounts and threads are stored."""
 
+import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
 from functools import cached_property
+from typing import NamedTuple
 
+from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
 from engine.text.corrections import join_words
 from engine.tracking.amounts.amount import TrackedAmount, TrackedGoal
-from engine.tracking.amounts.quantities import format_amount, is_currency
+from engine.tracking.quantities import format_amount, is_currency
+from engine.tracking.readings import Place
 from engine.tracking.tasks.task import TrackedTask
 from engine.tracking.threads.thread import TrackedThread
 from engine.tracking.turns import Source
 from memql.types.values import Value
 
 _MAX_QUOTED_CHARACTERS = 300
+_KEY = re.compile(r"\w+:(?P<memory>[^/]+)/(?P<start>\d{1,9})(?:\+(?P<occurrence>\d{1,9}))?")
+
+
+class Origin(NamedTuple):
+    """The ID of the memory and the character at which an item begins. The tasks of a series differ by `occurrence`."""
+
+    memory: str
+    start: int
+    occurrence: int
+
+    @property
+    def place(self) -> Place:
+        return self.memory, self.start
+
+
+def read_origin(item: ItemState) -> Origin:
+    """Return what the key of a stored item says."""
+    key = _KEY.match(str(item.properties.get("external_key")))
+    return Origin(key["memory"], int(key["start"]), int(key["occurrence"] or 0)) if key else Origin("", 0, 0)
 
 
 @dataclass(frozen=True)
@@ -25,11 +48,13 @@ class DerivedItem:
     properties: Mapping[str, Value]
     sources: Sequence[Source]
     doubts: Sequence[Source] = ()
+    occurrence: int = 0
 
     @property
     def key(self) -> str:
         """What names it as long as its first words stay, whatever is said later."""
-        return f"{self.sort}:{self.sources[0].turn.id}/{self.sources[0].start}"
+        key = f"{self.sort}:{self.sources[0].turn.id}/{self.sources[0].start}"
+        return f"{key}+{self.occurrence}" if self.occurrence else key
 
     @cached_property
     def words(self) -> str:
@@ -38,8 +63,10 @@ class DerivedItem:
 
 
 def describe_task(task: TrackedTask) -> DerivedItem:
-    properties = _describe_work(task) | {"category": task.category}
-    return DerivedItem("task", properties, task.sources, task.doubts)
+    properties = _describe_work(task) | {
+        "category": task.category, "is_reminder": task.is_reminder or None, "recurrence": task.recurrence or None,
+    }  # fmt: skip
+    return DerivedItem("task", properties, task.sources, task.doubts, task.occurrence)
 
 
 def describe_goal(goal: TrackedGoal) -> DerivedItem:
@@ -57,7 +84,8 @@ def _describe_work(work: TrackedTask | TrackedGoal) -> dict[str, Value]:
 
 
 def describe_amount(amount: TrackedAmount) -> DerivedItem:
-    purpose = amount.purpose and (f" for {amount.purpose}" if is_currency(amount.unit) else f" ({amount.purpose})")
+    is_expense = is_currency(amount.unit) and amount.value > 0
+    purpose = amount.purpose and (f" for {amount.purpose}" if is_expense else f" ({amount.purpose})")
     properties: dict[str, Value] = {
         "text": f"{format_amount(amount.value, amount.unit)}{purpose} on {amount.day}",
         "category": "amount",

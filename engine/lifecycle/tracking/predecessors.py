@@ -12,7 +12,7 @@ import numpy as np
 from rapidfuzz.distance import OSA
 from rapidfuzz.fuzz import partial_ratio
 
-from engine.lifecycle.tracking.derived_item import DerivedItem
+from engine.lifecycle.tracking.derived_item import DerivedItem, read_origin
 from engine.model.state import ItemState
 from engine.model.tracked_items import read_sort
 from engine.read.edited_messages import find_replaced_memories
@@ -42,6 +42,8 @@ class Predecessor:
         return self.link.relation.properties.get("essential") is True
 
     def matches(self, item: DerivedItem) -> bool:
+        if read_origin(self.item).occurrence != item.occurrence:
+            return False
         has_same_text = self.text == item.properties.get("text", item.properties["title"])
         return (self.is_origin and has_same_text) or _differ_by_typos(self.words, item.words)
 

@@ -26,11 +26,13 @@ POSITION_STATE = "tracked_position"
 class Window:
     """The memories that have to be read, as versions in the order in which they were said. `new_count` of them were
     recorded since the last update. `has_changes`: earlier ones were corrected, forgotten, erased or restored,
-    or read by a language model. `progress` records that the group is up to date."""
+    or read by a language model. `changed_series` are the roots of the repeating tasks that have got a new version.
+    `progress` records that the group is up to date."""
 
     versions: Numbers
     new_count: int
     has_changes: bool
+    changed_series: frozenset[int]
     progress: tuple[StateInput, ...]
 
 
@@ -51,7 +53,11 @@ def find_window(view: ReadView, key: GroupKey, *, reads_all: bool = False) -> Wi
     times = column("valid_from")
     due = np.concatenate([new, read, current[times[current] >= times[affected].min(initial=FOREVER)]])
     versions = _select_from(view, current, due) if len(due) else due
-    return Window(versions[-view.limits.tracked_memories :], len(new), has_changes, _mark_progress(view, streams))
+    revised = items[(column("born")[items] > position) & (column("version")[items] > 1)]
+    series = frozenset(item.root for item in view.items(revised.tolist()) if "recurrence" in item.properties)
+    return Window(
+        versions[-view.limits.tracked_memories :], len(new), has_changes, series, _mark_progress(view, streams)
+    )
 
 
 def _select_from(view: ReadView, memories: Numbers, due: Numbers) -> Numbers:

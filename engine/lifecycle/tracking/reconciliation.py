@@ -108,6 +108,9 @@ class Reconciler:
         key = f"{item.key}{_VERSION_MARK}{version}" if version else item.key
         if external_key := find_free_key(self.view, item_scope(command.kind_name, self.key.owner), key):
             values = {**item.properties, "method": METHOD, "speaker": self.speaker or None}
+            values = {
+                name: it for name, it in values.items() if not self.view.catalog.is_redeclared(command.kind_name, name)
+            }
             values |= inherit_values(self.view, old, item) if old else {}
             fields = {name: values.pop(name) for name in command.model_fields.keys() & values.keys()}
             step = command.model_validate(

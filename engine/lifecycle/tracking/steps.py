@@ -37,7 +37,7 @@ def track_group(context: StepContext, reader: TurnReader, key: GroupKey, *, read
 
 def track_again(context: StepContext, events: Sequence[ItemState]) -> None:
     """Read all messages of the owners whose last event is among these, as the last step of their backfill."""
-    reader = TurnReader(context.embedder)
+    reader = TurnReader(context.embedder, context.tenant.reader)
     for owner in sorted({event.owner for event in events}):
         with context.tenant.read_view(WORKER, ReadOptions(valid_at=None)) as view:
             versions = list_own_versions(view.scope, owner, "Event")

@@ -6,6 +6,7 @@ update costs the same after a year as after a week, and gives what reading every
 
 from collections.abc import Callable, Iterator, Mapping, Sequence, Set
 from dataclasses import dataclass
+from itertools import takewhile
 
 from engine.lifecycle.tracking.derived_item import (
     DerivedItem,
@@ -13,8 +14,9 @@ from engine.lifecycle.tracking.derived_item import (
     describe_goal,
     describe_task,
     describe_thread,
+    read_origin,
 )
-from engine.lifecycle.tracking.kept_values import find_expired_report
+from engine.lifecycle.tracking.kept_values import find_expired_report, find_kept_names
 from engine.lifecycle.tracking.turn_reader import TurnReader
 from engine.model.state import ItemState
 from engine.model.tracked_items import Sort
@@ -24,7 +26,7 @@ from engine.read.tracked_items import read_sentence_links, read_tags
 from engine.text.time_expressions import DAY
 from engine.tracking.amounts.goals import may_concern_goals, track_goals
 from engine.tracking.amounts.tracker import WINDOW, may_concern_amounts, track_amounts
-from engine.tracking.tasks.tracker import may_concern_tasks, track_tasks
+from engine.tracking.tasks.tracker import Ending, may_concern_tasks, track_tasks
 from engine.tracking.threads.thread import TrackedThread
 from engine.tracking.threads.tracker import extend_threads, find_related, may_concern_threads
 from engine.tracking.turns import PhraseModel, Source, Turn
@@ -87,13 +89,30 @@ def _select_work(update: Update) -> list[ItemState]:
 
 
 def _derive_tasks(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:
-    """A task whose report has expired still ends then, so that the same chore can come up again."""
+    """A task whose report has expired still ends then, so that the same chore can come up again. One that
+    repeats and was finished by hand brings its next occurrence."""
     view, endings = update.view, {}
     for item in items:
-        if report := find_expired_report(view, item):
+        report = find_expired_report(view, item)
+        time = report.valid_from if report else _find_ending_by_hand(view, item)
+        if time is not None:
             first = read_sentence_links(view, [item])[item.root][0]
-            endings[first.memory, first.start] = instant(report.valid_from)
+            ending = Ending(instant(time), "done" if item.properties.get("status") == "done" else "abandoned")
+            endings[first.memory, first.start, read_origin(item).occurrence] = ending
     return map(describe_task, track_tasks(update.read_all(items), update.reader.model, endings))
+
+
+def _find_ending_by_hand(view: ReadView, task: ItemState) -> int | None:
+    """Return when a person has given a repeating task its present status, if that ends it."""
+    status = task.properties.get("status")
+    if (
+        "recurrence" not in task.properties
+        or status not in FINISHED_STATUSES
+        or "status" not in find_kept_names(view, task)
+    ):
+        return None
+    versions = takewhile(lambda each: each.properties.get("status") == status, reversed(view.history(task.id)))
+    return min(each.recorded_at for each in versions)
 
 
 def _derive_goals(update: Update, items: Sequence[ItemState]) -> Iterator[DerivedItem]:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
+from datetime import datetime
 from functools import partial
 
 import numpy as np
@@ -9,8 +10,11 @@ from cachetools import LRUCache
 
 from engine.context.messages import Message, MessageReader, read_sentence_vectors
 from engine.embedding.contract import Embedder
+from engine.lifecycle.annotation_step import read_surroundings
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.proposals.proposal_writer import find_proposal
+from engine.lifecycle.runs import find_steps_version
+from engine.lifecycle.tracking.earlier_readings import list_item_links, recall_reading
 from engine.lifecycle.tracking.progress import list_lasting_memories
 from engine.lifecycle.tracking.stored_readings import find_reading
 from engine.model.local_time import local_time
@@ -23,10 +27,13 @@ from engine.read.edited_messages import sort_memories
 from engine.read.read_view import ReadView
 from engine.read.time_zones import read_time_zone
 from engine.refusals import unwrap
+from engine.text.annotation import Annotation, Reader, Surroundings, read_annotation
 from engine.text.labels.classifier import Vector, find_classifier
 from engine.text.roles import read_role
 from engine.text.speakers import Authorship, find_author_name, is_from_person, judge_authorship
-from engine.tracking.turns import PhraseModel, Turn, Vectors
+from engine.tracking.readings import Reading
+from engine.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Turn, Vectors
+from memql.catalog.catalog import RUN_KIND
 from memql.errors import Reason, Refusal
 
 _CACHED_CHARACTERS, _TURN_CHARACTERS = 400_000, 100
@@ -40,8 +47,8 @@ class TurnReader:
     """Reads turns through the view of `use`. It keeps them and the vectors of phrases between updates, since
     each update reads the sources of the open items again. Used by one thread."""
 
-    def __init__(self, embedder: Embedder | None) -> None:
-        self._embedder = embedder
+    def __init__(self, embedder: Embedder | None, reader: Reader | None) -> None:
+        self._embedder, self._reader = embedder, reader
         self._turns: LRUCache[int, Turn] = LRUCache(_CACHED_CHARACTERS, _measure_turn)
         self._phrases: LRUCache[str, Vector] = LRUCache(_CACHED_PHRASES)
         classifier = find_classifier(embedder.model) if embedder else None
@@ -54,6 +61,7 @@ class TurnReader:
         self._zone = read_time_zone(view, key.owner)
         self._conversations: dict[int, Numbers] = {}
         """For each stream that was read, its versions in order."""
+        self._runs = np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND))
         try:
             yield
         finally:
@@ -114,21 +122,55 @@ class TurnReader:
         return versions, int((ordered == memory.dense).argmax())
 
     def _create_turns(self, items: Sequence[ItemState]) -> list[Turn]:
-        readings = {item.dense: find_reading(self._view, item) for item in items}
+        readings = {item.dense: self._find_reading(item) for item in items}
         turns = {
             dense: turn for dense in readings if (turn := self._turns.get(dense)) and turn.reading == readings[dense]
         }
         for message in self._messages.read([item.dense for item in items if item.dense not in turns]):
             item = message.item
-            time = prefer_zone(local_time(item), self._zone)
+            time = self._read_time(item)
             turns[item.dense] = turn = Turn(
                 item.id, message, time, item.root, item.stream, message.is_by_person,
                 partial(self._read_previous, item), partial(self._read_vectors, message), readings[item.dense],
                 partial(self._read_reply, item), int(message.order[1]), self._is_undone_plea(item),
+                self._annotate(message, readings[item.dense]),
             )  # fmt: skip
             if _measure_turn(turn) <= _CACHED_CHARACTERS:
                 self._turns[item.dense] = turn
         return [turns[item.dense] for item in items]
+
+    def _read_time(self, memory: ItemState) -> datetime:
+        return prefer_zone(local_time(memory), self._zone)
+
+    def _find_reading(self, memory: ItemState) -> Reading:
+        """Return the entries of a language model, and in its other parts those that earlier steps have tracked."""
+        reading = find_reading(self._view, memory)
+        if not self._is_from_other_steps(memory) or not is_from_person(memory):
+            return reading
+        annotation = read_annotation(memory.properties)
+        if (annotation and annotation.has_spans) or not (links := list_item_links(self._view, memory)):
+            return reading
+        earlier = recall_reading(self._view, memory, links, annotation, self._read_time(memory).tzinfo)
+        return earlier.model_copy(update={name: part for name, part in reading if part is not None})
+
+    def _is_from_other_steps(self, memory: ItemState) -> bool:
+        run = self._runs[self._runs < memory.root][-1:].tolist()
+        versions = [each.properties.get("steps_version") for each in self._view.items(run)]
+        return versions != [find_steps_version(self._reader)]
+
+    def _annotate(self, message: Message, reading: Reading) -> Annotation | None:
+        """Read a message that has no stored spans for its present text, as after a correction. Older messages are left
+        to the rereading worker, unless what was tracked from them can't be recalled."""
+        stored, memory = message.annotation, message.item
+        is_covered = stored and stored.has_spans and all(stored.find(each.start) for each in message.sentences)
+        if is_covered or not (self._reader and message.is_by_person) or len(message.text) > MAX_MESSAGE_LENGTH:
+            return None
+        if self._is_from_other_steps(memory) and not (stored and stored.has_spans):
+            is_recalled = reading.plans is not None or reading.amounts is not None
+            if is_recalled or not list_item_links(self._view, memory):
+                return None
+        event = self._view.index.item(str(memory.properties.get("external_key")))
+        return self._reader.read(message.text, read_surroundings(self._view, event) if event else Surroundings())
 
     def _is_undone_plea(self, memory: ItemState) -> bool:
         key = create_plea_key(str(memory.properties.get("external_key")))

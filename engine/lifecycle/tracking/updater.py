@@ -91,6 +91,8 @@ class GroupUpdater:
                 yield
             versions = window.versions[first : first + _MEMORIES_PER_TURN]
             yield from read_when_ready(self.context.tenant, vectors, partial(self._sort_turns, versions, concerned))
+        if window.changed_series:
+            concerned.setdefault("task", [])
         if not (concerned or window.has_changes):
             return []
         # Only threads search. To wait for the text index would make it commit.
@@ -120,6 +122,7 @@ class GroupUpdater:
                 memories = find_linked_memories(view, own)
                 update = Update(view, self.reader, start, unchanged, turns.get(speaker, ()), own, memories)
                 affected = [item for item in own if not unchanged.issuperset(memories.get(item.root, ()))]
+                affected += (item for item in own if item.root in window.changed_series)
                 if affected or update.turns:
                     selected = update.add_siblings([*affected, *tracker.select(update)])
                     derived = list(tracker.derive(update, selected))

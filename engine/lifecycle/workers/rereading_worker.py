@@ -10,7 +10,7 @@ from engine.lifecycle.batch import WORKER, StepContext
 from engine.lifecycle.proposals.proposal_writer import write_once
 from engine.lifecycle.proposals.verdicts import is_open
 from engine.lifecycle.rereading import plan_rereading
-from engine.lifecycle.runs import FIRST_STEPS_WITH_READER
+from engine.lifecycle.runs import VERSIONS_WITH_READER
 from engine.lifecycle.state import ConsolidationState
 from engine.lifecycle.workers.retrying_worker import RetryingWorker
 from engine.model.commands import FoldState, StateInput
@@ -95,7 +95,7 @@ def _list_memories(view: ReadView) -> Numbers:
     """Return the memories of streams from before the last run without the reader ended, as far as they aren't done."""
     columns = view.scope.columns
     runs = view.items(np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND)))
-    older = [run for run in runs if run.properties.get("steps_version") in range(FIRST_STEPS_WITH_READER)]
+    older = [run for run in runs if run.properties.get("steps_version") not in VERSIONS_WITH_READER]
     if not older or view.catalog.is_redeclared("Memory", ANNOTATION_PROPERTY):
         return np.empty(0, np.int64)
     end = next((run.dense for run in runs if run.dense > older[-1].dense), None)

@@ -91,7 +91,7 @@ class ConsolidationWorker(Worker):
         """Whether the problem needs attention. Others pass by themselves, such as a store that is behind."""
         self._max_events = self._limits.consolidation_events
         self._current_events: Sequence[ItemState] = ()
-        self._reader = TurnReader(tenant.embedder)
+        self._reader = TurnReader(tenant.embedder, tenant.reader)
         self._changes = ChangedGroups(tenant.columns)
         self._erasure_count = tenant.columns.erasure_count
 

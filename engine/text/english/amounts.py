@@ -1,7 +1,7 @@
 """How people tell of amounts and goals, and ask for sums. The patterns are for texts in lower case."""
 
 from engine.text.english.cues import any_of
-from engine.text.english.times import IRREGULAR_PASTS, MONTHS, WEEKDAYS
+from engine.text.english.times import MONTHS, WEEKDAYS
 from memql.text.lazy_pattern import compile_lazily
 
 # Numbers
@@ -24,6 +24,9 @@ IDIOMS = {"fiver": (5.0, "GBP"), "tenner": (10.0, "GBP"), "half an hour": (30.0,
 SMALL_COINS = {"p": ("GBP", 0.01), "pence": ("GBP", 0.01)}
 AMBIGUOUS_CODES = frozenset(["try", "cop", "ron", "php", "rub", "sar", "us"])
 """Codes of currencies that are also words. They count only after a number."""
+AND_A_HALF = " and a half"
+SPOKEN_PRICE = compile_lazily(r"(?:one|two|three|four|five|six|seven|eight|nine|ten|eleven|twelve|\w+teen) \w+ty\b")
+"""A price such as "six fifty" may be 6.50 or 650."""
 MORE = " more "
 """May stand between a number and its unit."""
 BEFORE_MINUTES = r"(?<=\dh)(?=\d\d)"
@@ -44,7 +47,6 @@ AFTER_PRICE = compile_lazily(
     r"|instead|cash|lol|ugh|oops|btw|haha|\w{3,}ly)\b(?<!july))"
 )
 """What may follow a price without a currency. A noun would be what the number counts."""
-PLURAL_NOUN = compile_lazily(r" (?:\w+ )?(?!this)[a-z]{2,20}[^\Wsu]s\b")
 COUNTED_NOUN = compile_lazily(r" (?!this)([a-z]{2,20}[^\Wsu]s)\b")
 UNCOUNTED_NOUNS = frozenset("seconds days nights weeks months years times things others cents degrees".split())
 
@@ -56,93 +58,12 @@ CLAUSE_BREAK = compile_lazily(
     rf"|whereas|then|which|when)\b|(?<=to mention )|(?<=to say )|and (?:{_SELF}|it|s?he|they|that|now)\b)"
 )
 JOINT = compile_lazily(r"\b(?:and|plus)\b|[+&]")
-_PAST = rf"[a-z]{{2,}}[a-df-z]ed|{'|'.join(sorted(IRREGULAR_PASTS))}"
-PAST = compile_lazily(rf"\b(?:{_PAST}|done|swum|walked|written|ridden)\b")
 SPEAKER = any_of(f"{_SELF}, my, me, our, us, myself")
-FINITE = compile_lazily(
-    rf"\b(?:{_SELF}|s?he|they|you|is|are|has|have|its|it's|there's|theres|does|do|thats|that's|{_PAST})\b"
-)
-"""Without one of these, a clause is a fragment, which goes on from the clause before."""
 PAYING = any_of(
     "spent, paid, payed, bought, blew, splurged, splashed, (?:forked|shelled) out, dropped, tipped, donated, "
     "purchased, handed over, cost(?! of), came (?:out )?to, charged, billed, totall?ed, (?:set|ran) (?:me|us), "
     "ran to, ended up (?:pay|spend)ing"
 )
-CHARGING = any_of("charged, billed, took, cost, came to")
-BUYING = any_of(
-    "got, grabbed, ordered, picked up, booked, renewed, had, topped, filled, treated, took, sent, was, were"
-)
-AGENT = compile_lazily(
-    r"([\w']+) (?:(?:has|have|had|just|also|already|only|alone|even|then|both|\w+ly) ){0,3}"
-    r"(?:spent|paid|bought|blew|dropped|put|got|did|ordered|walked|ran(?! to| me| us)|swam|rode|cycled|read|wrote|slept"
-    r"|weigh(?:ed|s)|covered|raised|lost|gave|sent|managed)\b"
-)
-"""The word before a verb of spending or doing, which is its subject if it is a noun."""
-OTHER_SUBJECT = compile_lazily(r"\W*(?:(?:and|but|so) )?(?:s?he(?:'?s)?|they(?:'?re|'?ve)?)\b(?!.{0,40}\b(?:me|us)\b)")
-"""A clause about what somebody else does, unless they do it to the speaker: "they charged me"."""
-FROM_SPEAKER = compile_lazily(r" (?:off|from|out)(?: of)? (?:me|us)\b")
-OTHER_PEOPLE = frozenset(["he", "she", "they", "you", "who"])
-FOR_OTHERS = any_of("(?:cost|charged|set) (?:him|her|them|you), (?:his|her|their) (?:treat|card|share), on the house")
-UNREAL = any_of(
-    r"will, \w+'ll, would, \w+'d(?! (?:\w+ )?(?:spent|paid)), could, should, might, can(?! of), must, gonna, going to, "
-    r"about to, if, wants?, wanted, wanna, needs?, needed to, (?:have|has|got) to, gotta, plan\w*, hop(?:e|ing), "
-    r"think(?:ing)?(?! i| it), considering, tempted, tr(?:y|ying|ied), aim\w*, let'?s, please, remind, expect\w*, "
-    r"suppos\w+, not, never, \w+n't, didnt, dont, wont, cant, (?:almost|nearly) (?:bought|paid|spent), used to, "
-    r"(?<!scale )(?<!scales )(?<!watch )(?:says?|said), told, looking, looked, saw, quot\w+, ask\w+, offer\w*, "
-    r"estimat\w+, originally, (?:pre-?)?approved, stole, "
-    r"priced?, worth, listed, budget\w*, target, goal, limit, cap, allocat\w+, under, max, up to, "
-    r"at (?:least|most), (?:more|less) than, usually, normally, typically, always, averag\w+, owe[sd]?, owing, debt, "
-    r"borrow\w*, lent, balance, refund\w*, reimburs\w+, sold, sell\w*, earn\w*, salary, income, wages?, bonus, "
-    r"received, won, made(?= (?:\w+ )?\Z), saved?, saving, "
-    "(?:paid|paying|gave|given|handed|sent|brought|tipped|left|got) (?:me|us), "
-    "came in(?! at), pension, got paid, payday, invoiced, revenue, profit, raised?, (?:took|brought) in, make it, "
-    "(?:in )?total(?= (?:is|of|for|so))"
-)
-"""Before a number in its clause: it is planned, denied, quoted, usual, owed or received."""
-UNREAL_AFTER = compile_lazily(
-    r"\W{0,2}(?:(?!of )\w+ )?(?:back\b(?! (?:then|in))|off\b(?! (?:of )?(?:me|us)\b)|left\b|to (?:go|spend)"
-    r"|short\b|over\b(?! the)|under\b|away\b"
-    r"|ago\b|before\b(?= \w+line)|long\b|wide\b|tall\b|deep\b|square|refund|budget|bonus|raise|cheaper"
-    r"|discount|profit|goal|(?<!at )target|limit|max\b|tops\b|in (?:the|my) (?:bank|account)"
-    r"|(?:in|into|to) (?:my )?savings"
-    r"|came in|owed|(?:s?he|they|i) owes?|is\b|would|will|per (?:head|person|night)|a (?:head|night)|(?:an"
-    "|per) (?:hour|second)|apparently|from here|must|gift ?card|voucher|coupon)"
-)
-DELAY = compile_lazily(r" (?:\w+ )?(?:late|early)\b")
-DECLINED = any_of(
-    r"(?:didn'?t|did not|haven'?t|won'?t) (?:buy|bought|get|pay|paid|take|book), put (?:it|them) back, no thanks"
-)
-OWN_SHARE = any_of("my (?:share|half|part|bit)")
-TOTAL = any_of(
-    "so far, to date, all told, altogether, overall, (?:this|last|that|the|all) (?:year|semester|term|season), "
-    "(?:this|all) (?:week|wk|month), over the (?:last|past), that makes, brings, since, "
-    r"years? ago, on average, tomorrow, tmrw?, tomoz, next \w+"
-)
-"""A figure for a long time is made of amounts that may have been told one by one. One for a later time is a plan."""
-PRESENT = any_of(
-    r"is, are, costs, its(?= a| \d), \w+'s(?= an? | \d), has(?! cost), have(?! (?:\w+ )?(?:spent|paid|\w+ed|done)), "
-    "do, does, (?:it'?s|they'?re) (?:only|just|about)"
-)
-QUESTION = compile_lazily(
-    r"\W*(?:what'?s?|how|why|where|who|which|is|are|can|could|should|would|does|do (?:i|you|u))\b(?! an? )"
-)
-"""The start of a question that may lack its mark."""
-SUBJECT_START = compile_lazily(r"\W*(?:the|an?|my|our|his|her|their|some|most|all) (?:\w+ ){2}")
-"""Notes leave articles out, so this begins a whole sentence."""
-BEFORE_NO_LOG = compile_lazily(
-    r"\b(?:an?|or|about|around|like|after|(?<!came )(?<!down )to|(?<!in )(?<!s )at|every|vs) \Z|[→=<>]"
-)
-NEW_SUBJECT = compile_lazily(r"\b(?=(?:i|we|s?he|they|it|that)(?:'\w+)? )")
-"""Where a clause may begin in a message without punctuation."""
-OWN_RELATIVE_CLAUSE = compile_lazily(r" (?:\w+ ){0,2}?(?:i|we) ")
-OWN_DEED = compile_lazily(rf"(?<!if )(?<!wish )(?<!like )\b(?:i|we) (?:(?:just|also|only|\w+ly) ){{0,2}}(?:{_PAST})\b")
-"""It begins a clause even without a mark: "funny how I spent 40"."""
-SECOND_DEED = compile_lazily(rf"\band (?=(?:then )?(?:{_PAST})\b)")
-"""What comes before it is another deed, which tells only who did both: "looked around and walked 5 km"."""
-ASIDE = compile_lazily(r"\s*(?:while|because|cos|when|although)\b")
-"""The start of a clause whose subject and verb aren't those of the fragment after it."""
-BODY_OF_OTHERS = any_of(r"s?he, s?he's, him, her, his, mine, weighed (?:my|the|an?)(?= ), (?<!weight )its?, it's")
-WEIGHT_CHANGE = compile_lazily(r"\b(?:lost|lose|gained|put on|dropped|shed|down|up) (?:(?!to )\w+ )?\Z")
 RATE = compile_lazily(
     r"\b(?:(?:an?|per|every|each) |(?<=/))(day|night|week|wk|month|mo|mth|year|yr)\b(?! ago)"
     r"|/(day|week|wk|month|mo|year|yr)\b"
@@ -153,15 +74,15 @@ NAMED_MONTH = any_of(_MONTH.replace("|", ", "))
 PERIOD_NAMES = {"dai": "day", "night": "day", "wk": "week", "mo": "month", "yr": "year", "day": "day", "week": "week"}
 PERIOD_NAMES |= {"year": "year"}
 """Any other word of the two patterns above means a month."""
-RECENT_DAY = any_of("today, tonight, yesterday, this (?:morning|afternoon|evening), last night, just")
-OBJECT = compile_lazily(r"\s*(?:\w+ )?(?:on|for|at|of) ")
-"""Between an amount and what it was for."""
-NO_THING = compile_lazily(r"\w{3,}(?:ing|ly|[^e]ed)")
-"""A participle or an adverb, which alone names no purpose."""
-PHRASE_END = any_of("i, we, it, that, to, so, as, is, was, today, yesterday, this, earlier, on, because")
 DEFINITE = compile_lazily(r"\b(?:the|that|those|this|my) (?:\w+est |best |worst )?\Z")
+SPLIT = compile_lazily(
+    rf"\bsplit (?:\w+ )?(?P<ways>[2-9]|{_SMALL})[ -]ways?\b"
+    rf"|\b(?:between|among) (?:the )?(?P<people>[2-9]|{_SMALL}) of us\b"
+    r"|\b(?:went|going) (?:halves|halfsies)\b|\bsplit (?:\w+ )?(?:in half|50[/-]50)"
+)
+"""Into how many equal shares a bill is divided; two, if it names no number."""
 ANOTHER = any_of("another, again, second, more, too, also, back, as well")
-DENIED = compile_lazily(r"\b(?:not|wasn'?t|instead of|rather than|said|wrote|put) \Z")
+DENIED = compile_lazily(r"\b(?:not|wasn'?t|instead of|rather than) \Z")
 _CORRECTING = any_of(
     "(?:was|were|cost|came to|it's|its) (?:actually|really|in fact), "
     r"actually\W+(?:it|that|they) (?:was|were|cost|came), actually (?:was|cost|came), (?:i )?meant(?! to), "
@@ -203,15 +124,6 @@ MAXIMUM = any_of(
     "less than, within, cut(?:ting)? (?:down|back)"
 )
 MINIMUM = any_of("at least, minimum, earn\\w*, profit, income")
-WISH = any_of("wish, some ?day, one day, maybe, dream\\w*, if, used to, was, were, had, might")
-PROJECT = any_of(
-    "project(?:'s)?, proposal, objectives?, campaign, initiative, e-?mail, draft, document, post, slides?, company, "
-    "team, clients?, customers?, users, stakeholders, revenue, quarter, q[1-4], meeting, app, api, system, code"
-)
-"""Goals with these words are those of a piece of work, and belong to its thread."""
-OTHERS_GOAL = compile_lazily(
-    r"\b(?:s?he|they|his|her|their|your?|\w+(?<!\bit)(?<!\blet)'s (?:goal|budget|target))\b|\bwants\b"
-)
 TITLE_START = compile_lazily(
     rf"(?:{INTENTION.pattern}|\b(?:goal|aim|target|ambition|resolution|plan)(?: \w+){{0,3}}? (?:is to|is|to|of)"
     r"|\b(?:excited to|aim(?:ing)? (?:to|for|at))|\b(?:i'm|im|i am|we're|we are)|\A\W*(?:and|so|also))[ :]+(?:start "
@@ -221,11 +133,6 @@ TITLE_START = compile_lazily(
 LIMIT = any_of(r"budget\w*, cap(?:ped|ping)?, limit\w*, max(?:imum)?")
 SAVING = any_of(r"sav(?:e|ing), (?:put|putting|set|setting) (?:\S+ )?(?:away|aside)")
 FORMER_VALUE = compile_lazily(r"\b(?:from|not|instead of|than the|was) \Z")
-RESULT = any_of(
-    "spent, paid, did, walked, ran, managed, got, stayed, kept, went, came, cost, costs, usually, currently, already, "
-    "(?:i|we) (?:\\w+ly )?(?:hit|spend|pay|earn|make|work|get|have(?! a| set))"
-)
-"""Before a figure, these words tell what is or was the case."""
 WITHIN = compile_lazily(r"\bwithin\b")
 FUTURE_TENSE = "I will "
 DEPENDENT = compile_lazily(r"\b(?:it|that(?! \w+s\b| will)|them|those)\b|\A(?:and|but|considering)\b")

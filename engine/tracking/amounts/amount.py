@@ -16,7 +16,7 @@ class TrackedAmount:
     for, in a few of the speaker's words, and `kinds` are the general words for that, the narrowest first.
 
     `sources` has the words that first told it, and then those that repeated or corrected it, in order. No two amounts
-    begin at the same character of a message."""
+    begin at the same character of a message. A refund has a negative value, and its purchase as its second source."""
 
     value: float
     unit: str

@@ -8,13 +8,13 @@ from typing import cast
 from weakref import WeakKeyDictionary
 
 from engine.text.annotated_text import AnnotatedSentence
+from engine.text.annotation import SpanKind
 from engine.text.english import amounts as english
 from engine.text.english.amount_words import MEASURED_KINDS
 from engine.text.folding import fold
-from engine.text.labels.labels import Act, Ask, Subject
+from engine.text.labels.labels import Act
 from engine.text.time_expressions import find_time_expressions, to_datetime
 from engine.tracking.amounts.amount import Period, Target, TrackedGoal
-from engine.tracking.amounts.figures import MAX_LOG_WORDS
 from engine.tracking.amounts.kinds import (
     EXPENSE_KINDS,
     add_parents,
@@ -24,8 +24,8 @@ from engine.tracking.amounts.kinds import (
     find_unit_kinds,
     keep_distinct,
 )
-from engine.tracking.amounts.mentions import MAX_MESSAGE_LENGTH, iterate_earlier_turns
-from engine.tracking.amounts.quantities import (
+from engine.tracking.amounts.mentions import iterate_earlier_turns
+from engine.tracking.quantities import (
     MAX_SENTENCE_LENGTH,
     READINGS,
     UNKNOWN_CURRENCY,
@@ -35,12 +35,12 @@ from engine.tracking.amounts.quantities import (
     is_currency,
     may_have_number,
 )
-from engine.tracking.readings import PlanEntry
+from engine.tracking.readings import DoubtEntry, PlanEntry
+from engine.tracking.spans import read_spans
 from engine.tracking.tasks.dates import Due
-from engine.tracking.turns import PhraseModel, Source, Turn
+from engine.tracking.turns import MAX_MESSAGE_LENGTH, PhraseModel, Source, Turn
 
-_LIKELY, _SURE = 0.5, 0.8
-_WORK_LABELS = Ask.DRAFT, Subject.CODE, Subject.INFRASTRUCTURE
+_PLAUSIBLE, _LIKELY, _SURE = 0.1, 0.5, 0.8
 _MAX_TITLE_WORDS = 16
 _NUMBER = re.compile(r"\d[\d.,]*(?:k\b)?")
 _MIN_DURATION = timedelta(days=14)
@@ -56,7 +56,7 @@ def may_concern_goals(turn: Turn, model: PhraseModel) -> bool:
     if turn.reading.plans is not None:
         return any(each.sort == "goal" for each in turn.reading.plans)
     return bool(_read_aims(turn)) or any(
-        _read_ending(*each) or _read_revision(*each) for each in _iterate_statements(turn)
+        _read_ending(turn, *each) or _read_revision(*each) for each in _iterate_statements(turn)
     )
 
 
@@ -81,7 +81,7 @@ def track_goals(turns: Sequence[Turn], model: PhraseModel) -> list[TrackedGoal]:
 
 
 def _apply_entry(turn: Turn, entry: PlanEntry, goals: list[TrackedGoal]) -> None:
-    """Set the goal that a language model has read, or change the open one that it has named."""
+    """Set the goal of an entry, or change the open one that it names."""
     source, due_at = Source(turn, entry.start, entry.end), Due(entry.day, entry.clock).resolve(turn.time)
     figure = entry.target
     target = Target(figure.value, figure.unit, figure.period, figure.is_maximum, [*figure.kinds]) if figure else None
@@ -90,6 +90,9 @@ def _apply_entry(turn: Turn, entry: PlanEntry, goals: list[TrackedGoal]) -> None
         return
     for number, known in enumerate(goals):
         if known.status == "open" and any(each.place == entry.changes for each in known.sources):
+            if isinstance(entry, DoubtEntry):
+                goals[number] = replace(known, doubts=[*known.doubts, source])
+                return
             goals[number] = replace(
                 known, title=entry.title or known.title, status=entry.status, due_at=due_at or known.due_at,
                 target=target or known.target, sources=[*known.sources, source],
@@ -101,9 +104,13 @@ def _iterate_statements(turn: Turn) -> Iterator[tuple[AnnotatedSentence, str]]:
     """Iterate over the sentences that may be about a goal, with their sincere words, folded."""
     for sentence in turn.text.sentences if len(turn.text.text) <= MAX_MESSAGE_LENGTH else ():
         if len(sentence.text) <= MAX_SENTENCE_LENGTH and (
-            sentence.labels.find_max((Act.GOAL, Act.CHANGE, Act.DONE)) >= 0.1 or may_have_number(sentence.text)
+            _is_about_aims(turn, sentence) or may_have_number(sentence.text)
         ):
             yield sentence, fold(sentence.sincere_words)
+
+
+def _is_about_aims(turn: Turn, sentence: AnnotatedSentence) -> bool:
+    return turn.annotate(sentence).find_max((Act.GOAL, Act.CHANGE, Act.DONE)) >= _PLAUSIBLE
 
 
 # Setting a goal
@@ -111,18 +118,17 @@ def _iterate_statements(turn: Turn) -> Iterator[tuple[AnnotatedSentence, str]]:
 
 def _read_aims(turn: Turn) -> Sequence[_Aim]:
     if turn not in _aims:
-        own = (each for each in _iterate_statements(turn) if each[0].annotation.is_about_writer)
+        own = (each for each in _iterate_statements(turn) if turn.annotate(each[0]).is_about_writer)
         _aims[turn] = [aim for each in own for aim in _read_sentence(turn, *each)]
     return _aims[turn]
 
 
 def _read_sentence(turn: Turn, sentence: AnnotatedSentence, text: str) -> Iterator[_Aim]:
-    likelihood = sentence.labels[Act.GOAL]
-    if (likelihood < _LIKELY and not may_have_number(text)) or not sentence.is_prose or _is_about_work(sentence, text):
-        return
-    start = 0
-    for quantity in find_quantities(text):
-        if quantity.start >= start and (target := _read_target(sentence, text, quantity, start)):
+    likelihood, start = turn.annotate(sentence)[Act.GOAL] * sentence.is_prose, 0
+    marked = [each for each in read_spans(turn, sentence) if each.kind is SpanKind.TARGET]
+    for quantity in find_quantities(text) if marked else ():
+        is_target = any(max(start, each.start) < quantity.end and quantity.start < each.end for each in marked)
+        if is_target and (target := _read_target(sentence, text, quantity, start, is_sure=likelihood >= _SURE)):
             following = english.CLAUSE_BREAK.search(text, quantity.end)
             end = following.start() if following else len(text)
             if (joint := english.JOINT.search(text, quantity.end, end)) and any(
@@ -137,7 +143,7 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, text: str) -> Iterat
         return
     due_at = _find_due_time(turn, text)
     cue = english.AIM.search(text) or (due_at and likelihood >= _SURE and english.INTENTION.search(text))
-    if not cue or _is_unmeant(text[: cue.end()]) or (due_at and due_at - turn.time < _MIN_DURATION):
+    if not cue or (due_at and due_at - turn.time < _MIN_DURATION):
         return
     if cue[0].startswith("the ") and not english.SPEAKER.search(text):
         return  # "The goal is to cut costs" is that of a project.
@@ -147,19 +153,11 @@ def _read_sentence(turn: Turn, sentence: AnnotatedSentence, text: str) -> Iterat
         yield title, due_at, None, (sentence.start, sentence.end)
 
 
-def _is_about_work(sentence: AnnotatedSentence, text: str) -> bool:
-    """Return whether the sentence belongs to a draft or a project."""
-    return sentence.labels.find_max(_WORK_LABELS) >= _LIKELY or bool(english.PROJECT.search(text))
-
-
-def _is_unmeant(lead: str) -> bool:
-    """Return whether the last clause of these words is a wish, is past, or is about somebody else."""
-    clause = english.CLAUSE_BREAK.split(lead)[-1]
-    return bool(english.WISH.search(clause) or english.OTHERS_GOAL.search(clause))
-
-
-def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, start: int) -> Target | None:
-    """Return the target that a quantity sets. The words before `start` belong to an earlier one."""
+def _read_target(
+    sentence: AnnotatedSentence, text: str, quantity: Quantity, start: int, *, is_sure: bool
+) -> Target | None:
+    """Return the target that a marked quantity sets. The words before `start` belong to an earlier one. A limit without
+    a period needs a sentence that `is_sure` to state a goal."""
     lead, tail = text[: quantity.start], english.CLAUSE_BREAK.split(text[quantity.end :])[0]
     if (joint := english.JOINT.search(tail)) and any(find_quantities(tail[joint.end() :])):
         tail = tail[: joint.start()]
@@ -173,7 +171,7 @@ def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, sta
     elif not unit and english.AFTER_PRICE.match(tail) and not quantity.is_spelled:
         unit = UNKNOWN_CURRENCY
     is_maximum = bool(english.MAXIMUM.search(text[start:])) and not english.MINIMUM.search(own)
-    if not unit or english.FORMER_VALUE.search(lead) or _is_unmeant(lead) or not _is_aimed_at(sentence, text, lead):
+    if not unit or english.FORMER_VALUE.search(lead):
         return None
     earlier = sentence.message.sentences[max(0, sentence.number - 1) : sentence.number]
     clause = head + " " + tail
@@ -187,7 +185,7 @@ def _read_target(sentence: AnnotatedSentence, text: str, quantity: Quantity, sta
     is_budget = is_maximum or english.SPENDING.search(own) or (period and not set(kinds).isdisjoint(EXPENSE_KINDS))
     if english.MINIMUM.search(own) or not is_budget:
         return None
-    is_lasting = period or (kinds and sentence.labels[Act.GOAL] >= _SURE and english.SPEAKER.search(text))
+    is_lasting = period or (kinds and is_sure and english.SPEAKER.search(text))
     is_lasting = is_lasting or (kinds and english.LIMIT.search(own) and english.JOINT.match(text))
     for words in (clause, *texts[1:]):  # "Taxis are ruining me. Cap it at 100."
         kinds = kinds or [word[0] for word in find_content_words(words) if find_topic(word[0])]
@@ -199,25 +197,6 @@ def _find_aimed_kinds(text: str, unit: str) -> list[str]:
     wanted = MEASURED_KINDS.get(unit)
     kinds = (kind for kind in find_kinds(english.EXCLUSION.sub("", text)) if kind != "savings")
     return [kind for kind in kinds if not wanted or wanted.intersection(add_parents([kind]))]
-
-
-def _is_aimed_at(sentence: AnnotatedSentence, text: str, lead: str) -> bool:
-    """Return whether a figure is what the speaker aims at, rather than a habit, a fact or a result."""
-    clause = english.CLAUSE_BREAK.split(lead)[-1]
-    if english.RESULT.search(clause) or (sentence.is_question and not english.SPEAKER.search(clause)):
-        return False
-    likelihood = sentence.labels[Act.GOAL]
-    earlier = sentence.message.sentences[max(0, sentence.number - 1) : sentence.number]
-    if english.JOINT.match(text):
-        likelihood = max([likelihood, *(each.labels[Act.GOAL] for each in earlier)])
-    has_cue = english.AIM.search(text) or english.LIMIT.search(text)
-    is_intended, is_bounded = english.INTENTION.search(clause), english.MAXIMUM.search(lead)
-    is_resolved = (is_intended and english.SPEAKER.search(clause)) or (is_bounded and english.INTENTION.search(text))
-    if _find_period(text) and is_resolved:
-        return likelihood >= 0.01 or len(text.split()) > MAX_LOG_WORDS  # Its other clauses dilute the label.
-    if _find_period(text) and (has_cue or is_intended or is_bounded):
-        return likelihood >= (0.01 if english.AIM.search(lead) else 0.05)
-    return likelihood >= (0.1 if has_cue else 0.3 if is_intended or is_bounded else _SURE)
 
 
 def _find_period(text: str) -> Period | None:
@@ -272,7 +251,7 @@ def _read_revision(sentence: AnnotatedSentence, text: str) -> Quantity | None:
     if sentence.is_question or not may_have_number(text) or not english.REVISING.search(text):
         return None
     quantities = [each for each in find_quantities(text) if not english.FORMER_VALUE.search(text[: each.start])]
-    return quantities[-1] if quantities and not (quantities[-1].has_cents or english.PROJECT.search(text)) else None
+    return quantities[-1] if quantities and not quantities[-1].has_cents else None
 
 
 def _revise(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[TrackedGoal]) -> bool:
@@ -308,18 +287,18 @@ def _replace_figure(title: str, old_value: float, quantity: Quantity, sentence: 
     return title[: old.start] + words + title[old.end :]
 
 
-def _read_ending(sentence: AnnotatedSentence, text: str) -> str | None:
+def _read_ending(turn: Turn, sentence: AnnotatedSentence, text: str) -> str | None:
     """Return the status with which a sentence may end a goal."""
     if sentence.is_question:
         return None
     if english.ABANDONING.search(text):
         return "abandoned"
-    return "done" if sentence.labels[Act.DONE] >= _LIKELY and english.ACHIEVING.search(text) else None
+    return "done" if turn.annotate(sentence)[Act.DONE] >= _LIKELY and english.ACHIEVING.search(text) else None
 
 
 def _end(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[TrackedGoal]) -> None:
     """End the goal that the sentence names. If that is uncertain, the sentence is a doubt of each that it may mean."""
-    status = _read_ending(sentence, text)
+    status = _read_ending(turn, sentence, text)
     if status is None:
         return
     named = " ".join(each for each in english.CLAUSE_BREAK.split(text) if english.ABANDONING.search(each))
@@ -332,7 +311,7 @@ def _end(turn: Turn, sentence: AnnotatedSentence, text: str, goals: list[Tracked
             continue
         shared = len(topic & find_topic(fold(known.title)))
         is_same_kind = known.target and kinds.intersection(known.target.kinds)
-        if shared or (is_same_kind and sentence.labels.find_max((Act.GOAL, Act.CHANGE, Act.DONE)) >= 0.1):
+        if shared or (is_same_kind and _is_about_aims(turn, sentence)):
             matches[number] = max(shared, 1) + bool(english.GOALS.search(text))
     best = [number for number, shared in matches.items() if shared == max(matches.values())]
     for number in best:

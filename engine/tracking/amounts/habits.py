@@ -9,8 +9,8 @@ from functools import cached_property
 from engine.tracking.amounts.amount import TrackedAmount
 from engine.tracking.amounts.kinds import EXPENSE_KINDS, find_kinds, find_topic
 from engine.tracking.amounts.mentions import Mention
-from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, is_currency
 from engine.tracking.amounts.stored import StoredAmount
+from engine.tracking.quantities import UNKNOWN_CURRENCY, is_currency
 
 _NEWEST = 200
 _LOGGED_PRICES, _LOGGING_DAYS = 2, timedelta(days=7)
@@ -28,7 +28,7 @@ class Habits:
 
     def __init__(self, stored: Sequence[StoredAmount], tracked: Sequence[TrackedAmount]) -> None:
         amounts: list[StoredAmount | TrackedAmount] = [*stored[-_NEWEST:], *tracked[-_NEWEST:]]
-        self._prices = [each for each in amounts[-_NEWEST:] if is_currency(each.unit)]
+        self._prices = [each for each in amounts[-_NEWEST:] if is_currency(each.unit) and each.value > 0]
         self._measurements = [each for each in amounts[-_NEWEST:] if not is_currency(each.unit)]
 
     @cached_property
@@ -57,7 +57,9 @@ class Habits:
         if is_currency(mention.unit) and not find_kinds(mention.purpose):
             mention = replace(mention, kinds=self._recall_kinds(mention.purpose) or mention.kinds)
         recent = [each.value for each in self._prices if day - each.day <= _LOGGING_DAYS]
-        fits_log = len(recent) >= _LOGGED_PRICES and mention.value <= _LARGER_PRICE * max(recent)
+        fits_log = (
+            not mention.is_measured and len(recent) >= _LOGGED_PRICES and mention.value <= _LARGER_PRICE * max(recent)
+        )
         return (
             replace(mention, is_new=True) if fits_log and mention.is_possible and is_currency(mention.unit) else mention
         )
@@ -87,7 +89,7 @@ def _compare_sizes(value: float, known: StoredAmount | TrackedAmount) -> float:
 
 def _may_lack_unit(mention: Mention, known: StoredAmount | TrackedAmount) -> bool:
     """Return whether a bare number names the activity of a measurement, or has one decimal and names nothing to buy."""
-    if mention.is_price:
+    if mention.is_price or mention.is_refund:
         return False
     if not set(find_kinds(mention.purpose)).isdisjoint(known.kinds[:1]):
         return len(mention.purpose.split()) <= 2 or mention.value % 1 > 0

@@ -14,14 +14,13 @@ from engine.text.languages.cues import CLAUSE_BREAK, UNSPACED_LANGUAGES, find_to
 from engine.text.languages.numbers import read_chinese_number
 from engine.text.time_expressions import find_local_times, to_datetime
 from engine.text.time_expressions.other_languages import translate_times
-from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, Quantity, find_quantities, find_units, is_currency
+from engine.tracking.quantities import UNKNOWN_CURRENCY, Quantity, find_quantities, find_units, is_currency
 from memql.text.lazy_pattern import compile_lazily
 
 _POSSIBLE, _LIKELY, _CERTAIN = 0.02, 0.2, 0.7
 """The probabilities of the label that are enough: with a word for paying, without one, and for a bare whole number."""
 _MAX_PURPOSE_WORDS = 5
 _UNSPACED = compile_lazily("[\u3041-\u9fff]")
-_THOUSANDS = compile_lazily(r"(?<=\d)[ \xa0\u202f](?=\d{3}(?!\d))")
 _NO_CENTS = compile_lazily(r"(?<=\d)[,.]-")
 _SHORT_EURO = compile_lazily(r"(?<=\d\d)e(?= *(?:$|[,.!]))")
 _SPLIT_PRICE = compile_lazily(r"(?<![\d.,])(\d{1,3}(?:\.\d{3})?|\d{4,5})(€| [^\W\d]+ )(\d\d)(?![.,]?\d| ?€)")
@@ -29,7 +28,7 @@ _PIECES = compile_lazily("(?![钱多])[\u3400-\u9fff]")
 """After a few "块", it shows that they are pieces of something."""
 _DIGITS, _POWERS = "零一二两三四五六七八九", "十百千万"
 _NUMERALS = f"[{_DIGITS}{_POWERS}]{{0,12}}+(?![{_DIGITS}{_POWERS}])"
-CHINESE_PRICE = compile_lazily(
+_CHINESE_PRICE = compile_lazily(
     rf"(?<![\d{_DIGITS}{_POWERS}])(?<!\d[.,])"
     rf"(?:(?P<digits>\d{{1,9}}(?:,\d{{3}}){{0,2}}(?:\.\d\d?)?)(?:(?P<power>[百千万][1-9]?)|(?=[元块円]))"
     rf"|(?P<numerals>[{_DIGITS[1:]}十]{_NUMERALS}(?=[元块円])|[{_DIGITS[1:]}][百千万]{_NUMERALS}))"
@@ -115,9 +114,9 @@ def _read_local_unit(number: Quantity, text: str, language: str) -> Quantity:
 
 
 def _space_numbers(text: str) -> str:
-    """Return the text as `find_quantities` reads it, with each character in its place: "1.500 €" for "1 500 €", and
-    spaces for Chinese characters."""
-    return _SHORT_EURO.sub("€", _NO_CENTS.sub("  ", _THOUSANDS.sub(".", _UNSPACED.sub(" ", text))))
+    """Return the text as `find_quantities` reads it, with each character in its place: "12€" for "12e", and spaces
+    for Chinese characters."""
+    return _SHORT_EURO.sub("€", _NO_CENTS.sub("  ", _UNSPACED.sub(" ", text)))
 
 
 def _find_split_prices(text: str, language: str) -> Iterator[Quantity]:
@@ -130,7 +129,7 @@ def _find_split_prices(text: str, language: str) -> Iterator[Quantity]:
 
 
 def _find_chinese_prices(text: str) -> Iterator[Quantity]:
-    for match in CHINESE_PRICE.finditer(text):
+    for match in _CHINESE_PRICE.finditer(text):
         if match["digits"]:
             power = match["power"] or "一"  # "1万2" is 12,000.
             value = (float(match["digits"].replace(",", "")) + int(power[1:] or 0) / 10) * unicodedata.numeric(power[0])

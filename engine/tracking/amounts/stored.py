@@ -7,7 +7,7 @@ from datetime import date
 
 from engine.tracking.amounts.amount import Target
 from engine.tracking.amounts.kinds import find_kinds, find_stems, stem
-from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, is_currency
+from engine.tracking.quantities import UNKNOWN_CURRENCY, is_currency
 
 
 @dataclass(frozen=True, slots=True)

@@ -8,8 +8,8 @@ from math import fsum
 
 from engine.text.english.times import MONTHS
 from engine.tracking.amounts.amount import Period, Target
-from engine.tracking.amounts.quantities import READINGS, UNKNOWN_CURRENCY, format_amount, format_number, is_currency
 from engine.tracking.amounts.stored import StoredAmount, StoredGoal, has_doubtful_kinds
+from engine.tracking.quantities import READINGS, UNKNOWN_CURRENCY, format_amount, format_number, is_currency
 
 MAX_LISTED = 8
 """So many amounts are listed one by one, and so many parts are named."""

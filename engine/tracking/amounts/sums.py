@@ -12,14 +12,16 @@ from engine.text.languages.cues import has_cue
 from engine.text.languages.detection import find_language
 from engine.text.time_expressions import find_local_times, find_time_expressions, to_datetime
 from engine.tracking.amounts.kinds import find_topic
-from engine.tracking.amounts.quantities import MAX_SENTENCE_LENGTH, find_units, format_amount, is_currency
 from engine.tracking.amounts.stored import StoredAmount, StoredGoal, count_towards, find_target_unit
 from engine.tracking.amounts.sum_text import Days, write_rest, write_sum
-from engine.tracking.amounts.topics import Topic, find_missed_topic, find_topics
+from engine.tracking.amounts.topics import Topic, find_missed_topic, find_named_things, find_topics
+from engine.tracking.quantities import MAX_SENTENCE_LENGTH, find_units, format_amount, is_currency
 
 __all__ = ["StoredAmount", "StoredGoal", "Sum", "count_towards", "format_amount", "summarize_amounts"]
 
 MAX_SUMS = 6
+MIN_SUMMED = 5
+"""Amounts from which a sum stands for its sentences. Fewer can be quoted, and say more than their sum."""
 _MAX_ASKED_PERIODS = 2
 _POSSIBLE = 0.1
 _MAX_UNKNOWN_WORDS = 2
@@ -53,8 +55,11 @@ def summarize_amounts(
         return []
     amounts = sorted(amounts, key=lambda each: each.day)
     today = today or amounts[-1].day
-    periods = _find_periods(text, today, amounts[0].day) or [Days(amounts[0].day, max(today, amounts[-1].day))]
+    asked_periods = _find_periods(text, today, amounts[0].day)
+    periods = asked_periods or [Days(amounts[0].day, max(today, amounts[-1].day))]
     topics = find_topics(text, amounts, goals)
+    if topics and (things := find_named_things(text, topics[0], amounts)):
+        topics = [things, *(each for each in topics if len(each.select(amounts)) >= MIN_SUMMED)]
     if (language := find_language(request)) and (has_cue(language, "paid", text) or Subject.MONEY in labels):
         # The names of kinds are English, so all spending is summed, and its parts tell the rest.
         topics = [Topic("", unit) for unit in dict.fromkeys(each.unit for each in amounts) if is_currency(unit)]
@@ -68,7 +73,9 @@ def summarize_amounts(
             each = _create_sum(topic, days, amounts, goals, topics)
             if not sums or (each.amounts and all(each.amounts != other.amounts for other in sums)):
                 sums.append(each)
-    return sums[:MAX_SUMS]
+    # One amount of all time is no total: more likely, the others weren't recognized.
+    is_lone = len({amount.id for each in sums for amount in each.amounts}) == 1 and not asked_periods
+    return [] if is_lone and not sums[0].goals else sums[:MAX_SUMS]
 
 
 def _find_periods(text: str, today: date, earliest: date) -> list[Days]:

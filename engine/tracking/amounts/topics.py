@@ -15,8 +15,8 @@ from engine.tracking.amounts.kinds import (
     remove_kinds,
     stem,
 )
-from engine.tracking.amounts.quantities import DISTANCES, UNKNOWN_CURRENCY, find_units, is_currency
 from engine.tracking.amounts.stored import StoredAmount, StoredGoal, count_towards, find_target_unit, has_doubtful_kinds
+from engine.tracking.quantities import DISTANCES, UNKNOWN_CURRENCY, find_units, is_currency
 
 
 @dataclass(frozen=True, slots=True)
@@ -55,6 +55,22 @@ def find_topics(text: str, amounts: Sequence[StoredAmount], goals: Sequence[Stor
     aimed = [each for each in aimed if not asked or each.unit in asked]
     topics = [*aimed, *found] if is_about_goals else [*found, *aimed]
     return topics or [Topic("", unit) for unit in asked[:2] if is_currency(unit)]
+
+
+def find_named_things(text: str, topic: Topic, amounts: Sequence[StoredAmount]) -> Topic | None:
+    """Return the things that a request names, if its topic is their whole kind and has others too: who asks about the
+    boots and the scarf doesn't want all clothes."""
+    words = {
+        stem(word[0]): word[0] for word in find_content_words(english.SPENDING.sub(" ", text)) if find_topic(word[0])
+    }
+    selected = topic.select(amounts)
+    if not (topic.kinds and is_currency(topic.unit)) or not words.keys().isdisjoint(find_stems(" ".join(topic.kinds))):
+        return None
+    purposes = frozenset(each.purpose for each in selected if not words.keys().isdisjoint(find_stems(each.purpose)))
+    if not purposes or all(each.purpose in purposes for each in selected):
+        return None
+    used = set(find_stems(" ".join(purposes)))
+    return Topic(", ".join(word for key, word in words.items() if key in used), topic.unit, (), purposes)
 
 
 def find_missed_topic(topic: Topic, amounts: Sequence[StoredAmount]) -> Topic | None:

@@ -1,5 +1,5 @@
-"""Follow what a person spent or measured through their messages: each mention is a new amount, or repeats or corrects
-a recent one."""
+"""Follow what a person spent or measured through their messages: each mention is a new amount, or repeats, corrects
+or refunds a recent one."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -9,10 +9,10 @@ from engine.text.english.amount_words import RECURRING_KINDS
 from engine.tracking.amounts.amount import TrackedAmount
 from engine.tracking.amounts.habits import Habits
 from engine.tracking.amounts.kinds import find_topic
-from engine.tracking.amounts.mentions import Mention, cite_mention, iterate_earlier_turns, read_mentions
-from engine.tracking.amounts.quantities import UNKNOWN_CURRENCY, is_currency
+from engine.tracking.amounts.mentions import Mention, iterate_earlier_turns, read_mentions
 from engine.tracking.amounts.stored import StoredAmount
-from engine.tracking.turns import PhraseModel, Turn
+from engine.tracking.quantities import UNKNOWN_CURRENCY, is_currency
+from engine.tracking.turns import PhraseModel, Source, Turn
 
 WINDOW = timedelta(days=31)
 """An older amount is final: no message repeats or corrects it."""
@@ -40,13 +40,17 @@ def track_amounts(
 
 def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], habits: Habits) -> None:
     recent = [number for number in reversed(range(len(amounts))) if turn.time.date() - amounts[number].day < WINDOW]
-    comparable = [number for number in recent if _has_same_unit(mention, amounts[number])]
+    comparable = [number for number in recent if amounts[number].value > 0 and _has_same_unit(mention, amounts[number])]
     comparable.sort(key=lambda number: not _shares_words(mention, amounts[number]))
+    source = Source(turn, *mention.span)
+    if mention.is_refund:
+        amounts += _refund(mention, source, [amounts[number] for number in comparable], amounts)
+        return
     for relates in (_corrects, _repeats):
         for number in comparable:
             if relates(mention, turn, known := amounts[number]):
                 unit = known.unit if mention.unit == UNKNOWN_CURRENCY else mention.unit
-                sources = [*known.sources, *cite_mention(turn, mention)[:1]]
+                sources = [*known.sources, source]
                 amounts[number] = replace(known, value=mention.value, unit=unit, sources=sources)
                 return
     if not mention.is_new:
@@ -55,7 +59,34 @@ def _apply(mention: Mention, turn: Turn, amounts: list[TrackedAmount], habits: H
     if habits.reveals_currency(unit, day):
         for number in (number for number in recent if amounts[number].unit == UNKNOWN_CURRENCY):
             amounts[number] = replace(amounts[number], unit=unit)
-    amounts.append(TrackedAmount(mention.value, unit, mention.purpose, mention.kinds, day, cite_mention(turn, mention)))
+    amounts.append(TrackedAmount(mention.value, unit, mention.purpose, mention.kinds, day, [source]))
+
+
+def _refund(
+    mention: Mention, source: Source, purchases: Sequence[TrackedAmount], amounts: Sequence[TrackedAmount]
+) -> list[TrackedAmount]:
+    """Return the negative amount for a refund of one of these purchases, the likeliest first. Return nothing if the
+    purchase isn't among them: no sum has it then."""
+    near = {each.id for each in (source.turn, *iterate_earlier_turns(source.turn, 2))}
+    fitting = [
+        *(each for each in purchases if _shares_words(mention, each)),
+        *(
+            each
+            for each in purchases
+            if each.value == mention.value and (_shares_topic(mention, each) or not mention.kinds)
+        ),
+        *(each for each in purchases if not mention.purpose and each.sources[-1].turn.id in near),
+    ]
+    for known in (each for each in fitting if is_currency(each.unit) and mention.is_possible):
+        refunds = [-each.value for each in amounts if each.value < 0 and known.sources[0] in each.sources]
+        rest = round(known.value - sum(refunds), 2)
+        value = mention.value or rest
+        if value in refunds:  # It is mentioned again.
+            break
+        if 0 < value <= rest:
+            purpose, day = f"refund of {known.purpose}".removesuffix(" of "), mention.day or source.turn.time.date()
+            return [TrackedAmount(-value, known.unit, purpose, known.kinds, day, [source, known.sources[0]])]
+    return []
 
 
 def _has_same_unit(mention: Mention, known: TrackedAmount) -> bool:

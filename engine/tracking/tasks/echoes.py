@@ -4,12 +4,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from weakref import WeakKeyDictionary
 
+from engine.text.annotation import SpanKind
 from engine.text.english import tasks as english
 from engine.text.folding import fold
 from engine.text.labels.labels import Ask
-from engine.tracking.tasks.clauses import is_statement, split_clauses
-from engine.tracking.tasks.mentions import LIKELY, Outcome, Report
-from engine.tracking.tasks.reports import find_reports
+from engine.tracking.clauses import find_clauses
+from engine.tracking.tasks.detection import read_report
+from engine.tracking.tasks.mentions import LIKELY, Report
 from engine.tracking.turns import Source, Turn
 
 _MAX_CHARACTERS = 500
@@ -22,8 +23,8 @@ _endings: WeakKeyDictionary[Turn, Sequence[tuple[Report, int]]] = WeakKeyDiction
 def find_echoes(turn: Turn) -> Iterator[tuple[Report, Source]]:
     """Iterate over the endings that the reply to a remark confirms, each with the reply's sentence. They have the
     characters of the remark."""
-    remarks = [each for each in turn.text.sentences if each.is_sincere and is_statement(each)]
-    if len(turn.text.text) > _MAX_CHARACTERS or all(each.labels.find_max(Ask) >= LIKELY for each in remarks):
+    remarks = [each for each in turn.text.sentences if each.is_sincere and not each.is_question]
+    if len(turn.text.text) > _MAX_CHARACTERS or all(turn.annotate(each).find_max(Ask) >= LIKELY for each in remarks):
         return
     if (reply := turn.read_reply()) is None:
         return
@@ -38,6 +39,7 @@ def _read_endings(reply: Turn) -> Iterator[tuple[Report, int]]:
     for number, sentence in enumerate(reply.text.sentences[:_MAX_SENTENCES]):
         if sentence.end > _MAX_CHARACTERS or english.ACCEPTANCE.search(fold(sentence.text)):
             continue
-        for report in find_reports(sentence, list(split_clauses(reply, sentence)), ()):
-            if report.outcome is not Outcome.MOVED and not report.is_reference:
+        for clause in find_clauses(reply, sentence):
+            is_ending = clause.head.kind in (SpanKind.FINISH, SpanKind.CANCEL)
+            if is_ending and not (report := read_report(clause, reply.time)).is_reference:
                 yield report, number

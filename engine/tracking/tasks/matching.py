@@ -54,6 +54,8 @@ def is_repetition(known: Plan, plan: Plan, model: PhraseModel) -> bool:
 
 def match_report(plan: Plan, report: Report, matter: Matter, model: PhraseModel) -> tuple[Certainty, float]:
     """Return how certainly a report on a matter is about a plan, and the evidence for it."""
+    if not plan.matter:  # Only its time tells "the meeting" from any other.
+        return Certainty.NONE, 0
     if report.is_local:
         return _match_local_report(plan.matter, report, matter, model)
     own, matter = plan.matter, matter.spell_out(plan.matter)

@@ -76,5 +76,4 @@ def stem_all(words: Iterable[str]) -> frozenset[str]:
     return frozenset(map(stem, words))
 
 
-HEDGES = stem_all(english.HEDGES)
 _OCCASIONS = stem_all(english.OCCASIONS)

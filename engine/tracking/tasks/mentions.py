@@ -18,7 +18,8 @@ LIKELY = 0.5
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """Something that is still to come. `verb` is the stem of what is to be done, if that is said."""
+    """Something that is still to come. `verb` is the stem of what is to be done, if that is said. `is_reminder`: the
+    person has asked to be reminded of it."""
 
     category: Literal["todo", "appointment"]
     start: int
@@ -27,6 +28,7 @@ class Plan:
     verb: str
     matter: Matter
     due: Due
+    is_reminder: bool = False
 
 
 class Outcome(Enum):
@@ -42,7 +44,7 @@ class Outcome(Enum):
 class Report:
     """What became of something. `matters` has what the clause names; if `is_reference`, it only says "it", and they are
     those of the clauses before it, the nearest first. `verbs` are the stems of its verbs in the past, and `probability`
-    is that of the label `done`. `is_uncertain`: somebody else did it, or it may only be put off. `all_terms` are those
+    is that of something being done. `is_uncertain`: it may mean something else, such as a delay. `all_terms` are those
     of everything in the sentence that has this outcome. `is_local`: it isn't English, so its verbs are unknown."""
 
     outcome: Outcome

@@ -65,7 +65,7 @@ def _read(sentence: AnnotatedSentence, language: str, said_at: datetime) -> Plan
     minimum = (PLAUSIBLE if is_request else CONCEIVABLE) if has_obligation else LIKELY if is_request else _UNCUED
     is_reminder = has_cue(language, "reminder", text) and not sentence.is_question
     if is_reminder or labels[Act.TO_DO] >= max(minimum, 0 if has_obligation else rival):
-        return Plan("todo", *span, title, "", matter, due)
+        return Plan("todo", *span, title, "", matter, due, is_reminder)
     is_done = labels[Act.DONE] >= (0 if has_cue(language, "finished", text) else CONCEIVABLE)
     is_ahead = has_obligation or (due.day is not None and due.day > said_at.date())
     is_denied = has_cue(language, "negation", text) and labels[Act.DONE] < LIKELY

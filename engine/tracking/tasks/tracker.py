@@ -6,29 +6,38 @@ it and the reply to it. So the sources and doubts of the tasks alone give the sa
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import datetime
+from datetime import UTC, datetime
 from math import inf
-from typing import Literal, TypeAlias
+from typing import Literal, NamedTuple, TypeAlias
 from weakref import WeakKeyDictionary
 
-from engine.text.annotated_text import AnnotatedSentence
 from engine.text.english import tasks as english
 from engine.text.folding import fold
-from engine.text.labels.labels import Act, Ask
-from engine.text.sentences import MAX_SENTENCE_CHARACTERS
-from engine.tracking.readings import PlanEntry
-from engine.tracking.tasks.appointments import find_appointments
-from engine.tracking.tasks.clauses import CLAUSE_REACH, Clause, split_clauses
+from engine.text.labels.labels import Act
+from engine.tracking.readings import DoubtEntry, PlanEntry
 from engine.tracking.tasks.dates import Due
+from engine.tracking.tasks.detection import detect_mentions
 from engine.tracking.tasks.echoes import find_echoes
 from engine.tracking.tasks.matching import Certainty, is_repetition, match_report
 from engine.tracking.tasks.matters import Matter, read_matter, stem
-from engine.tracking.tasks.mentions import CONCEIVABLE, LIKELY, PLAUSIBLE, Outcome, Plan, Report
+from engine.tracking.tasks.mentions import PLAUSIBLE, Outcome, Plan, Report
 from engine.tracking.tasks.other_languages import find_local_mentions
-from engine.tracking.tasks.reports import find_reports
+from engine.tracking.tasks.repetitions import find_next
 from engine.tracking.tasks.task import TrackedTask
-from engine.tracking.tasks.to_dos import find_to_dos
 from engine.tracking.turns import PhraseModel, Source, Turn
+
+Status: TypeAlias = Literal["open", "done", "abandoned"]
+
+
+class Ending(NamedTuple):
+    """The end of a task of which no turn tells."""
+
+    time: datetime
+    status: Status
+
+
+Endings: TypeAlias = Mapping[tuple[int, int, int], Ending]
+"""By the `sequence` of the turn and the character at which a task begins, and its occurrence."""
 
 _MAX_CHARACTERS = 4_000
 """A longer message is a document."""
@@ -47,15 +56,11 @@ def may_concern_tasks(turn: Turn, model: PhraseModel) -> bool:
     return bool(_find_mentions(turn, model) or _find_echoes(turn))
 
 
-def track_tasks(
-    turns: Sequence[Turn], model: PhraseModel, endings: Mapping[tuple[int, int], datetime] | None = None
-) -> list[TrackedTask]:
-    """Return the tasks in the order in which they were added. `turns` are one person's, in the order of time.
-    `endings` has the times at which tasks ended of which no turn tells, by the `sequence` and start of their words."""
+def track_tasks(turns: Sequence[Turn], model: PhraseModel, endings: Endings | None = None) -> list[TrackedTask]:
+    """Return the tasks in the order in which they were added. `turns` are one person's, in the order of time."""
     tasks = _TaskList(model)
     for turn in turns:
-        if endings:
-            tasks.end_before(turn.time, endings)
+        tasks.end_before(turn.time, endings or {})
         for mention in _find_mentions(turn, model):
             if isinstance(mention, Plan):
                 tasks.add(turn, mention)
@@ -65,90 +70,43 @@ def track_tasks(
                 tasks.update(turn, mention)
         for echo, reply in () if turn.is_undone_plea else _find_echoes(turn):
             tasks.confirm(turn, echo, reply)
+    tasks.end_before(datetime.max.replace(tzinfo=UTC), endings or {})
     return [
-        TrackedTask(each.plan.title, each.plan.category, each.status, each.due_at, (*each.sources,), each.doubts)
+        TrackedTask(
+            each.plan.title, each.plan.category, each.status, each.due_at, (*each.sources,), each.doubts,
+            each.plan.is_reminder, each.plan.due.rule, each.occurrence,
+        )
         for each in tasks.entries
-    ]
+    ]  # fmt: skip
 
 
 def _find_mentions(turn: Turn, model: PhraseModel) -> Sequence[Plan | Report | PlanEntry]:
-    if turn.reading.plans is not None:
-        return [each if each.changes else _create_plan(each) for each in turn.reading.plans if each.sort != "goal"]
     if turn not in _mentions:
         is_chat = turn.is_by_person and len(turn.text.text) <= _MAX_CHARACTERS
         if is_chat and model.is_multilingual and turn.language:
             _mentions[turn] = list(find_local_mentions(turn, turn.language, model))
         else:
-            _mentions[turn] = _read_mentions(turn) if is_chat and any(map(_is_plausible, turn.text.sentences)) else ()
-    return _mentions[turn]
+            _mentions[turn] = detect_mentions(turn) if is_chat else ()
+    if turn.reading.plans is None:
+        return _mentions[turn]
+    marked = {each.start: each for each in _mentions[turn] if isinstance(each, Plan)}
+    entries = (each for each in turn.reading.plans if each.sort != "goal")
+    return [each if each.changes else _create_plan(each, marked.get(each.start)) for each in entries]
 
 
 def _find_echoes(turn: Turn) -> list[tuple[Report, Source]]:
     return list(find_echoes(turn)) if turn.is_by_person and turn.reading.plans is None else []
 
 
-def _create_plan(entry: PlanEntry) -> Plan:
-    """Return a language model's entry as a plan, so that the rules can match later messages with it."""
+def _create_plan(entry: PlanEntry, marked: Plan | None) -> Plan:
+    """Return an entry as a plan, so that later messages can be matched with it. An entry can't say that it repeats or
+    is a reminder, so the plan that is `marked` at the same words tells that."""
     verb = stem(fold(entry.title).partition(" ")[0]) if entry.sort == "todo" else ""
     verb = verb if read_matter(entry.title, [verb]) else ""
     category: Literal["todo", "appointment"] = "todo" if entry.sort == "todo" else "appointment"
-    matter, due = read_matter(entry.title, [verb]), Due(entry.day, entry.clock)
-    return Plan(category, entry.start, entry.end, entry.title, verb, matter, due)
-
-
-def _is_plausible(sentence: AnnotatedSentence) -> bool:
-    labels = sentence.labels
-    if labels[Act.APPOINTMENT] >= PLAUSIBLE or labels.find_max((Act.TO_DO, Act.DONE)) >= CONCEIVABLE:
-        return True
-    text = fold(sentence.text)
-    is_remark = not sentence.is_question and Act.SMALLTALK not in labels and labels.find_max(Ask) < LIKELY
-    return bool(english.CUE.search(text) or (is_remark and (english.PAST.search(text) or english.RESULT.search(text))))
-
-
-def _read_mentions(turn: Turn) -> list[Plan | Report]:
-    mentions: list[Plan | Report] = []
-    before: list[Clause] = []
-    to_dos: list[Plan] = []
-    for sentence in _join_long_lists(turn):
-        clauses = list(split_clauses(turn, sentence)) if sentence.is_prose else []
-        to_dos = list(find_to_dos(sentence, clauses, before, follows_to_do=bool(to_dos))) if clauses else []
-        rest = [each for each in clauses if not any(plan.start < each.end and each.start < plan.end for plan in to_dos)]
-        reports = find_reports(sentence, rest, before) if _is_plausible(sentence) else ()
-        plans = [*to_dos, *find_appointments(sentence, rest, before)]
-        is_impersonal = plans and not english.FIRST_PERSON.search(fold(sentence.text)) and turn.is_to_person
-        mentions += [*reports, *(plans if plans and not is_impersonal and sentence.annotation.is_about_writer else ())]
-        before = [*before, *clauses][-CLAUSE_REACH:]
-    return _tell_done_from_abandoned(mentions)
-
-
-def _join_long_lists(turn: Turn) -> Iterator[AnnotatedSentence]:
-    """Yield the sentences, and as one the parts of a list of to-dos that was cut for its length."""
-    remaining = list(reversed(turn.text.sentences))
-    while remaining:
-        first = last = remaining.pop()
-        if remaining and _is_cut(first, remaining[-1]) and first.is_prose:
-            clauses = list(split_clauses(turn, first))
-            is_list = bool(clauses) and len(list(find_to_dos(first, clauses, (), follows_to_do=False))) > 1
-            while is_list and remaining and _is_cut(last, remaining[-1]):
-                last = remaining.pop()
-        if last is not first:
-            labels, first = first.labels, replace(first, end=last.end, text=turn.text.excerpt(first.start, last.end))
-            first.labels = labels
-        yield first
-
-
-def _is_cut(sentence: AnnotatedSentence, following: AnnotatedSentence) -> bool:
-    seam = sentence.message.text[sentence.end - 1 : following.start]
-    return following.end - sentence.start > MAX_SENTENCE_CHARACTERS and set(seam).isdisjoint(".!?\n")
-
-
-def _tell_done_from_abandoned(mentions: list[Plan | Report]) -> list[Plan | Report]:
-    reports = [each for each in mentions if isinstance(each, Report)]
-    if any(each.outcome is Outcome.FINISHED and each.is_reference for each in reports):
-        # "Take the jabs off my list, that's done" gives nothing up.
-        ended = [each for each in reports if each.outcome is Outcome.ABANDONED and not each.is_reference]
-        return [replace(ended[0], outcome=Outcome.FINISHED) if [each] == ended else each for each in mentions]
-    return mentions
+    due = marked.due if marked and marked.due.rule else Due(entry.day, entry.clock)
+    is_reminder = marked is not None and marked.is_reminder
+    return Plan(category, entry.start, entry.end, entry.title, verb, read_matter(entry.title, [verb]), due, is_reminder)
 
 
 @dataclass(eq=False, slots=True)
@@ -156,10 +114,13 @@ class _Entry:
     plan: Plan
     due_at: datetime | None
     sources: list[Source]
-    status: Literal["open", "done", "abandoned"] = "open"
+    status: Status = "open"
     doubts: tuple[Source, ...] = ()
     """Only the one with the most `evidence`."""
     evidence: float = 0
+    occurrence: int = 0
+    follows: datetime | None = None
+    """When the occurrence before it was finished."""
 
     def cite(self, source: Source) -> None:
         """Add a source. It tells how things stand, so earlier doubts are settled."""
@@ -172,7 +133,7 @@ class _Entry:
 
     def count_days_left(self, turn: Turn) -> int:
         """Return the days until an appointment, and 0 for a to-do, which stays current when it is overdue."""
-        is_dated = self.plan.category == "appointment"
+        is_dated = self.plan.category == "appointment" and not self.plan.due.rule
         return (self.due_at.date() - turn.time.date()).days if is_dated and self.due_at else 0
 
     def can_change(self, turn: Turn, report: Report) -> bool:
@@ -182,6 +143,8 @@ class _Entry:
             return self.count_days_left(turn) >= -1
         if report.outcome is Outcome.HAPPENED and self.sources[0].turn is turn:
             return False
+        if self.follows and self.due_at and self.follows.date() == turn.time.date() < self.due_at.date():
+            return False  # It is the same report again.
         is_told = self.plan.category == "todo" or report.outcome is Outcome.FINISHED or report.probability >= PLAUSIBLE
         return is_told and -_DAYS_TO_REPORT <= self.count_days_left(turn) <= 0
 
@@ -210,11 +173,16 @@ class _TaskList:
                 return  # These words have moved it.
             if entry.plan.category != plan.category or not is_repetition(entry.plan, plan, self.model):
                 continue
+            if entry.plan.due.rule and plan.due and plan.due.rule != entry.plan.due.rule:
+                continue
             if plan.category == "appointment" and due_at and entry.due_at and due_at.date() != entry.due_at.date():
                 if entry.count_days_left(turn):
                     entry.doubt(source, inf)  # It is moved, or there are two.
                 continue
-            entry.due_at = plan.due.resolve(turn.time, entry.due_at)
+            entry.due_at = due_at if plan.due.clock and not plan.due.day else plan.due.resolve(turn.time, entry.due_at)
+            entry.plan = replace(
+                entry.plan, due=plan.due or entry.plan.due, is_reminder=entry.plan.is_reminder or plan.is_reminder
+            )
             entry.cite(source)
             return
         self.entries.append(_Entry(plan, due_at, [source]))
@@ -232,15 +200,15 @@ class _TaskList:
             entry.cite(source)
         if report.outcome is Outcome.MOVED:
             entry.status, entry.due_at = "open", report.due.resolve(turn.time, entry.due_at)
+            entry.plan = replace(entry.plan, due=report.due) if report.due.rule else entry.plan
         else:  # What was to be cancelled is done when it is.
-            entry.status = (
-                "abandoned" if report.outcome is Outcome.ABANDONED and entry.plan.verb not in report.verbs else "done"
-            )
+            is_abandoned = report.outcome is Outcome.ABANDONED and entry.plan.verb not in report.verbs
+            self._end(entry, "abandoned" if is_abandoned else "done", turn.time)
 
     def confirm(self, turn: Turn, echo: Report, reply: Source) -> None:
         """End the to-do that the assistant says has ended. It is enough that both may mean it."""
         to_dos = [each for each in self.entries if each.plan.category == "todo"]
-        candidates = [each for each in to_dos if each.status == "open" or each.sources[-1].turn is turn]
+        candidates = [each for each in to_dos if each.can_change(turn, echo) or each.sources[-1].turn is turn]
         (matter,) = echo.matters
         certainty, matches = self._match(candidates, echo, matter)
         for entry, evidence in matches.items():
@@ -260,28 +228,43 @@ class _TaskList:
             entry.cite(reply)
             entry.cite(source)
             # "Off the list" is said of what is done too.
-            is_done = any(each.labels[Act.DONE] >= PLAUSIBLE for each in turn.text.sentences)
-            entry.status = "abandoned" if echo.outcome is Outcome.ABANDONED and not is_done else "done"
+            is_done = any(turn.annotate(each)[Act.DONE] >= PLAUSIBLE for each in turn.text.sentences)
+            self._end(entry, "abandoned" if echo.outcome is Outcome.ABANDONED and not is_done else "done", turn.time)
 
     def change(self, turn: Turn, change: PlanEntry) -> None:
-        """Change the open task that a language model has named."""
+        """Change the open task that an entry names."""
         for entry in self.entries:
             if entry.status == "open" and any(each.place == change.changes for each in entry.sources):
+                if isinstance(change, DoubtEntry):
+                    entry.doubt(Source(turn, change.start, change.end), 0)
+                    return
                 entry.cite(Source(turn, change.start, change.end))
-                entry.status = change.status
                 entry.due_at = Due(change.day, change.clock).resolve(turn.time, entry.due_at)
+                self._end(entry, change.status, turn.time)
                 return
 
-    def end_before(self, time: datetime, endings: Mapping[tuple[int, int], datetime]) -> None:
-        for entry in self.entries:
-            if endings.get((entry.sources[0].turn.sequence, entry.sources[0].start), time) < time:
-                entry.status = "done"
+    def end_before(self, time: datetime, endings: Endings) -> None:
+        for entry in self.entries if endings else ():  # The next occurrence is appended, and may have ended too.
+            ending = endings.get((entry.sources[0].turn.sequence, entry.sources[0].start, entry.occurrence))
+            if ending and ending.time < time and entry.status == "open":
+                self._end(entry, ending.status, ending.time)
+
+    def _end(self, entry: _Entry, status: Status, time: datetime) -> None:
+        """Give a task a status. If it repeats and is done, add its next occurrence."""
+        entry.status, rule = status, entry.plan.due.rule
+        if status == "done" and rule and entry.due_at and (due_at := find_next(rule, entry.due_at, time)):
+            follows = time.astimezone(due_at.tzinfo)
+            self.entries.append(
+                _Entry(entry.plan, due_at, entry.sources[:1], occurrence=entry.occurrence + 1, follows=follows)
+            )
 
     def _find_entries(self, turn: Turn, report: Report) -> _Matches:
         candidates = [each for each in self.entries if each.can_change(turn, report)]
         ended = [each for each in self.entries if each.status != "open" and each.sources[-1].turn is turn]
         if report.is_reference and ended:
             return Certainty.CERTAIN, {each: 1 for each in ended if each in candidates}
+        if report.is_reference and report.outcome is Outcome.ABANDONED and (report.due.day or report.due.clock):
+            return Certainty.CERTAIN, {each: 1 for each in candidates if _is_due(each, report.due)}  # "My 5pm reminder"
         for matter in report.matters:
             if (matches := self._match(candidates, report, matter))[0]:
                 return matches
@@ -311,6 +294,11 @@ class _TaskList:
             if matter := read_matter(sentences[-1].sincere_words):
                 return self._match(candidates, report, matter)
         return Certainty.NONE, {}
+
+
+def _is_due(entry: _Entry, due: Due) -> bool:
+    at = entry.due_at
+    return at is not None and entry.plan.is_reminder and due.day in (None, at.date()) and due.clock in (None, at.time())
 
 
 def _iterate_backwards(turn: Turn) -> Iterator[Turn]:

@@ -6,9 +6,11 @@ from typing import Annotated
 import strawberry
 
 from engine.model.state import ItemState
+from engine.model.tracked_items import is_tracked
 from engine.read.time_zones import find_own_zone, format_due, read_time_zone
 from engine.read.tracked_items import list_own_versions, read_sentence_links
 from engine.refusals import unwrap
+from engine.text.time_expressions import DAY
 from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import FOREVER, micros
 from server.graphql.connections.response_builder import ResponseBuilder
@@ -17,6 +19,8 @@ from server.graphql.queries.arguments import AtLeast, WaitForMemories, parse_pag
 from server.graphql.types.fields import field
 from server.graphql.types.paging import First
 from server.graphql.types.scalars import Status
+
+_PAST_DAYS = 7
 
 
 @strawberry.type(description="A to-do or an appointment, as a person or a language model reads it.")
@@ -38,7 +42,11 @@ class Agenda:
 
 
 StatusArgument = Annotated[
-    Status | None, strawberry.argument(description="Only tasks with this status. Default: all unfinished ones.")
+    Status | None,
+    strawberry.argument(
+        description="Only tasks with this status. Default: all unfinished ones, except derived "
+        f"appointments that were due over {_PAST_DAYS} days ago."
+    ),
 ]
 
 
@@ -56,7 +64,10 @@ async def read_agenda(
         view = builder.view
         unwrap(parse_paging(first, None, None, None).validate(builder.limits.page, view.limits.read_rows, 0))
         own = view.items(list_own_versions(view.scope, view.scope.principal.id, "Task").tolist())
-        tasks = sorted((task for task in own if _has_status(task, status)), key=_rank)
+        tasks = sorted(
+            (task for task in own if _has_status(task, status) and (status or not _is_long_past(task, view.now))),
+            key=_rank,
+        )
         shown = tasks[: builder.limits.page if first is None else first]
         links, zone = read_sentence_links(view, shown), find_own_zone(view)
         entries = [
@@ -78,6 +89,12 @@ def _read_status(task: ItemState) -> str:
 
 def _has_status(task: ItemState, status: Status | None) -> bool:
     return _read_status(task) == status.value if status else _read_status(task) not in FINISHED_STATUSES
+
+
+def _is_long_past(task: ItemState, now: int) -> bool:
+    """Return whether a derived appointment is over. Nobody reports most of them as done."""
+    is_appointment = is_tracked(task) and task.properties.get("category") == "appointment"
+    return is_appointment and "recurrence" not in task.properties and _rank(task)[0] < now - _PAST_DAYS * DAY
 
 
 def _rank(task: ItemState) -> tuple[int, int, int]:

@@ -70,6 +70,12 @@ IncludeDerived = Annotated[
         "only if they have a `remindAt`."
     ),
 ]
+IncludeRequested = Annotated[
+    bool,
+    strawberry.argument(
+        description="Also for the derived tasks of which a user has asked to be reminded: those with `isReminder`."
+    ),
+]
 RelationWhere = Annotated[
     RelationChangeFilter | None,
     strawberry.argument(
@@ -157,9 +163,10 @@ def _audit_records(
 
 
 def _reminders(
-    info: StreamInfo, assignee: Assignee = None, after: AfterReminder = None, include_derived: IncludeDerived = False
-) -> MessageStream:
-    subscription = ReminderSubscription(ReminderFilter(assignee, include_derived), info._raw_info)
+    info: StreamInfo, assignee: Assignee = None, after: AfterReminder = None, include_derived: IncludeDerived = False,
+    include_requested: IncludeRequested = False,
+) -> MessageStream:  # fmt: skip
+    subscription = ReminderSubscription(ReminderFilter(assignee, include_derived, include_requested), info._raw_info)
     return _select_messages(info, subscription, after)
 
 

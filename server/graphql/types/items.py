@@ -48,6 +48,10 @@ def _to_day(value: Any) -> str | None:
     return value.isoformat() if type(value) is date else None
 
 
+def _is_true(value: object) -> bool:
+    return value is True
+
+
 def _to_status(value: Any) -> Status | None:
     return None if value is None else Status(value)
 
@@ -343,6 +347,10 @@ class Task(Item):
     category: str | None = property_field(
         "`todo` or `appointment` if the server derived it; else free text, or null.", to_text
     )
+    recurrence: str | None = property_field(
+        "How a derived task repeats, as a rule of RFC 5545 such as `FREQ=WEEKLY;BYDAY=TH`; null if it doesn't.", to_text
+    )
+    is_reminder: bool = property_field("Whether the user has asked to be reminded of a derived task.", _is_true)
     method: str | None = property_field(_WORK_METHOD, to_text)
     speaker: str | None = property_field(_SPEAKER, to_text)
     is_derived: bool = _is_derived_field()

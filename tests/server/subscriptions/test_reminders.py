@@ -17,7 +17,8 @@ from server.http.graphql_http import Endpoint
 from tests.harness.worlds.live_tenant import ManualClock
 from tests.server.conftest import Caller, fixed_identity
 
-REMINDERS = """subscription ($after: String, $assignee: String) { reminders(after: $after, assignee: $assignee) {
+REMINDERS = """subscription ($after: String, $assignee: String, $requested: Boolean! = false) {
+  reminders(after: $after, assignee: $assignee, includeRequested: $requested) {
     __typename ... on Message { cursor } ... on ResumeAfter { after } ... on Error { problems { code } }
     ... on RemindersDue { reminders { isDue item { ... on Task { title } ... on Goal { title } } } }
 } }"""
@@ -39,6 +40,10 @@ async def caller(open_server: Callable[..., Any], clock: ManualClock) -> AsyncIt
 
 @pytest.fixture
 def subscribe(caller: Caller) -> Subscribe:
+    return create_subscribe(caller)
+
+
+def create_subscribe(caller: Caller) -> Subscribe:
     endpoint = Endpoint(TenantAccess(caller.tenants), fixed_identity(LOCAL), "default", RequestLimits())
 
     @asynccontextmanager
@@ -80,6 +85,22 @@ async def test_reminders_are_sent_when_they_come_due(caller: Caller, subscribe: 
         assert titles(await anext(messages)) == [("tea", True)]
         await caller.do("rememberTask", title="late", dueAt="2021-01-01")
         assert titles(await anext(messages)) == [("late", True)]
+
+
+async def test_derived_task_is_sent_only_if_its_user_has_asked(
+    open_server: Callable[..., Any], clock: ManualClock
+) -> None:
+    async with open_server(clock=clock, consolidate=True) as caller:
+        for text in ("I need to call the bank in 10 minutes.", "Remind me in 20 minutes to take the bread out."):
+            await caller.do("recordEvents", stream={"key": "chat"}, events=[{"role": "user", "content": text}])
+        subscribe = create_subscribe(caller)
+        await caller.ask("{ position(waitForMemories: true) }")
+        async with subscribe(requested=True) as requested, subscribe() as plain:
+            await anext(requested), await anext(plain)
+            await caller.do("rememberTask", title="tea", dueAt=hours_later(clock, 1))
+            clock.advance(2 * HOUR)
+            assert titles(await anext(requested)) == [("Take the bread out", True), ("tea", True)]
+            assert titles(await anext(plain)) == [("tea", True)]
 
 
 async def test_client_that_was_away_gets_what_came_due(

@@ -24,3 +24,4 @@ def test_all_patterns_are_valid():
     for each in gc.get_objects():
         if type(each) is LazyPattern:
             each.search("")
+            assert not re.search(r"(?<![\\pN])\{_?[A-Z][A-Z_]+[.}]", each.pattern), "an f-string lacks its prefix"

@@ -32,11 +32,14 @@ def _any_of(words: list[str]) -> str:
     return "|".join(map(re.escape, sorted(words, key=lambda word: (-len(word), word))))
 
 
+_SPACED_DIGITS = r"[1-9]\d{0,2}(?:[ \xa0\u2009\u202f']\d{3}){1,2}(?:[.,]\d\d?)?(?![a-z]|[ \xa0\u2009\u202f]\d{3})"
+"""Thousands as French, Nordic, Slavic and Swiss writers group them."""
 _QUANTITY = compile_lazily(
     rf"(?<![\w/#@])(?<!\d[.,:-])(?<![a-z]-)(?:(?P<idiom>{_any_of([*english.IDIOMS])})\b"
     rf"|(?:(?P<prefix>{_any_of(_PREFIXES)}) ?)?"
-    rf"(?:(?P<digits>\d{{1,9}}(?:[.,]\d{{1,3}}){{0,3}})(?![.,:/-]?\d)|(?P<spelled>{english.SPELLED_NUMBER})\b)"
-    rf"(?: ?(?P<scale>{_any_of([*english.SCALES])})\b)?(?:(?:{english.MORE}| ?)(?P<unit>{_any_of([*_UNITS])})s?)?"
+    rf"(?:(?P<digits>{_SPACED_DIGITS}|\d{{1,9}}(?:[.,]\d{{1,3}}){{0,3}})(?![.,:/-]?\d)|(?P<spelled>{english.SPELLED_NUMBER})\b)"
+    rf"(?P<half>{english.AND_A_HALF})?(?: ?(?P<scale>{_any_of([*english.SCALES])})\b)?"
+    rf"(?:(?:{english.MORE}| ?)(?P<unit>{_any_of([*_UNITS])})s?)?"
     rf"(?:{english.BEFORE_MINUTES}|(?![\w-])))"
 )
 _UNIT_WORD = compile_lazily(
@@ -96,7 +99,7 @@ def _read_quantity(match: re.Match[str], text: str) -> Quantity | None:
     if match["idiom"]:
         return Quantity(start, end, *english.IDIOMS[match["idiom"]])
     value = _read_digits(match["digits"]) if match["digits"] else _read_spelled(match["spelled"])
-    value *= english.SCALES.get(match["scale"], 1)
+    value = (value + 0.5 * bool(match["half"])) * english.SCALES.get(match["scale"], 1)
     unit, factor = _UNITS.get(match["unit"], ("", 1))
     if match["prefix"] and not is_currency(unit):
         unit, factor = _CURRENCIES[match["prefix"]], 1e6 if match["unit"] == "m" else 1
@@ -104,6 +107,8 @@ def _read_quantity(match: re.Match[str], text: str) -> Quantity | None:
         return None
     elif match["unit"] == "pound" and english.WEIGHING.search(text):
         unit = "lb"
+    elif factor == 60 and text.startswith(english.AND_A_HALF, end):
+        value, end = value + 0.5, end + len(english.AND_A_HALF)
     elif factor == 60 and (minutes := english.MINUTES_AFTER_HOURS.match(text, end)):
         value, end = value + int(minutes[1]) / 60, minutes.end()
     is_rate = english.RATE.match(text, end + 1) or english.EACH.match(text, end)
@@ -119,9 +124,9 @@ def _read_quantity(match: re.Match[str], text: str) -> Quantity | None:
 
 
 def _read_digits(digits: str) -> float:
-    """Return the value of "1,250.50", "1.250,50" or "12,5". A last group of three digits is no fraction, unless it is
-    that of a number below 1."""
-    *groups, last = re.split("[.,]", digits)
+    """Return the value of "1,250.50", "1 250,50", "1,15,000" or "12,5". A last group of three digits is no fraction,
+    unless it is that of a number below 1."""
+    *groups, last = re.split(r"\D", digits)
     if not groups or (len(last) == 3 and groups != ["0"]):
         return float("".join([*groups, last]))
     return float(f"{''.join(groups)}.{last}")
@@ -141,10 +146,9 @@ def _read_spelled(words: str) -> float:
 
 def format_number(value: float, unit: str) -> str:
     """Return a value with its currency's symbol if it has one, but without a unit's name."""
-    digits = f"{value:,.2f}"
     if is_currency(unit):
-        return _SYMBOLS.get(unit, "") + digits.removesuffix(".00")
-    return digits.rstrip("0").rstrip(".")
+        return "-" * (value < 0) + _SYMBOLS.get(unit, "") + f"{abs(value):,.2f}".removesuffix(".00")
+    return f"{value:,.2f}".rstrip("0").rstrip(".")
 
 
 def format_amount(value: float, unit: str) -> str:
