@@ -30,7 +30,7 @@ from engine.context.standing import (
     find_profile_statements,
     find_standing_lines,
 )
-from engine.context.state.answers import add_state
+from engine.context.state.answers import add_sums_and_tasks, add_thread_and_goals, asks_for_tasks
 from engine.context.state.own_items import OwnItems
 from engine.context.state_lines import StateLine
 from engine.context.text import NOT_THE_USERS
@@ -41,7 +41,7 @@ from engine.projections.columns.visibility import Mask
 from engine.read.read_view import ReadView
 from engine.search.ranking import Ranking
 from engine.search.weights import SECTION_WEIGHTS, SELECTION_WEIGHTS, SENTENCE_WEIGHTS
-from engine.text.labels.labels import Act, Subject
+from engine.text.labels.labels import Act, Ask, Subject
 
 _STANDING_SHARE, _PROFILE_SHARE = 0.75, 0.5
 """Shares of the budget that what always holds, and a profile as a whole, may take before the sentences that match. Both
@@ -114,14 +114,19 @@ def write_context(
     draft = Draft(corpus, profile, messages, DoubtedStatements(corpus, messages))
     selection = Selection(corpus, request, LaterStatements(histories), draft, max_bytes - measure_size(remarks))
 
-    left = _add_standing(selection, draft, _sort_by_relevance(always, candidates), candidates)
+    own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request))
+    budget, wants_tasks = max_bytes - measure_size(remarks), asks_for_tasks(own_items, request)
+    share = _PROFILE_SHARE if wants_tasks or Ask.AMOUNT in request.labels else _STANDING_SHARE
+    left, waiting = _add_standing(selection, draft, _sort_by_relevance(always, candidates), share)
+    has_state = not request.is_overview and add_sums_and_tasks(draft, own_items, request, budget, wants_tasks)
+    left = [line for line in left if not selection.add_statement(line, 1 if draft.state else _STANDING_SHARE)]
+    _add_waiting(selection, waiting, () if has_state else candidates)
     portrait = Portrait(history, profile if is_own_profile else None, request)
     portrait.add_circumstances(selection)
     for line in (each for each in statements if not each.is_always and portrait.keeps(each, draft)):
         if not (is_whole or line.sentence.terms <= line.terms) or not selection.add_statement(line, _PROFILE_SHARE):
             left.append(line)
-    own_items = OwnItems(corpus, profile if is_own_profile else None, _find_present(view, request))
-    has_state = not request.is_overview and add_state(draft, own_items, request, max_bytes - measure_size(remarks))
+    has_state |= not request.is_overview and add_thread_and_goals(draft, own_items, request, budget)
     for decision in find_decisions(history, profile) if request.is_overview else ():
         selection.add_sentence(decision, Cause(Reason.MATCH))
     is_answered = portrait.add_tastes(selection, draft, candidates) or has_state
@@ -154,20 +159,21 @@ def _find_present(view: ReadView, request: Request) -> int:
 
 
 def _add_standing(
-    selection: Selection, draft: Draft, lines: Sequence[ProfileStatement | Sentence], candidates: Sequence[Candidate]
-) -> list[ProfileStatement]:
-    """Add what always holds, and return the lines of the profile that have to wait for the matches."""
+    selection: Selection, draft: Draft, lines: Sequence[ProfileStatement | Sentence], share: float
+) -> tuple[list[ProfileStatement], list[Sentence]]:
+    """Add what always holds, with this share of the budget for facts. Return the facts and quotations that are left."""
     facts = (line for line in lines if isinstance(line, ProfileStatement))
-    left = [line for line in facts if not selection.add_statement(line, _STANDING_SHARE if draft.size else 1)]
+    left = [line for line in facts if not selection.add_statement(line, share if draft.size else 1)]
     quotations, cause = (line for line in lines if isinstance(line, Sentence)), Cause(Reason.ALWAYS)
-    waiting = [
-        each for each in quotations if not selection.add_sentence(each, cause, _QUOTED_SHARE if draft.size else 1)
-    ]
-    if waiting:
+    return left, [it for it in quotations if not selection.add_sentence(it, cause, _QUOTED_SHARE if draft.size else 1)]
+
+
+def _add_waiting(selection: Selection, quotations: Sequence[Sentence], candidates: Sequence[Candidate]) -> None:
+    """Add the quotations that always hold and didn't fit their share, after the clear matches."""
+    if quotations:
         selection.add_candidates([each for each in candidates if each.score >= SELECTION_WEIGHTS["clear match"]])
-    for quotation in waiting:
-        selection.add_sentence(quotation, cause)
-    return left
+    for quotation in quotations:
+        selection.add_sentence(quotation, Cause(Reason.ALWAYS))
 
 
 def _sort_by_relevance(

@@ -12,8 +12,11 @@ from engine.context.state.thread_lines import add_thread
 from engine.context.state.work_lines import WorkList, WorkLists
 from engine.context.state_lines import StateLine
 from engine.context.tokens import measure_size
+from engine.text.annotation import Surroundings
+from engine.text.annotation.annotation import LIKELY
 from engine.text.english.questions import ABOUT_CALENDAR, ABOUT_GOALS, ABOUT_OWN_LIST
 from engine.text.labels.labels import MIN_PROBABILITY, Ask
+from engine.tracking.amounts.sums import MIN_SUMMED
 
 _STATE_SHARE = 0.8
 """The share of the budget that the text may take with lists and sums. The rest is for sentences: the request may have
@@ -22,49 +25,69 @@ _SMALL_SUM_SHARE = 0.3
 _MAX_LISTED = 200
 _MIN_CUED = 0.01
 """The probability of asking for tasks from which a request that names the user's list or calendar does."""
-_MIN_SUMMED = 5
-"""Amounts from which a sum stands for its sentences. Fewer can be quoted, and say more than their sum."""
+_MAX_READ_CHARACTERS = 200
+"""The reader takes about 3 ms for a request of this length."""
 
 
-def add_state(draft: Draft, own: OwnItems, request: Request, budget: int) -> bool:
-    """Add the computed lines that the request asks for, and tell the draft which items they cover. Return whether they
-    answer it. `budget` is the size of the whole text in bytes."""
+def add_sums_and_tasks(draft: Draft, own: OwnItems, request: Request, budget: int, wants_tasks: bool) -> bool:
+    """Add the sums and the lists of tasks that the request asks for, and tell the draft which items they cover. Return
+    whether they answer it. `budget` is the size of the whole text in bytes."""
     max_bytes, is_answered = int(_STATE_SHARE * budget), False
+    small_bytes = min(max_bytes, draft.size + int(_SMALL_SUM_SHARE * budget))
     for line in find_sum_lines(own, request):
-        is_large = len(line.items) >= _MIN_SUMMED
-        room = max_bytes if is_large or is_answered else int(_SMALL_SUM_SHARE * budget)
-        if _add_shortened(draft, line, room) and is_large:
+        is_large = len(line.items) >= MIN_SUMMED
+        # What is in every prompt may have taken most of a small budget.
+        rooms = max_bytes if is_large or is_answered else small_bytes, 0 if draft.state else budget
+        if _add_shortened(draft, line, *rooms) and is_large:
             draft.cover(line.items)
             is_answered = True
     sum_count = len(draft.state)
-    if request.labels[Ask.TASKS] >= (_MIN_CUED if _asks(request, ABOUT_OWN_LIST) else MIN_PROBABILITY):
+    if wants_tasks:
         tasks = WorkLists(own, "Task")
         lists = [tasks.list_to_dos(), tasks.list_appointments()]
         for each in reversed(lists) if _asks(request, ABOUT_CALENDAR) else lists:
             _add_list(draft, each, max_bytes)
+            if not draft.state and each.lines:
+                _add_list(draft, each, budget, max_lines=1)
         draft.cover(tasks.finished if draft.state else ())
-    is_answered |= len(draft.state) > sum_count
-    is_answered |= add_thread(draft, own, request, budget)
+    return is_answered or len(draft.state) > sum_count
+
+
+def add_thread_and_goals(draft: Draft, own: OwnItems, request: Request, budget: int) -> bool:
+    """Do the same for the thread that the request names, and for the list of goals."""
+    is_answered = add_thread(draft, own, request, budget)
     if Ask.PROFILE in request.labels or (not draft.state and _asks(request, ABOUT_GOALS)):
         line_count = len(draft.state)
-        _add_list(draft, WorkLists(own, "Goal").list_goals(), max_bytes)
+        _add_list(draft, WorkLists(own, "Goal").list_goals(), int(_STATE_SHARE * budget))
         is_answered |= len(draft.state) > line_count
     return is_answered
+
+
+def asks_for_tasks(own: OwnItems, request: Request) -> bool:
+    """The reader knows more wordings than the linear classifier, and is asked if there are tasks to list."""
+    probability, reader = request.labels[Ask.TASKS], own.view.reader
+    if probability >= (_MIN_CUED if _asks(request, ABOUT_OWN_LIST) else MIN_PROBABILITY):
+        return True
+    if not (reader and 0 < len(request.text) <= _MAX_READ_CHARACTERS and own.read("task")):
+        return False
+    annotation = reader.read(request.text, Surroundings())
+    return annotation is not None and any(each[Ask.TASKS] >= LIKELY for each in annotation.sentences)
 
 
 def _asks(request: Request, cue: re.Pattern[str]) -> bool:
     return cue.search(request.text) is not None
 
 
-def _add_shortened(draft: Draft, line: StateLine, max_bytes: int) -> bool:
+def _add_shortened(draft: Draft, line: StateLine, max_bytes: int, max_bytes_without_details: int) -> bool:
     """Add a line with as many of its details as fit."""
-    shortened = (replace(line, rows=line.rows[:count]) for count in range(len(line.rows), 0, -1))
-    return any(draft.add_state([each], max_bytes) for each in shortened)
+    shortened = [replace(line, rows=line.rows[:count]) for count in range(len(line.rows), 0, -1)]
+    is_added = any(draft.add_state([each], max_bytes) for each in shortened)
+    return is_added or draft.add_state(shortened[-1:], max_bytes_without_details)
 
 
-def _add_list(draft: Draft, work: WorkList, max_bytes: int) -> None:
+def _add_list(draft: Draft, work: WorkList, max_bytes: int, max_lines: int = _MAX_LISTED) -> None:
     """Add as much of a list as fits."""
-    sizes = accumulate(measure_size(line.text) for line in work.lines[:_MAX_LISTED])
+    sizes = accumulate(measure_size(line.text) for line in work.lines[:max_lines])
     for count in range(sum(draft.size + size <= max_bytes for size in sizes), 0, -1):
         if draft.add_state(lines := work.take(count), max_bytes):
             draft.cover(item for line in lines for item in line.items)

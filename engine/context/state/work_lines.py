@@ -15,6 +15,8 @@ from memql.catalog.catalog import FINISHED_STATUSES
 from memql.types.values import FOREVER, iso, micros
 
 _MAX_QUOTED_CHARACTERS = 160
+_STALE_DAYS = 7
+"""A reminder that was due longer ago comes last. Few people say that they have taken the bread out."""
 _UNFINISHED = "NOT w.status IN ['done', 'abandoned']"
 
 
@@ -64,15 +66,17 @@ class WorkLists:
         """Those of today count too, whatever their hour."""
         first = self._own.now - DAY
         items = [item for item in self._items if item.properties.get("category") == "appointment"]
-        condition = f" AND w.category = 'appointment' AND (w.due_at IS NULL OR w.due_at >= datetime('{iso(first)}'))"
-        return self._create_list("Coming appointments", [item for item in items if _read_due(item) >= first], condition)
+        coming = [item for item in items if _read_due(item) >= first or "recurrence" in item.properties]
+        is_coming = f"w.due_at IS NULL OR w.due_at >= datetime('{iso(first)}') OR w.recurrence IS NOT NULL"
+        return self._create_list("Coming appointments", coming, f" AND w.category = 'appointment' AND ({is_coming})")
 
     def list_goals(self) -> WorkList:
         return self._create_list("Goals that the user hasn't given up or reached", self._items, "")
 
     def _rank(self, item: ItemState) -> tuple[bool, int, int]:
         has_doubt = any(each.is_doubt for each in self._links.get(item.root, ()))
-        return has_doubt, _read_due(item), -self._find_last_mention(item)
+        is_stale = bool(item.properties.get("is_reminder")) and _read_due(item) < self._own.now - _STALE_DAYS * DAY
+        return has_doubt or is_stale, _read_due(item), -self._find_last_mention(item)
 
     def _create_list(self, title: str, items: Sequence[ItemState], condition: str) -> WorkList:
         own = self._own
@@ -90,6 +94,8 @@ class WorkLists:
             details.append(f"{'on' if item.properties.get('category') == 'appointment' else 'due'} {due}")
         else:
             details.append(f"{'said' if item.stream else 'added'} {self._own.to_day(self._find_last_mention(item))}")
+        if isinstance(rule := item.properties.get("recurrence"), str):
+            details.append(f"repeats: {rule}")
         if assignee := item.properties.get("assignee"):
             details.append(f"for {assignee}")
         return f"{item.properties.get('title')} ({', '.join(details)})"
