@@ -17,7 +17,8 @@ from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask, Label, Subject,
 
 _MAX_READ, _MIN_SIGNAL = 60, 0.2
 _MIN_SCORE, _CUE, _INTRODUCTION, _CLEAR_ABOUT = 0.65, 0.65, 0.3, 0.9
-_LIKELY_ABOUT = 0.7
+_OTHER_ACTS = {Act.ABOUT: 0.7, Act.HEALTH: 0.45, Act.GOAL: 0.5}
+"""The probabilities that other statements need. A condition is shown even if it is too uncertain for every prompt."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -59,10 +60,15 @@ def find_circumstances(history: History, profile: Profile | None) -> Iterator[tu
 
 
 def find_other_statements(history: History, profile: Profile | None) -> list[Sentence]:
-    """Return the latest sentences that clearly tell a lasting fact of the user's life, whatever their subject."""
-    sentences = find_own_sentences(history, profile, Act.ABOUT, _LIKELY_ABOUT)
-    clear = (each for each in sentences if each.annotation.is_about_writer and not each.has(cues.REFERENCE))
-    return sorted(clear, key=lambda each: each.message.order, reverse=True)
+    """Return the sentences that tell a lasting fact or an aim of the user's life, whatever their subject. They are in
+    the order of `_OTHER_ACTS`, and then the latest first."""
+    clear: dict[str, Sentence] = {}
+    for act, minimum in _OTHER_ACTS.items():
+        sentences = find_own_sentences(history, profile, act, minimum)
+        for each in sorted(sentences, key=lambda each: each.message.order, reverse=True):
+            if each.annotation.is_about_writer and not each.has(cues.REFERENCE):
+                clear.setdefault(each.text, each)
+    return list(clear.values())
 
 
 def _score(sentence: Sentence, topic: Topic) -> float:

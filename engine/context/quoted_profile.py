@@ -54,6 +54,7 @@ def add_quotations(view: ReadView, profile: Profile) -> Profile:
             quotations.append(Quotation(finding.section, finding.subject, sentence.text, message.item))
     told = sentences | {each.sentence for each in statements}
     others = (each for each in circumstances.find_other_statements(history, profile) if each not in told)
+    others = (each for each in others if not any(changes.find_items(each)))  # A tracked goal may have ended since.
     quotations += (
         Quotation(Section.ABOUT, "other", it.text, it.message.item) for it in islice(others, _OTHER_STATEMENTS)
     )
