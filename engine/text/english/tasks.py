@@ -98,6 +98,7 @@ BEGINS_WITH_DAY = compile_lazily(
 )
 _DURATION = r"(?:[\w.-]+ ){0,3}?\d*(?:hours?|hrs?|minutes?|mins?|(?<=\d)[hm])\b(?: and (?:a half|\w+(?: min\w*)?))?"
 DELAY = compile_lazily(rf"\b(?:in|after) (?P<ahead>{_DURATION})|\b(?P<behind>{_DURATION}) from now")
+DAYS_AHEAD = compile_lazily(r"\bin (?P<count>\d\d?|[a-z]{1,6}) (?P<unit>day|week)s?\b")
 ZONES = {
     "America/New_York": "eastern et est edt", "America/Chicago": "central ct cst cdt",
     "America/Denver": "mountain mt mst mdt", "America/Los_Angeles": "pacific pt pst pdt", "UTC": "utc gmt",

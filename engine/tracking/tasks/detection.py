@@ -9,7 +9,7 @@ from engine.text.annotated_text import AnnotatedSentence
 from engine.text.annotation import Attribution, MarkedSpan, SpanKind
 from engine.text.annotation.spans import CHORES
 from engine.text.english import tasks as english
-from engine.text.english.plain_forms import UNREAL
+from engine.text.english.plain_forms import DEED, UNREAL
 from engine.text.folding import fold
 from engine.text.labels.labels import MIN_PROBABILITY, Act, Ask
 from engine.text.sentences import MAX_SENTENCE_CHARACTERS
@@ -293,13 +293,14 @@ def _read_events(turn: Turn, sentence: AnnotatedSentence) -> Iterator[Report]:
     annotation, text = turn.annotate(sentence), fold(sentence.sincere_words)
     if sentence.is_question or annotation.find_max((Act.DONE, Act.EVENT, Act.CHANGE)) < MIN_PROBABILITY:
         return
-    is_uncertain = annotation[Act.DONE] < LIKELY or UNREAL.search(text) is not None
+    is_done, is_unreal = annotation[Act.DONE] >= LIKELY, UNREAL.search(text) is not None
     for start, end in split_at_separators(text):
         span, words = (sentence.start + start, sentence.start + end), text[start:end]
+        is_uncertain = is_unreal or not (is_done or DEED.search(words))
         matter, verbs = _read_name(sentence.message.excerpt(*span)), stem_all(english.PAST.findall(words))
         if matter and not UNREAL.search(words):
             yield Report(Outcome.HAPPENED, *span, [matter], False, verbs, annotation[Act.DONE], Due(), is_uncertain)
-        elif not is_uncertain and english.COMPLETION.search(words) and not _read_name(text):
+        elif is_done and not is_unreal and english.COMPLETION.search(words) and not _read_name(text):
             yield Report(Outcome.FINISHED, *span, (), True, verbs, annotation[Act.DONE], Due(), is_uncertain=False)
 
 

@@ -23,6 +23,8 @@ def describe(moment):
         ("in half an hour", "06-01 17:30"),
         ("in an hour and a half", "06-01 18:30"),
         ("two hours from now", "06-01 19:00"),
+        ("in two weeks at 9am", "06-15 09:00"),
+        ("in 3 days", "06-04"),
         ("at 7am", "06-02 07:00"),
         ("at 8", "06-01 20:00"),
         ("at 4", "06-02 16:00"),
