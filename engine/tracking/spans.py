@@ -38,11 +38,18 @@ def read_spans(turn: Turn, sentence: AnnotatedSentence) -> Sequence[MarkedSpan]:
         return ()
     text = fold(sentence.message.sincere_words[sentence.start : sentence.end])
     spans = find_plain_spans(sentence) if annotation.spans is None else _mend_chores(text, annotation.spans)
+    if annotation[Act.AMOUNT] > annotation[Act.GOAL]:  # Budgets are round, so a figure with cents was paid.
+        spans = [_as_price(text, each) if each.kind is SpanKind.TARGET else each for each in spans]
     spans = sorted([*spans, *_find_unmarked_price(text, spans, annotation)], key=lambda each: each.start)
     likely = (
         each for each in spans if (is_likely(each, annotation) or _has_cents(text, each)) and not _is_empty(text, each)
     )
     return [each for each in likely if any(map(str.isalnum, text[each.start : each.end]))]
+
+
+def _as_price(text: str, span: MarkedSpan) -> MarkedSpan:
+    prices = (each for each in find_quantities(text[span.start : span.end]) if is_currency(each.unit))
+    return replace(span, kind=SpanKind.PAID) if any(each.has_cents for each in prices) else span
 
 
 def _find_unmarked_price(text: str, spans: Sequence[MarkedSpan], annotation: SentenceAnnotation) -> list[MarkedSpan]:
