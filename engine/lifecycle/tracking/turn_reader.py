@@ -11,6 +11,7 @@ from cachetools import LRUCache
 from engine.context.messages import Message, MessageReader, read_sentence_vectors
 from engine.embedding.contract import Embedder
 from engine.lifecycle.annotation_step import read_surroundings
+from engine.lifecycle.batch import WORKER
 from engine.lifecycle.insights.groups import GroupKey
 from engine.lifecycle.proposals.proposal_writer import find_proposal
 from engine.lifecycle.runs import find_steps_version
@@ -26,6 +27,7 @@ from engine.projections.columns.visibility import Numbers
 from engine.read.edited_messages import sort_memories
 from engine.read.read_view import ReadView
 from engine.read.time_zones import read_time_zone
+from engine.read.tracked_items import list_own_versions
 from engine.refusals import unwrap
 from engine.text.annotation import Annotation, Reader, Surroundings, read_annotation
 from engine.text.labels.classifier import Vector, find_classifier
@@ -61,7 +63,7 @@ class TurnReader:
         self._zone = read_time_zone(view, key.owner)
         self._conversations: dict[int, Numbers] = {}
         """For each stream that was read, its versions in order."""
-        self._runs = np.flatnonzero(view.scope.visible_of_kinds(RUN_KIND))
+        self._runs = list_own_versions(view.scope, WORKER.id, RUN_KIND)
         try:
             yield
         finally:

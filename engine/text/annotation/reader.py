@@ -9,7 +9,7 @@ import hashlib
 import io
 import threading
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import groupby
 from pathlib import Path
 from typing import Protocol, TypeAlias
@@ -36,6 +36,7 @@ from engine.text.labels.labels import COLUMNS, LABELS, Act
 from engine.text.languages.detection import find_language
 from engine.text.machine_text import blank_machine_text
 from engine.text.passages import Span
+from engine.text.pasted_text import find_pasted
 from engine.text.sentences import find_sentences
 from engine.turns import InTurns, finish
 from memql.errors import Refusal
@@ -111,6 +112,10 @@ class Reader:
                     SentenceAnnotation(start, end, _name_probabilities(_add_words(row, text[start:end])), marked)
                 )
         read = dict(zip(spans, results, strict=True))
+        for start, end in _find_remark(text, results):
+            alone = self.read(text[start:end], surroundings)
+            for each in alone.sentences[:1] if alone else ():
+                read[start, end] = replace(each, start=start, end=end)
         sentences = [read.get(span) or SentenceAnnotation(*span, _MATERIAL, ()) for span in find_sentences(text)]
         state = surroundings.role_play
         for each in sentences:
@@ -176,6 +181,15 @@ def _load_model(load_encoder: LoadEncoder, weights: Path) -> _Model | Refusal:
         return encoder
     layers = {name: array for name, array in arrays.items() if name.startswith(("head.", "tagger."))}
     return _Model(encoder, layers, f"reader-{digest[:8]}")
+
+
+def _find_remark(text: str, sentences: Sequence[SentenceAnnotation]) -> list[Span]:
+    """Return the one sentence that was taken for material, although the form of the message puts it outside of its
+    paste. The label of a paste spreads to its neighbours, so such a sentence is read again alone."""
+    material = [(each.start, each.end) for each in sentences if each.source is Attribution.MATERIAL]
+    pastes = list(find_pasted(text)) if len(material) > 1 else []
+    outside = [span for span in material if not any(start < span[1] and span[0] < end for start, end in pastes)]
+    return outside if pastes and len(outside) == 1 else []
 
 
 def _add_words(row: NDArray[np.float32], sentence: str) -> NDArray[np.float32]:
