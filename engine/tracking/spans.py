@@ -81,7 +81,10 @@ def _is_empty(text: str, span: MarkedSpan) -> bool:
 
 
 def _mend_chores(text: str, spans: Sequence[MarkedSpan]) -> list[MarkedSpan]:
-    joined = _join_fragments(text, spans)
+    # A doubtful time after "from" or "for" is rather the end of the chore. If it is a time, it is found in that too.
+    ends = {each.end + 1 for each in spans if each.kind in CHORES and english.BREAKS_OFF.search(text, 0, each.end)}
+    clear = [it for it in spans if not (it.kind is SpanKind.TIME and it.start in ends and it.probability < _CONFIRMING)]
+    joined = _join_fragments(text, clear)
     limits = [*(each.start for each in joined[1:]), len(text)]
     mended = [
         part

@@ -35,7 +35,7 @@ AND = compile_lazily(r"\b(?:and|n)\b|[&+]")
 FIRST_PERSON = any_of("i, im, ive, ill, my, we, weve, our, gotta")
 SPEAKER = any_of("i, im, ive, we, weve")
 ARTICLE = compile_lazily(r"(?:an?|the) (?=\w)")
-BREAKS_OFF = compile_lazily(r"\b(?:an?|the|my|our|his|their|of|for|with|to|about|\w+'s)\Z")
+BREAKS_OFF = compile_lazily(r"\b(?:an?|the|my|our|his|their|of|for|from|at|with|to|about|\w+'s)\Z")
 TITLE_TAIL = compile_lazily(r" (?:soon|later|for|at|by|(?:is )?coming(?: up)?)\Z")
 ON_PRONOUN = compile_lazily(r"(?:\w+ ){0,2}(?:it|them|that|this)(?: done)?\Z|\w+ (?:it|them)\b")
 """An action on something that was named before."""
