@@ -144,8 +144,7 @@ def _find_days(text: str, said_at: datetime) -> list[Due]:
     if ahead := english.DAYS_AHEAD.search(text):  # In other texts, "in two weeks" is a rough time.
         word = ahead["count"]
         if count := int(word) if word.isdecimal() else english.NUMBERS.get(word, word == "a"):
-            distance = timedelta(days=count * (7 if ahead["unit"] == "week" else 1))
-            return [Due(today + distance, spans=(ahead.span(),))]
+            return [Due(today + count * (7 if ahead["unit"] == "week" else 1) * _DAY, spans=(ahead.span(),))]
     capitalized = english.MONTH_OF_DATE.sub(lambda month: month[0].title(), text)
     for each in find_time_expressions(capitalized, said_at, selector="future"):
         first = to_datetime(each.time_span.start).astimezone(said_at.tzinfo)
