@@ -17,6 +17,7 @@ ALIKE_VERBS: list[list[str]] = [group.split() for group in read_table("tasks")["
 BASIC_FORMS = {form: forms.split()[0] for forms in read_words("tasks.verbs.irregular") for form in forms.split()[1:]}
 EMPTY_WORDS = read_words("tasks.words.empty")
 REPORTING_WORDS = read_words("tasks.words.reporting")
+VAGUE_WORDS = read_words("tasks.words.vague")
 PREPOSITIONS = read_words("tasks.words.prepositions")
 OCCASIONS = read_words("tasks.words.occasions")
 ENDING = compile_lazily(r"(?<=\w{2})(?:'s|(?<!s)s)\Z")
@@ -37,6 +38,7 @@ SPEAKER = any_of("i, im, ive, we, weve")
 ARTICLE = compile_lazily(r"(?:an?|the) (?=\w)")
 BREAKS_OFF = compile_lazily(r"\b(?:an?|the|my|our|his|their|of|for|from|at|with|to|about|\w+'s)\Z")
 TITLE_TAIL = compile_lazily(r" (?:soon|later|for|at|by|(?:is )?coming(?: up)?)\Z")
+NAMED_OBJECT = compile_lazily(r"\w+ (?:the|my|our) ")
 ON_PRONOUN = compile_lazily(r"(?:\w+ ){0,2}(?:it|them|that|this)(?: done)?\Z|\w+ (?:it|them)\b")
 """An action on something that was named before."""
 CAUSATIVE = compile_lazily(rf"\A(?:get|have) (?:\S+ ){{1,5}}?(?<!the )(?<!a )(?<!some )(?P<verb>{PAST_FORM})\b")

@@ -22,6 +22,7 @@ from engine.tracking.tasks.mentions import LIKELY, PLAUSIBLE, Outcome, Plan, Rep
 from engine.tracking.turns import Turn
 
 _REPORTING = stem_all(english.REPORTING_WORDS)
+_VAGUE = stem_all(english.VAGUE_WORDS)
 _PAYING = stem_all(("buy", "pay"))
 _MAX_ANTECEDENTS, _REACH = 4, 300
 """The clauses before a pronoun that it may stand for, and the characters in which they are."""
@@ -136,6 +137,9 @@ def _read_plan(turn: Turn, clause: Clause, shared: Sequence[MarkedSpan]) -> Plan
     is_appointment = annotation[Act.APPOINTMENT] > min(annotation[Act.TO_DO], 1 if verb else LIKELY)
     lacks_object = english.ON_PRONOUN.match(fold(name)) is not None or not (matter or is_reminder or due)
     lacks_object |= matter.terms == {verb} and clause.head.end < clause.bounds[1] and not (is_reminder or due)
+    objects = matter.terms - {verb}
+    if objects and objects <= _VAGUE and not (is_reminder or due or english.NAMED_OBJECT.match(fold(name))):
+        return None
     title, topic = _write_title(clause, name, lacks_object=lacks_object)
     if not title or not (verb or due or is_appointment or _may_be_list(turn)):
         return None

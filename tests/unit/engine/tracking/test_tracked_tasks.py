@@ -137,7 +137,7 @@ def test_a_booking_or_a_denied_duty_is_no_task(message):
         "I meant to ask about your holiday",
         "I try to forget what I have to do for the course",
         "I really need to make some changes",
-        pytest.param("I need to buy a load of things", marks=pytest.mark.xfail(reason="too vague a chore is marked")),
+        "I need to buy a load of things",
         "Hmm, I'll have to read up on that",
         "Seems like I have to fix it myself",
         "My uncle asked me to get him one too",
