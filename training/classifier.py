@@ -21,7 +21,8 @@ from sklearn.decomposition import TruncatedSVD
 from sklearn.linear_model import LogisticRegression
 from sklearn.metrics import precision_recall_fscore_support
 
-from engine.text.annotation.estimate import ESTIMATE_WEIGHTS, ESTIMATED_LABELS
+from engine.text.annotation.estimate import ESTIMATE_WEIGHTS, ESTIMATED_LABELS, FIGURE_WEIGHTS
+from engine.text.annotation.spans import FIGURES
 from engine.text.labels.classifier import WEIGHTS_FOLDER, WORDS_ALONE, Classifier, Vector, Weights
 from engine.text.labels.features import find_features, weigh_features
 from engine.text.labels.labels import LABELS, MIN_PROBABILITY, Act, Ask, Style, Subject
@@ -30,6 +31,7 @@ from training.labelled_sentences import (
     digest_sentences,
     read_corpus,
     read_estimated_sentences,
+    read_figure_sentences,
     read_sentences,
 )
 from training.vectors import EMBEDDERS, embed_with_cache, open_embedder
@@ -141,22 +143,16 @@ def train(embedder_name: str, corpus: Sequence[LabelledSentence], output: Path) 
     return format_report(f"{name}, held out", calibrate(weights, *results), held_out, vectors[is_held_out])
 
 
-def train_estimates(output: Path) -> str:
-    """Write the weights that stand in for the reader, and return the report."""
-    sentences = read_estimated_sentences()
+def train_estimates(name: str, labels: Sequence[str], sentences: Sequence[LabelledSentence], output: Path) -> str:
+    """Write weights that stand in for the reader or are mixed with it, and return the report."""
     fitted, held_out = ([each for each in sentences if each.is_held_out == wanted] for wanted in (False, True))
-    classifier = Classifier(
-        fit_weights(fitted, np.empty((len(fitted), 0), np.float32), ESTIMATED_LABELS), ESTIMATED_LABELS
-    )
-    probabilities, truth = (
-        np.array([classifier.predict(it.text) for it in held_out]),
-        _read_truth(held_out, ESTIMATED_LABELS),
-    )
-    weights = fit_weights(sentences, np.empty((len(sentences), 0), np.float32), ESTIMATED_LABELS)
-    np.savez_compressed(output / f"{ESTIMATE_WEIGHTS}.npz", **asdict(weights))
-    rows = zip(ESTIMATED_LABELS, *precision_recall_fscore_support(truth, probabilities >= 0.5), strict=True)
+    classifier = Classifier(fit_weights(fitted, np.empty((len(fitted), 0), np.float32), labels), labels)
+    probabilities, truth = np.array([classifier.predict(it.text) for it in held_out]), _read_truth(held_out, labels)
+    weights = fit_weights(sentences, np.empty((len(sentences), 0), np.float32), labels)
+    np.savez_compressed(output / f"{name}.npz", **asdict(weights))
+    rows = zip(labels, *precision_recall_fscore_support(truth, probabilities >= 0.5), strict=True)
     lines = [f"{label:16} {p:9.2f} {r:6.2f} {f1:5.2f} {count:9}" for label, p, r, f1, count in rows]
-    return "\n".join([f"{ESTIMATE_WEIGHTS}, held out, {len(held_out):,} sentences", *lines])
+    return "\n".join([f"{name}, held out, {len(held_out):,} sentences", *lines])
 
 
 def measure(embedder_name: str, sentences: Sequence[LabelledSentence], folder: Path) -> str:
@@ -181,7 +177,8 @@ def main() -> None:
             sys.exit(str(error))
         print(run(name, sentences, options.output), flush=True)
         if name == "none" and not options.measure:
-            print(train_estimates(options.output), flush=True)
+            print(train_estimates(ESTIMATE_WEIGHTS, ESTIMATED_LABELS, read_estimated_sentences(), options.output))
+            print(train_estimates(FIGURE_WEIGHTS, FIGURES, read_figure_sentences(), options.output), flush=True)
 
 
 if __name__ == "__main__":

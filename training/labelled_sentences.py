@@ -8,13 +8,13 @@ from dataclasses import dataclass, replace
 from pathlib import Path
 
 from engine.text.annotation import Attribution, Duration, MarkedSpan, SpanKind
+from engine.text.annotation.spans import FIGURES
 from engine.text.labels.labels import COLUMNS, LASTING, TASKS, Act, Ask
 
 CORPUS = Path(__file__).parent / "corpus"
-WORK_FOLDER = "work"
-"""Only the conversations in this folder of the corpus and in the next have attributions."""
-HARD_FOLDER = "hard"
-READER_FOLDERS = (HARD_FOLDER, WORK_FOLDER, "")
+WORK_FOLDER, HARD_FOLDER = "work", "hard"
+READER_FOLDERS = ("contrasts", "everyday", HARD_FOLDER, WORK_FOLDER, "")
+"""The conversations in all but the last have attributions."""
 QUOTED = "quoted"
 """Material or fiction, in the other files."""
 _SPEAKERS, _CONTINUATIONS = ("U", "A", "N"), ("+", "/")
@@ -66,6 +66,17 @@ def read_estimated_sentences() -> list[LabelledSentence]:
             if each.speaker != "A" and is_known and names.isdisjoint((QUOTED, Attribution.FICTION)):
                 sentences.append(replace(each, labels=frozenset(name for name in labels if labels[name])))
     return sentences
+
+
+def read_figure_sentences() -> list[LabelledSentence]:
+    """Return the writers' own sentences that have a number, with the kinds of their figures as labels."""
+    return [
+        replace(each, labels=kinds)
+        for folder in READER_FOLDERS
+        for each in read_folder(folder)
+        if (kinds := frozenset(span.kind.value for span in each.spans if span.kind in FIGURES))
+        or (Attribution.SELF in each.context_labels and any(map(str.isdigit, each.text)))
+    ]
 
 
 def read_folder(name: str) -> list[LabelledSentence]:

@@ -9,6 +9,7 @@ must give the probabilities of the trained model. The same corpus gives the same
 import argparse
 import sys
 from collections.abc import Iterator, Sequence
+from functools import partial
 from pathlib import Path
 from random import Random
 
@@ -47,7 +48,9 @@ _ATTRIBUTION_WEIGHT, _WORD_WEIGHT, _MINOR_WEIGHT = 1.5, 0.5, 0.4
 _LABEL_WEIGHTS = torch.tensor([_MINOR_WEIGHT if isinstance(it, Subject | Ask) else 1 for it in INDEPENDENT_OUTPUTS])
 _COMPRESSIONS = (0.6, 0.75, 0.85, 0.93)
 """Shares of the steps after which the weights are cut to their low rank, so that the rest can make up for the loss."""
-_LAST_RATE, _HARD_REPEATS, _LAST_OLDER_SHARE, _LAST_INSTRUCTION_SHARE = 0.7, 4, 0.5, 0.35
+_HARD_RATE, _HARD_REPEATS, _HARD_OLDER_SHARE, _HARD_INSTRUCTION_SHARE = 0.7, 4, 0.5, 0.35
+_EVERYDAY_OLDER_SHARE, _EVERYDAY_CONTEXT_SHARE = 0.25, 0.7
+_CONTRAST_RATE, _CONTRAST_OTHERS_SHARE, _CONTRAST_OLDER_SHARE = 0.45, 0.33, 0.1
 _TOLERANCE = 0.001
 _TEST_MESSAGE = "Let's play a game, I'll be a pirate.\nI live on a ship. " + "My parrot is allergic to nuts. " * 20
 
@@ -64,26 +67,62 @@ def plan_batches(
         spliced = list(splice(work, older, random))
         examples = list(create_examples(spliced, tokenize, random, has_attributions=True, context_share=_CONTEXT_SHARE))
         examples += (each for index, each in enumerate(others) if each.has_spans or index % _EPOCHS == number)
-        random.shuffle(examples)
-        epoch = list(_split_batches(examples))
-        random.shuffle(epoch)
-        batches += epoch
+        batches += _shuffle_into_batches(examples, random)
     return batches
 
 
-def plan_last_batches(
+def plan_hard_batches(
     hard: Sequence[LabelledSentence], work: Sequence[LabelledSentence], older: Sequence[LabelledSentence],
     tokenize: Tokenize,
 ) -> list[list[Example]]:  # fmt: skip
-    """Return the batches of the last phase. It has the hard cases several times. Of the other files it has half, but
+    """Return the batches of the second phase. It has the hard cases several times. Of the other files it has half, but
     fewer instructions: these are more often meant to last than those of real use."""
     random = Random(SEED)
     others = list(create_examples(older, tokenize, random, has_attributions=False, context_share=_OLDER_CONTEXT_SHARE))
     instruction = INDEPENDENT_OUTPUTS.index(Act.INSTRUCTION)
-    shares = (_LAST_INSTRUCTION_SHARE if it.labels[:, instruction].any() else _LAST_OLDER_SHARE for it in others)
+    shares = (_HARD_INSTRUCTION_SHARE if it.labels[:, instruction].any() else _HARD_OLDER_SHARE for it in others)
     examples = [each for each, share in zip(others, shares, strict=True) if random.random() < share]
     for sentences in (list(splice(work, (), random)), *[hard] * _HARD_REPEATS):
         examples += create_examples(sentences, tokenize, random, has_attributions=True, context_share=_CONTEXT_SHARE)
+    return _shuffle_into_batches(examples, random)
+
+
+def plan_everyday_batches(
+    everyday: Sequence[LabelledSentence], hard: Sequence[LabelledSentence], work: Sequence[LabelledSentence],
+    older: Sequence[LabelledSentence], tokenize: Tokenize,
+) -> list[list[Example]]:  # fmt: skip
+    """Return the batches of the third phase: some epochs of `everyday` and `hard`, with the other files spread over
+    them. All get their surroundings about as often, or the reader would take those for a sign of some labels."""
+    random, batches = Random(SEED), []
+    create = partial(create_examples, tokenize=tokenize, random=random, context_share=_EVERYDAY_CONTEXT_SHARE)
+    forget = INDEPENDENT_OUTPUTS.index(Act.FORGET)
+    others = [
+        each
+        for each in create(older, has_attributions=False)
+        if each.labels[:, forget].any() or random.random() < _EVERYDAY_OLDER_SHARE
+    ]
+    others += create(list(splice(work, (), random)), has_attributions=True, context_share=_CONTEXT_SHARE)
+    for number in range(_EPOCHS):
+        examples = [*create([*everyday, *hard], has_attributions=True), *others[number::_EPOCHS]]
+        batches += _shuffle_into_batches(examples, random)
+    return batches
+
+
+def plan_contrast_batches(
+    contrasts: Sequence[LabelledSentence], others: Sequence[LabelledSentence], older: Sequence[LabelledSentence],
+    tokenize: Tokenize,
+) -> list[list[Example]]:  # fmt: skip
+    """Return the batches of the last phase: `contrasts` several times, and a sample of all other files."""
+    random = Random(SEED)
+    create = partial(create_examples, tokenize=tokenize, random=random, context_share=_EVERYDAY_CONTEXT_SHARE)
+    examples = [each for _ in range(_HARD_REPEATS) for each in create(contrasts, has_attributions=True)]
+    in_context = create(list(splice(others, (), random)), has_attributions=True, context_share=_CONTEXT_SHARE)
+    examples += (each for each in in_context if random.random() < _CONTRAST_OTHERS_SHARE)
+    examples += (each for each in create(older, has_attributions=False) if random.random() < _CONTRAST_OLDER_SHARE)
+    return _shuffle_into_batches(examples, random)
+
+
+def _shuffle_into_batches(examples: list[Example], random: Random) -> list[list[Example]]:
     random.shuffle(examples)
     batches = list(_split_batches(examples))
     random.shuffle(batches)
@@ -201,22 +240,27 @@ def main() -> None:
     if options.steps and options.output == WEIGHTS_FILE:
         parser.error("--steps needs an --output, so that the package keeps its weights")
     try:
-        hard, work, older = folders = [read_folder(name) for name in READER_FOLDERS]
+        folders = [read_folder(name) for name in READER_FOLDERS]
     except (OSError, ValueError) as error:
         sys.exit(str(error))
     torch.manual_seed(SEED)
     directory = Settings().embedding.minilm_directory
     network, tokenize = Network(directory), load_tokenizer(directory / VOCABULARY)
-    trained = [[each for each in folder if not each.is_held_out] for folder in folders]
-    fit(network, plan_batches(trained[1], trained[2], tokenize)[: options.steps])
-    arrays = fit(network, plan_last_batches(trained[0], trained[1], trained[2], tokenize)[: options.steps], _LAST_RATE)
+    contrasts, everyday, hard, work, older = ([each for each in folder if not each.is_held_out] for folder in folders)
+    fit(network, plan_batches(work, older, tokenize)[: options.steps])
+    fit(network, plan_hard_batches(hard, work, older, tokenize)[: options.steps], _HARD_RATE)
+    before = fit(network, plan_everyday_batches(everyday, hard, work, older, tokenize)[: options.steps])
+    batches = plan_contrast_batches(contrasts, [*everyday, *hard, *work], older, tokenize)
+    # Alone, the short last phase overcorrects: plain chores are missed. The mean keeps most of what it gains.
+    network.restore(before, fit(network, batches[: options.steps], _CONTRAST_RATE))
+    arrays = network.compress()
     names = np.frombuffer(OUTPUT_NAMES.encode(), np.uint8)
-    corpus = np.frombuffer(digest_conversations([*hard, *work, *older]), np.uint8)
+    corpus = np.frombuffer(digest_conversations([each for folder in folders for each in folder]), np.uint8)
     np.savez_compressed(options.output, allow_pickle=False, outputs=names, corpus=corpus, **arrays)
-    for title, sentences in () if options.steps else (("work", work), ("hard", hard), ("other files", older)):
+    for name, sentences in () if options.steps else zip(READER_FOLDERS, folders, strict=True):
         held_out = [each for each in sentences if each.is_held_out]
-        examples = list(create_examples(held_out, tokenize, Random(SEED), has_attributions=sentences is not older))
-        print(format_report(f"{title}, held out", network, examples))
+        examples = list(create_examples(held_out, tokenize, Random(SEED), has_attributions=bool(name)))
+        print(format_report(f"{name or 'other files'}, held out", network, examples))
     deviation = measure_deviation(network, open_reader(directory, "float32", options.output), tokenize)
     print(f"ONNX Runtime and PyTorch differ by {deviation:.5f}")
     if not deviation <= _TOLERANCE:

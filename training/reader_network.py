@@ -78,10 +78,12 @@ class Network:
         self.restore(arrays)
         return arrays
 
-    def restore(self, arrays: Mapping[str, NDArray[np.float16]]) -> None:
-        adapter = Adapter({name: array.astype(np.float32) for name, array in arrays.items()}, "")
+    def restore(self, *results: Mapping[str, NDArray[np.float16]]) -> None:
+        """Continue with the mean of the weights that these results of `compress` stand for."""
+        adapters = [Adapter({name: array.astype(np.float32) for name, array in it.items()}, "") for it in results]
         for name, weight in self.weights.items():
-            weight.data = torch.from_numpy(adapter.read_difference(name)) + self._published.get(name, 0)
+            difference = np.mean([each.read_difference(name) for each in adapters], axis=0)
+            weight.data = torch.from_numpy(difference) + self._published.get(name, 0)
 
     def _apply_layer(self, rows: Tensor, mask: Tensor, layer: str) -> Tensor:
         query, key, value = (

@@ -12,7 +12,7 @@ from engine.text.annotation.spans import MarkedSpan
 from engine.text.labels.labels import Act
 
 LIKELY = 0.5
-_MIN_LASTING = 0.55
+_MIN_LASTING = 0.7
 """It is above `LIKELY`, since a wrong instruction would be in every prompt."""
 _MIN_PERSONAL = 0.3
 """It is below `LIKELY`, since whatever is derived from a sentence needs further evidence, such as a parsed fact."""

@@ -28,8 +28,8 @@ from engine.text.annotation.annotation import (
     SentenceAnnotation,
     follow_role_play,
 )
-from engine.text.annotation.estimate import estimate_lasting
-from engine.text.annotation.spans import SpanKind, decode_spans
+from engine.text.annotation.estimate import estimate_figures, estimate_lasting
+from engine.text.annotation.spans import FIGURES, WORD_CLASSES, SpanKind, decode_spans
 from engine.text.annotation.windows import Surroundings, Window, split_windows
 from engine.text.labels.classifier import load_word_classifier
 from engine.text.labels.labels import COLUMNS, LABELS, Act
@@ -53,6 +53,7 @@ MAX_HEAD_SENTENCES, MAX_TAIL_SENTENCES = 200, 40
 _SELF, _LASTING, _MIN_MIXED = OUTPUTS.index(Attribution.SELF), OUTPUTS.index(Duration.LASTING), 0.3
 _MIXED_COLUMNS, _WORDS_SHARE = [COLUMNS[Act.HEALTH], COLUMNS[Act.ABOUT]], 0.55
 """The share is too small for words alone to put a sentence into every prompt."""
+_FIGURE_COLUMNS = [WORD_CLASSES.index(each) for each in FIGURES]
 _MIN_STORED = 0.05
 _WINDOWS_PER_TURN = 8
 _MATERIAL = {Attribution.MATERIAL.value: 1.0}
@@ -106,8 +107,8 @@ class Reader:
                 yield
             labels, classes = self.predict(window)
             for row, words in zip(labels, window.words, strict=True):
-                marked = tuple(decode_spans([*words.values()], classes[[*words]]))
                 start, end = spans[len(results)]
+                marked = tuple(decode_spans([*words.values()], _weigh_figures(classes[[*words]], text[start:end])))
                 results.append(
                     SentenceAnnotation(start, end, _name_probabilities(_add_words(row, text[start:end])), marked)
                 )
@@ -201,6 +202,17 @@ def _add_words(row: NDArray[np.float32], sentence: str) -> NDArray[np.float32]:
         mixed[_MIXED_COLUMNS] += _WORDS_SHARE * np.maximum(0, words - row[_MIXED_COLUMNS])
     if row[_LASTING] >= _MIN_MIXED:
         mixed[_LASTING] = min(row[_LASTING], (row[_LASTING] + estimate_lasting(sentence)) / 2)
+    return mixed
+
+
+def _weigh_figures(classes: NDArray[np.float32], sentence: str) -> NDArray[np.float32]:
+    """Return the probabilities of a sentence's words, with the kinds of figure weighed by a linear classifier. The
+    model finds a figure well, but often misses the one verb that says which way the money went."""
+    if classes[:, _FIGURE_COLUMNS].sum(axis=1).max(initial=0) < _MIN_MIXED:
+        return classes
+    mixed = classes.copy()
+    mixed[:, _FIGURE_COLUMNS] *= estimate_figures(sentence)
+    mixed /= mixed.sum(axis=1, keepdims=True)
     return mixed
 
 

@@ -10,10 +10,17 @@ from hypothesis import strategies as st
 from engine.embedding.minilm import MiniLM
 from engine.embedding.minilm_models import MODELS
 from engine.text.annotated_text import AnnotatedText
-from engine.text.annotation.estimate import ESTIMATE_WEIGHTS
+from engine.text.annotation.estimate import ESTIMATE_WEIGHTS, FIGURE_WEIGHTS
 from engine.text.labels.classifier import WEIGHTS_FOLDER, Weights, find_classifier, load_word_classifier
 from engine.text.labels.labels import LABELS, Act, Ask, Style, Subject
-from training.labelled_sentences import CORPUS, digest_sentences, read_corpus, read_estimated_sentences, read_sentences
+from training.labelled_sentences import (
+    CORPUS,
+    digest_sentences,
+    read_corpus,
+    read_estimated_sentences,
+    read_figure_sentences,
+    read_sentences,
+)
 from training.written_chats import read_chats
 
 MAX_BYTES = 4_000_000
@@ -52,10 +59,11 @@ def test_each_local_embedder_has_weights_and_no_other_model(tmp_path):
 def test_weights_are_small_and_were_fitted_on_this_corpus():
     """If this fails after a change of the corpus, run `./run train classifier`."""
     paths = list(WEIGHTS_FOLDER.iterdir())
+    own_corpora = {ESTIMATE_WEIGHTS: read_estimated_sentences, FIGURE_WEIGHTS: read_figure_sentences}
     for path in paths:
-        corpus = read_estimated_sentences() if path.stem == ESTIMATE_WEIGHTS else read_corpus("multi" in path.name)
+        corpus = own_corpora[path.stem]() if path.stem in own_corpora else read_corpus("multi" in path.name)
         assert Weights.read(path).corpus.tobytes() == digest_sentences(corpus)
-    assert len(paths) == len(MODELS) + 2
+    assert len(paths) == len(MODELS) + 1 + len(own_corpora)
     assert sum(path.stat().st_size for path in paths) < MAX_BYTES
 
 
