@@ -24,7 +24,8 @@ from engine.read.edited_messages import rank_memories
 from engine.read.read_view import ReadView
 from engine.search.duplicates import read_events
 from engine.text.annotated_text import AnnotatedSentence, AnnotatedText
-from engine.text.annotation import read_annotation
+from engine.text.annotation import Attribution, read_annotation
+from engine.text.annotation.annotation import LIKELY
 from engine.text.english.grammar import FIRST_PERSON
 from engine.text.event_attachments import DESCRIPTION, TRANSCRIPTION, UNREAD, read_reading_category
 from engine.text.labels.classifier import Vector, find_classifier
@@ -42,6 +43,7 @@ _HEAD_CHARACTERS = 1_000
 _BEFORE_ALL = -(2**62)
 _BYTES_PER_CHARACTER = 50
 """Memory of a message with all that is known about its sentences."""
+_SURELY_MATERIAL = 0.9
 _MIN_SMALL_TALK = 0.8
 """The probability from which a sentence counts as small talk. It is high, since no context has such a one."""
 _NAME = re.compile(r"(?<=[\w,] )[A-Z][\w-]{2,}")
@@ -150,8 +152,14 @@ class Sentence(AnnotatedSentence):
 
     @cached_property
     def is_meant(self) -> bool:
-        """Whether it is sincere, and nothing of it is pasted."""
-        return not self.has_pasted_words and self.is_sincere
+        """Whether it ranks as sincere, and nothing of it is pasted. A doubt whether it is material keeps facts from
+        being derived, but must not keep the sentence from being found."""
+        return not self.has_pasted_words and (self.is_sincere or self._is_doubtful_material)
+
+    @property
+    def _is_doubtful_material(self) -> bool:
+        probability = self.annotation[Attribution.MATERIAL] if self.message.annotation else 0
+        return LIKELY <= probability < _SURELY_MATERIAL and not (self.retraction or self.is_in_quotes)
 
     @property
     def own_labels(self) -> dict[Label, float]:
